@@ -29,8 +29,8 @@ public record Authorization(
     public static final String DEFAULT_EXCHANGE = "amq.default";
 
     /**
-     * Returns the user's current permissions. A stored user is looked up in the catalog again; the permissions of a
-     * token never change.
+     * Returns the user's current permissions. A user from the catalog is looked up again. A user who logged in with an
+     * OAuth token keeps the permissions of that token.
      */
     public static Authorization now(Catalog catalog, VirtualHost vhost, Principal user) {
         return new Authorization(vhost, user.name(), user instanceof User ? catalog.user(user.name()) : user);

@@ -197,8 +197,8 @@ public final class Broker {
     }
 
     /**
-     * Sets the message format of firehose traces, since not every format can hold their headers. Call it before clients
-     * connect.
+     * Sets the message format in which the firehose creates its trace messages, since not every format can hold their
+     * headers. Call it before clients connect.
      */
     public void traceIn(MessageFormat format) {
         traceFormat = format;

@@ -12,8 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
- * Finds out when a queue has settled all messages that were routed to it before a ring changed, for draining that
- * queue. It is thread-safe. Its futures fail with {@link QueueUnreachableException} if the queue does not answer.
+ * Supports draining a queue from a ring: it finds out when the queue has settled all messages that were routed to it
+ * before it left the ring. It is thread-safe. Its futures fail with {@link QueueUnreachableException} if the queue does
+ * not answer.
  */
 public final class DrainProbe {
     private final Broker broker;

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record Firehose(Broker broker, Loop from, VirtualHost vhost, String connection, int channel, String user) {
     /**
-     * Trace messages to a queue are dropped once a loop has sent it this many bytes for which it has not returned
-     * credit.
+     * The most bytes that one loop may have sent to a queue without getting credit back. Beyond that, its trace
+     * messages to the queue are dropped.
      */
     private static final long MAX_OUTSTANDING_BYTES = 4 << 20;
 
@@ -94,8 +94,8 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
     }
 
     /**
-     * Publishes a trace. It skips the firehose's own messages, and queues on overloaded nodes, because backpressure
-     * cannot slow a trace.
+     * Publishes a trace message, unless the traced message is itself a trace. The trace is dropped for a queue whose
+     * node has an alarm or that has fallen too far behind, because there is no publisher that could be made to wait.
      */
     private void tell(String key, Message about, Map<String, @Nullable Object> headers) {
         ExchangeRecord exchange = vhost.exchange(EXCHANGE);

@@ -194,7 +194,10 @@ public final class OperatorChannel {
         queue.port.stat(ownerLoop, stat -> done.complete(result));
     }
 
-    /** A queue and the port from which the first message was fetched. All settlements go to that port. */
+    /**
+     * A queue, with the {@link QueuePort} through which its first message was fetched. All settlements must go through
+     * that same object.
+     */
     private record Source(QueueRecord record, QueuePort port) {
         Source(QueueRecord record) {
             this(record, record.port());

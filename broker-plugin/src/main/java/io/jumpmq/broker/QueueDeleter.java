@@ -45,8 +45,8 @@ public final class QueueDeleter {
                 answer.receive(reply(result.messages(), failure));
                 return;
             }
-            // Repeat the deletion, which changes nothing. Its answer arrives only after this node has applied the
-            // original deletion.
+            // This node's catalog does not show the deletion yet. Submit it again, which changes nothing, but is
+            // answered only after this node has applied the original deletion.
             Command again = new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
             broker.commands()
                     .submit(

@@ -75,7 +75,10 @@ public final class ReplyAddresses implements CreditSource {
         requesters.remove(address);
     }
 
-    /** Whether an address may be open, judged without asking other nodes. Any loop may call it. */
+    /**
+     * Whether an address is open on this node, or belongs to another node, where it may be open. That node is not
+     * asked. Any loop may call it.
+     */
     public boolean isOpen(String address) {
         return requesters.containsKey(address) || memberOf(address) != null;
     }
@@ -138,7 +141,10 @@ public final class ReplyAddresses implements CreditSource {
         }
     }
 
-    /** Grants credit once every loop has processed the replies that were sent to it. */
+    /**
+     * Implements flow control for publishers of direct replies: grants credit once every loop has processed the replies
+     * that {@code from} has sent to it.
+     */
     @Override
     public void requestCredit(Loop from, Runnable grant) {
         int[] left = {loops.size()};

@@ -19,9 +19,10 @@ public interface Routers {
     Routers NONE = new Routers() {};
 
     /**
-     * The statistics of this process's gossip.
+     * The statistics of this process's gossip with routers.
      *
      * @param routers the number of routers in each state
+     * @param backlog how many updates wait to be gossiped
      * @param counters totals since the start, by lower-case name
      */
     record Figures(Map<RouterState.Health, Integer> routers, int backlog, Map<String, Long> counters) {}
@@ -61,7 +62,10 @@ public interface Routers {
         return 0;
     }
 
-    /** As {@link #routeIndex()}, for the exchanges of this name. */
+    /**
+     * As {@link #routeIndex()}, but only for changes to the routes of exchanges with this name. The result may be too
+     * high, but never too low.
+     */
     default long routeIndex(String exchange) {
         return 0;
     }

@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Detects rings that differ between nodes that have applied the same log. It records the rings at some log indexes, and
- * keeps the last state on which two nodes agreed. Ring states are immutable, so keeping one is cheap. It runs on the
- * catalog's loop.
+ * Detects rings that differ between nodes that have applied the same entries of the catalog's log. It records this
+ * node's rings at some log indexes, and keeps the last state on which this node and another agreed. Ring states are
+ * immutable, so keeping one is cheap. It runs on the catalog's loop.
  */
 public final class AgreedRings {
     private static final long MIX = 0x9E3779B97F4A7C15L;

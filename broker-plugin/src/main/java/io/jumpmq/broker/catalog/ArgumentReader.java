@@ -17,7 +17,10 @@ final class ArgumentReader {
     private final FieldTable arguments;
     private final List<String> names;
 
-    /** Creates a reader that may be asked only for the arguments in {@code names}. This keeps that list complete. */
+    /**
+     * Creates a reader that throws if it is asked for an argument that is not in {@code names}. A new argument
+     * therefore cannot be left out of the caller's list of supported arguments.
+     */
     ArgumentReader(Change.QueueDeclared declared, List<String> names) {
         this.declared = declared;
         this.arguments = declared.arguments();

@@ -5,7 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Receives the catalog's changes, on the catalog's loop. */
 public interface CatalogObserver {
-    /** A queue was declared. Returns the port through which this node sends requests to it, or null if it has none. */
+    /**
+     * A queue was declared. Returns the {@link QueuePort} through which this node sends requests to the queue, or null
+     * if the queue is not started, as in a dry run.
+     */
     @Nullable QueuePort queueDeclared(QueueRecord queue);
 
     /** A queue's leader or replicas have changed. Its {@link QueuePort} stays the same. */
@@ -18,8 +21,9 @@ public interface CatalogObserver {
     void queueSettingsChanged(QueueRecord queue);
 
     /**
-     * A queue has a new {@linkplain QueueRecord#epoch epoch}, its {@link Retirement} has changed, or the oldest {@link
-     * RingWait} that held it back has ended.
+     * An ordered ring has moved keys to or from a queue, which raises its {@linkplain QueueRecord#epoch queue epoch}.
+     * It is also called when the queue's {@link Retirement} has changed, or the oldest {@link RingWait} that held the
+     * queue back has ended.
      */
     default void queueRingWaitsChanged(QueueRecord queue) {}
 

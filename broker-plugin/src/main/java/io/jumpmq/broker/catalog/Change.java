@@ -202,8 +202,8 @@ public sealed interface Change {
     }
 
     /**
-     * A compact form for several queues that lose keys to the same queues, and gain none. It is equivalent to a {@link
-     * WaitBegun} and a {@link QueueEpochRaised} for each of them.
+     * Begins the ring waits for several queues that lose keys to the same other queues, and gain none. It is a compact
+     * equivalent of a {@link WaitBegun} and a {@link QueueEpochRaised} for each queue that loses keys.
      */
     record WaitsBegun(
             String vhost, String exchange, long ringEpoch, long epoch, List<String> losing, List<Long> gaining)
@@ -214,7 +214,10 @@ public sealed interface Change {
         }
     }
 
-    /** Equivalent to one {@link WaitEnded} for each of a queue's waits up to an epoch. */
+    /**
+     * Ends all ring waits for one queue, up to a {@linkplain QueueRecord#epoch queue epoch}. It is equivalent to one
+     * {@link WaitEnded} for each.
+     */
     record WaitsEnded(String vhost, long queueId, long epoch) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -250,8 +253,8 @@ public sealed interface Change {
     }
 
     /**
-     * A queue has a new {@linkplain QueueRecord#epoch epoch}. This change is applied after those that begin the ring
-     * waits of that epoch.
+     * An ordered ring has moved keys to or from a queue, which raises its {@linkplain QueueRecord#epoch queue epoch}.
+     * This change is applied after the changes that begin the ring waits for those keys.
      */
     record QueueEpochRaised(String vhost, String name, long id, long epoch) implements Shrinking {
         @Override
@@ -474,7 +477,8 @@ public sealed interface Change {
 
     /**
      * Replaces a ring, and derives the exchange's bindings from it. Existing bindings that match keep their arguments.
-     * For an exchange of a plugin's type, it replaces the router's state and leaves the bindings as they are.
+     * If the exchange's type comes from a plugin, it replaces the routing state that the plugin keeps, and leaves the
+     * bindings as they are.
      *
      * @param snapshot the state as {@link Catalog#snapshot} encodes it
      */
@@ -592,10 +596,11 @@ public sealed interface Change {
     }
 
     /**
-     * Records the result of a request after its changes, so that a repeated request is not executed twice.
+     * Records the result of a node's request to the catalog, so that the request is not executed twice if the node
+     * resends it. This change follows the request's own changes.
      *
-     * @param number the request's sequence number within its incarnation
-     * @param floor all requests below this number have been answered, and are not repeated
+     * @param number the request's sequence number among those of the sending incarnation
+     * @param floor the sender has the answers to all its requests below this number, and will not resend them
      * @param refusal null if the request succeeded
      */
     record RequestDecided(

@@ -61,18 +61,21 @@ public final class ClusterRecord {
     public static final int ZONES = 5;
 
     /**
-     * From this version on, a restarted replica may ask for the election of its queue's leader: {@link
+     * From this version on, a restarted replica may ask the catalog to elect a leader for its queue; see {@link
      * ReplicaRequest.Kind#ELECT}.
      */
     public static final int CANDIDATE_ELECTIONS = 5;
 
     /**
-     * Once all members know this version, ordered rings have {@link RingWaits}, and each publish carries the version of
-     * its route.
+     * Once all members know this version, ordered rings have {@link RingWaits}, and each publish says by which version
+     * of the catalog it was routed, so that a queue can refuse an outdated route.
      */
     public static final int ORDERED_RINGS = 5;
 
-    /** From this version on, {@code QueueIds} chooses a new queue's id. */
+    /**
+     * From this version on, a new queue's id is chosen so that queues spread evenly over the event loops; see {@code
+     * QueueIds}.
+     */
     public static final int SPREAD_QUEUE_IDS = 5;
 
     /**
@@ -81,7 +84,10 @@ public final class ClusterRecord {
      */
     public static final int SAVED_STAMPS = 6;
 
-    /** From this version on, a deduplication window lets a message with an {@code Exemption} pass. */
+    /**
+     * From this version on, a message that repeats an id on purpose, such as one that an operator has moved, can be
+     * marked so that deduplication does not discard it; see {@code Exemption}.
+     */
     public static final int EXEMPTIONS = 6;
 
     /**
@@ -174,13 +180,19 @@ public final class ClusterRecord {
         return appliedIndex;
     }
 
-    /** Whether a request has a result already, and must not be executed again. Call it on the catalog's loop. */
+    /**
+     * Whether a node's request to the catalog already has a result, and so must not be executed again. Call it on the
+     * catalog's loop.
+     */
     public boolean isDecided(Incarnation origin, long number) {
         RequestWindow window = windows.get(origin);
         return window != null && window.isDecided(number);
     }
 
-    /** A request's result; null if it is unknown or already answered. On the catalog's loop. */
+    /**
+     * The result of a node's request to the catalog; null if there is none yet, or it was dropped because that node has
+     * received it. Call it on the catalog's loop.
+     */
     public Change.@Nullable RequestDecided decided(Incarnation origin, long number) {
         RequestWindow window = windows.get(origin);
         return window == null ? null : window.find(number);
@@ -233,8 +245,8 @@ public final class ClusterRecord {
     }
 
     /**
-     * Whether all members support replication, but it is not enabled yet, as while an older release's queue move is
-     * still running. False for a new cluster with one member, which still admits older nodes.
+     * Whether all members support replication, but it is not enabled yet. That happens while a queue move that an older
+     * release began is still running. It is false for a new cluster with one member, which still admits older nodes.
      */
     boolean awaitsOnlyMoves() {
         return version == NODE_LIFECYCLE && allKnow(REPLICATION);
@@ -275,7 +287,8 @@ public final class ClusterRecord {
 
     /**
      * Checks that all members can read a command and carry it out. A queue move is refused until replication is
-     * enabled. A move that an older node proposes is not checked here, and still follows that release's rules.
+     * enabled. An older node does not make this check, so a move that it proposes still runs by the rules of its
+     * release.
      *
      * @throws AmqpException PRECONDITION_FAILED if the command needs a feature that is not enabled yet
      */

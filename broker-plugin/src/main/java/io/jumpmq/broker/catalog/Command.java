@@ -162,8 +162,8 @@ public sealed interface Command {
     /**
      * As {@link EndWaits}, for waits that have timed out.
      *
-     * @param endsChain whether to also end the later waits that these have been blocking; see {@link
-     *     RingWaits#isChained}
+     * @param endsChain whether to also end the later waits for the queues that these waits have been holding back; see
+     *     {@link RingWaits#isChained}
      */
     record TimeOutWaits(String vhost, long queueId, long epoch, boolean isUnreachable, boolean endsChain)
             implements InVirtualHost {
@@ -434,11 +434,11 @@ public sealed interface Command {
     }
 
     /**
-     * Moves a {@link Retirement} to its next phase. If the queue's former keys are still routed to it (the detour),
-     * that stops; otherwise the retirement ends.
+     * Moves a {@link Retirement} to its next phase. In the first phase, the <i>detour</i>, the queue's former keys are
+     * still routed to it. This command ends the detour if there is one, and otherwise ends the retirement.
      *
-     * @param reopens whether to keep the detour instead, and give it the queue's current epoch so that the queue
-     *     accepts publishes on the detour again
+     * @param reopens whether to keep the detour instead. Its publishes then carry the current {@linkplain
+     *     QueueRecord#epoch queue epoch}, so that the queue stops refusing them as outdated
      */
     record AdvanceRetirement(String vhost, Retirement retirement, boolean reopens) implements OfRetirement {
         @Override
@@ -633,8 +633,8 @@ public sealed interface Command {
     }
 
     /**
-     * Reports that a node's store may have lost data. Its replicas no longer count as in sync, and their generation
-     * numbers rise, which invalidates their earlier reports.
+     * Reports that a node's store may have lost data. The node's replicas no longer count as in sync, and anything that
+     * they have reported about their contents is disregarded.
      */
     record RenewReplicas(NodeId node) implements OfReplicas {
         @Override
@@ -644,8 +644,8 @@ public sealed interface Command {
     }
 
     /**
-     * Reports how far each replica on a restarting node had replicated, just before the node records its start. A
-     * replica that is not listed has stored no {@link Progress}.
+     * Reports how far each replica on a restarting node had caught up with its leader. The node sends it just before it
+     * records its start in the catalog. A replica that is not listed has stored no {@link Progress}.
      *
      * @param isRestored whether the node's data directory is marked as a backup
      */

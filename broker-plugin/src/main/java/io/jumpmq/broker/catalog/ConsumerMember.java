@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Parses the consumer arguments that only an elastic queue reads. */
+/** Parses the consumer arguments that only an elastic queue reads, such as the member id and the weight. */
 public final class ConsumerMember {
     private static final String ID = "x-member-id";
     private static final String WEIGHT = "x-weight";
@@ -24,9 +24,9 @@ public final class ConsumerMember {
     private ConsumerMember() {}
 
     /**
-     * The options that a consumer asks for.
+     * Returns the options that a consumer's arguments ask for, or the defaults if the queue is not elastic.
      *
-     * @param arguments returns the value of a name, typed as in a field table; null if there is none
+     * @param arguments returns an argument's value by its name, typed as in a field table; null if it is absent
      * @throws AmqpException PRECONDITION_FAILED if a value is invalid
      */
     public static MemberOptions of(Function<String, @Nullable Object> arguments, QueueRecord queue) {

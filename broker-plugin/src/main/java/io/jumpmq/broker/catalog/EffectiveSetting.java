@@ -92,8 +92,8 @@ public record EffectiveSetting(
             if (settings.deadLetterExchange() != null) {
                 String key = "dead-letter-strategy";
                 String strategy = settings.deadLettersAtLeastOnce() ? "at-least-once" : "at-most-once";
-                // At-least-once needs reject-publish. With any other overflow, report the source of the overflow
-                // setting instead.
+                // At-least-once dead-lettering needs the overflow mode reject-publish. Any other mode forces
+                // at-most-once, so the argument or policy that sets the mode is reported as the source of the strategy.
                 boolean isRuledOut = settings.overflow() != QueueSettings.Overflow.REJECT_PUBLISH;
                 EffectiveSetting cause =
                         isRuledOut ? traced("overflow", word(settings.overflow())) : traced(key, strategy);
@@ -119,7 +119,8 @@ public record EffectiveSetting(
         }
 
         /**
-         * Finds the policy or argument behind a value. The value may differ from what was set: -1 becomes "no limit".
+         * Finds the policy or argument from which a value in effect comes. The two need not be equal: a setting of -1,
+         * for example, takes effect as "no limit".
          */
         private EffectiveSetting traced(String key, @Nullable Object value) {
             EffectivePolicy effective = queue.policy();

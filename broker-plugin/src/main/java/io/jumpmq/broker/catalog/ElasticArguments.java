@@ -29,7 +29,7 @@ public final class ElasticArguments {
     private static final String HEADER = "x-hash-header";
     private static final String PROPERTY = "x-hash-property";
 
-    /** All arguments that this class reads. {@code EffectsTest} requires a test of the effect of each. */
+    /** All arguments that this class reads. {@code EffectsTest} fails unless each has a test that shows its effect. */
     static final List<String> NAMES =
             List.of(ELASTIC, BUCKETS, HEADER, PROPERTY, "x-" + BUCKET_PREFETCH, "x-" + MEMBER_GRACE, "x-" + MEMBER_TTL);
 
@@ -53,8 +53,8 @@ public final class ElasticArguments {
 
     /**
      * Converts the booleans and numbers that a declaration gives as text. This happens before the command enters the
-     * log, so that nodes of all releases compute the same result from it. Redeclaring a plain queue that was stored
-     * with such text still succeeds.
+     * cluster's log, so that nodes of all releases compute the same result from it. A redeclaration of a plain queue
+     * whose stored {@code x-elastic} was ignored is not converted, so that it still matches the stored arguments.
      */
     public static Command.DeclareQueue typed(Command.DeclareQueue declare, Catalog catalog) {
         FieldTable arguments = declare.arguments();
@@ -106,7 +106,10 @@ public final class ElasticArguments {
         }
     }
 
-    /** Removes {@code x-elastic=true} before arguments are compared, if the queue type elastic implies it. */
+    /**
+     * Removes {@code x-elastic=true} if the arguments also have {@code x-queue-type=elastic}, which implies it.
+     * Declarations with and without it then compare as equal.
+     */
     private static FieldTable withoutImplied(FieldTable arguments) {
         return ElasticType.isNamedIn(arguments) && Boolean.TRUE.equals(arguments.get(ELASTIC))
                 ? arguments.without(ELASTIC)

@@ -38,7 +38,8 @@ public final class ElasticType {
         return switch (option) {
             case BALANCE -> Balance.AUTO.text();
             case DEDUPLICATION_WINDOW -> WINDOW_MILLIS;
-            // The default is not the message id, because applications often reuse that.
+            // A dedicated header is the default rather than the message-id property, because applications often give
+            // different messages the same message id.
             case DEDUPLICATION_HEADER -> IdSource.DEFAULT_HEADER;
             case RETRY_TYPE -> "all";
             case RETRY_MIN -> FIRST_DELAY_MILLIS;
@@ -48,8 +49,8 @@ public final class ElasticType {
     }
 
     /**
-     * Returns the default delivery limit. It counts retries, so it is one less than the allowed failures. The server's
-     * default never applies.
+     * Returns the default delivery limit; without a dead-letter exchange there is none. The limit counts retries, so it
+     * is one less than the allowed failures. The server's default never applies.
      */
     static OptionalInt deliveryLimit(boolean hasDeadLetterExchange) {
         return OptionalInt.of(hasDeadLetterExchange ? MAX_FAILURES - 1 : Integer.MAX_VALUE);

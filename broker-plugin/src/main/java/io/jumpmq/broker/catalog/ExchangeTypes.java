@@ -30,8 +30,8 @@ public final class ExchangeTypes {
     }
 
     /**
-     * Creates the router of a declared exchange. If its type is missing, the router is a placeholder that routes
-     * nothing.
+     * Creates the {@link Router} that holds a declared exchange's bindings and routes its messages. If the exchange's
+     * type is not installed, the result is a placeholder that routes nothing.
      */
     Router router(Change.ExchangeDeclared declared) {
         ExchangeType type = types.get(declared.type());
@@ -77,7 +77,7 @@ public final class ExchangeTypes {
         return type;
     }
 
-    /** The parameters from which an exchange's router is created. */
+    /** The parameters from which an exchange's {@link Router} is created. */
     public static NewExchange wanted(Change.ExchangeDeclared declared) {
         return new Declaration(declared.vhost(), declared.name(), declared.arguments());
     }

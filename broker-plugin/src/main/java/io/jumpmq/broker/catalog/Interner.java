@@ -15,7 +15,7 @@ final class Interner<T> {
     private final AtomicReferenceArray<@Nullable WeakReference<T>> recent = new AtomicReferenceArray<>(SLOTS);
     private final Function<T, ?> identity;
 
-    /** @param identity gives equal results for values that may replace one another */
+    /** @param identity returns the key by which values are compared: values with equal keys may share one instance */
     Interner(Function<T, ?> identity) {
         this.identity = identity;
     }

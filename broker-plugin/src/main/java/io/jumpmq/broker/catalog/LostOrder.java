@@ -1,8 +1,8 @@
 package io.jumpmq.broker.catalog;
 
 /**
- * A record that the keys which a change of an ordered ring moved may have been processed out of order, because the ring
- * wait was abandoned or an operator bypassed it.
+ * Records a possible loss of order: a change of an ordered ring moved keys to other queues, and the ring wait that
+ * protected their order was abandoned, or an operator bypassed it.
  *
  * @param ringEpoch the ring's epoch after that change
  * @param queue the name of the queue that still had older messages of those keys

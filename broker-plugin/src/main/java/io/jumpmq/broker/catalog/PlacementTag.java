@@ -42,8 +42,8 @@ public final class PlacementTag {
     }
 
     /**
-     * Refuses to admit an older node if a policy sets a placement tag. The catalog version alone does not show that: a
-     * cluster founded from a standalone node may have such a policy at a low version.
+     * Refuses to admit a node that does not support placement tags if a policy sets one. Comparing catalog versions is
+     * not enough: a cluster founded from a standalone node starts at a low version, but keeps that node's policies.
      */
     public static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < ClusterRecord.ZONES

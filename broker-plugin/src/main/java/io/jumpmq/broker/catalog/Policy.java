@@ -143,7 +143,7 @@ public record Policy(
             .flatMap(Collection::stream)
             .collect(Collectors.toUnmodifiableSet());
 
-    /** The allowed values of the keys that take one of a few words. */
+    /** For each key whose value must be one of a fixed list of strings, that list. */
     private static final Map<String, List<String>> WORDS = Map.of(
             "dead-letter-strategy", List.of("at-most-once", "at-least-once"),
             "overflow", List.of("drop-head", "reject-publish", "reject-publish-dlx"));
@@ -168,7 +168,7 @@ public record Policy(
             "federation-upstream",
             "federation-upstream-set");
 
-    /** The keys that have an effect. {@code EffectsTest} requires a test of the effect of each. */
+    /** The keys that have an effect. {@code EffectsTest} fails unless each has a test that shows its effect. */
     static Set<String> keys() {
         return KEYS;
     }

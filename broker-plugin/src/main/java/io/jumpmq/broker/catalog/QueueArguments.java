@@ -24,7 +24,7 @@ public final class QueueArguments {
 
     /**
      * All arguments that this class reads. A redeclaration must repeat them, except for the consumer timeout. {@code
-     * EffectsTest} requires a test of the effect of each.
+     * EffectsTest} fails unless each has a test that shows its effect.
      */
     public static final List<String> NAMES = List.of(
             TYPE,

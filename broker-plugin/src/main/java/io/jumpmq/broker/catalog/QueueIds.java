@@ -9,13 +9,17 @@ import java.util.TreeSet;
  * loops}. With consecutive ids, an application that declares three retry queues after each work queue would put its
  * work queues on every fourth loop only.
  *
- * <p>Queues whose names differ only in digits form a series. The ids of a series are consecutive modulo the usual
- * numbers of cores, so its queues use all loops in turn. For other queues, some ids are skipped irregularly.
+ * <p>Queues whose names differ only in digits form a <i>series</i>. The ids of a series are consecutive modulo the
+ * usual numbers of cores, so its queues use all loops in turn. Any other queue gets the next free id, except that some
+ * ids are skipped at irregular intervals, which breaks up repeating patterns of declarations.
  *
  * <p>The choice depends only on the existing queues and the highest id. Use it on the catalog's loop.
  */
 final class QueueIds {
-    /** A multiple of 1 to 10, 12, 14, 16, 18, 20, 24, 32, 36, 48, 64, 72 and 96. */
+    /**
+     * The ids of a series are consecutive modulo this number. It is a multiple of the usual numbers of cores: 1 to 10,
+     * 12, 14, 16, 18, 20, 24, 32, 36, 48, 64, 72 and 96.
+     */
     private static final long CYCLE = 20_160;
 
     private static final long GOLDEN_RATIO = 0x9e3779b97f4a7c15L;
@@ -43,7 +47,7 @@ final class QueueIds {
         return lowest + Math.floorMod(previous.id + 1 - lowest, CYCLE);
     }
 
-    /** True for a quarter of all ids, without a period. */
+    /** Whether to skip this id. A quarter of all ids are skipped, in a pattern that does not repeat. */
     private static boolean isSkipped(long id) {
         return (id * id * GOLDEN_RATIO) >>> 62 == 0;
     }

@@ -45,8 +45,9 @@ public final class Removal {
     }
 
     /**
-     * Also keeps the auto-delete exchanges of temporary queues. This is for deletions that a node's failure causes: a
-     * reconnected client may have redeclared such an exchange, and be waiting to redeclare and bind its queue.
+     * As {@link #keepingDurableExchanges}, but also keeps the auto-delete exchanges to which temporary queues are
+     * bound. This is for deletions that a node's failure causes: a reconnected client may have redeclared such an
+     * exchange, and be waiting to redeclare and bind its queue.
      */
     public static Removal keepingAwaitedExchanges() {
         return new Removal(keepingDurableExchanges()

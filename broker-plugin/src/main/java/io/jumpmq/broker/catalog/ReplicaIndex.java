@@ -143,7 +143,10 @@ public final class ReplicaIndex {
         return Collections.unmodifiableSet(on(node).belowTarget);
     }
 
-    /** Whether a move that began before {@link ClusterRecord#REPLICATION} is still running. */
+    /**
+     * Whether a queue move is still running that began before replication was enabled; see {@link
+     * ClusterRecord#REPLICATION}.
+     */
     public boolean hasOldMoves() {
         return oldMoves > 0;
     }

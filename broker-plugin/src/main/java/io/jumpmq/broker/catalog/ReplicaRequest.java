@@ -16,8 +16,9 @@ public record ReplicaRequest(String vhost, String name, long queueId, long versi
         /** Marks a replica as in sync: it has flushed every safe record, and confirms wait for it from now on. */
         ADD_IN_SYNC,
         /**
-         * Removes a replica from the in-sync set because it is slow, full or unreachable, or removes one of the {@link
-         * ReplicaSet#candidates} that the leader no longer needs. Skipped if fewer than the minimum would stay in sync.
+         * Removes a replica from the in-sync set because it is slow, unreachable or out of disk space. It also clears
+         * the list of restarted replicas ({@link ReplicaSet#candidates}) if enough replicas are in sync without them.
+         * The removal is skipped if fewer than {@link ReplicaSet#minimum} replicas would stay in sync.
          */
         REMOVE_IN_SYNC,
         /** The leader has resigned, and this replica, which is in sync, is to lead. */
@@ -40,7 +41,7 @@ public record ReplicaRequest(String vhost, String name, long queueId, long versi
         RETURN_LEAD
     }
 
-    /** A request about this version of a queue's set. */
+    /** Creates a request that is based on the current version of this replica set. */
     public static ReplicaRequest of(QueueRecord queue, ReplicaSet set, Kind kind, NodeId node) {
         return new ReplicaRequest(queue.vhost(), queue.name(), queue.id(), set.version(), kind, node, Long.MAX_VALUE);
     }

@@ -8,11 +8,12 @@ import java.util.List;
  * queue is empty, its former keys take a <i>detour</i> through it, so that no newer message overtakes the backlog.
  *
  * @param ringEpoch the ring's epoch after the queue left
- * @param epoch publishes on the detour carry this {@linkplain QueueRecord#epoch epoch}. The queue refuses them once it
- *     has a higher one
+ * @param epoch publishes on the detour carry this {@linkplain QueueRecord#epoch queue epoch}. The queue refuses them
+ *     once its own epoch is higher
  * @param bucketCount the number of buckets that the ring had before the queue left
  * @param buckets the buckets that the queue owned, ascending; empty if there is no detour
- * @param binds the binds of the queue to this ring that take effect when the retirement ends, the oldest first
+ * @param binds clients' requests to bind the queue to this ring again, the oldest first. They take effect when the
+ *     retirement ends
  */
 public record Retirement(
         String exchange,
@@ -47,7 +48,10 @@ public record Retirement(
         return new Retirement(exchange, queue, queueId, ringEpoch, epoch, bucketCount, buckets, next);
     }
 
-    /** The part that the queue's leader acts on. Clients that bind and unbind must not restart its phases. */
+    /**
+     * Returns a copy without the deferred binds. The queue's leader compares such copies to detect a new phase, so that
+     * a client's bind or unbind does not make it restart the current one.
+     */
     public Retirement withoutBinds() {
         return withBinds(List.of());
     }

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * ring. It changes no state.
  */
 public final class RetirementRules {
-    /** The most queues that may retire from one ring at a time. Each costs publishers one more bucket lookup. */
+    /**
+     * The most queues that may retire from one ring at a time. Each of them adds one bucket lookup to every publish to
+     * that ring.
+     */
     public static final int MAX_PER_RING = 100;
 
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has retirements. */
@@ -136,8 +139,8 @@ public final class RetirementRules {
     }
 
     /**
-     * Defers the bind of a retiring queue to its own ring until the retirement ends. Applications bind at every start,
-     * and an immediate bind would let the queue's backlog overtake, or fall behind, the part that has already moved. A
+     * Defers the bind of a retiring queue to its own ring until the retirement ends. Applications bind at every start.
+     * An immediate bind would break key order, because part of the queue's backlog has already moved to other queues. A
      * bind to an empty ring is not deferred, because the backlog has nowhere to go.
      *
      * @param immediate the changes with which the bind would take effect now
@@ -234,7 +237,10 @@ public final class RetirementRules {
         return all;
     }
 
-    /** Whether a change deletes the queue or the ring, or decides the queue's weight itself. */
+    /**
+     * Whether a change cancels a retirement's deferred binds: it deletes the queue or the ring, or itself changes the
+     * ring's destinations or weights.
+     */
     private static boolean supersedesBinds(Change change, Retirement running) {
         return (change instanceof Change.QueueDeleted queue && queue.name().equals(running.queue()))
                 || (change instanceof Change.ExchangeDeleted exchange
@@ -260,8 +266,8 @@ public final class RetirementRules {
     }
 
     /**
-     * Ends the retirements of the queues that are on a ring after this change. New weights or a restored ring may bind
-     * a queue that is retiring from any ring of the virtual host.
+     * Ends the retirement of each queue that this change puts on a ring, or leaves on it. Setting weights or restoring
+     * a ring can bind a retiring queue, and this need not be the ring from which it is retiring.
      */
     private static void ofReturned(VirtualHost vhost, Change.OfRing change, Set<Change> endings) {
         if (!vhost.retirements().isEmpty()

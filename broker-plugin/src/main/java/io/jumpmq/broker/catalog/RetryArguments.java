@@ -35,13 +35,16 @@ final class RetryArguments {
             atLimit = ElasticType.onDeliveryLimit(hasDeadLetterExchange);
         }
         boolean pauses = declared.elastic() && "pause".equals(atLimit);
-        // A nack counts as a failure only with the retry type "all". The types "failed" and "returned" must distinguish
-        // it from a reject.
+        // The queue type elastic counts basic.nack as a failure, like basic.reject, but only with the retry type "all".
+        // The retry types "failed" and "returned" depend on the difference between the two.
         boolean failsNacks = hasElasticType && type == RetrySettings.Type.ALL;
         return new RetrySettings(type, min, max, multiplier, pauses, failsNacks);
     }
 
-    /** Returns the minimum delay of the operator policy, or 0. No argument or user policy can set a lower delay. */
+    /**
+     * Returns the operator policy's {@code delayed-retry-min}, or 0 if it sets none. No argument or user policy can set
+     * a lower delay.
+     */
     private static long operatorsFloor(EffectivePolicy policy) {
         Policy operator = policy.operatorPolicy();
         return operator != null && operator.definition().get("delayed-retry-min") instanceof Long millis ? millis : 0;

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * A key of an elastic queue that is fed by a ring. It is used to find out whether a change of that ring moves the key
  * to another queue.
  *
- * @param hash the ring's hash of the key's messages; empty if the key does not determine it
+ * @param hash the hash that the ring computes for the key's messages; empty if it cannot be derived from the key, as
+ *     when the ring and the queue hash different parts of a message
  * @param entrances the queue, and the exchanges that lead to it
  */
 public record RingKey(OptionalLong hash, Set<Destination> entrances) {
@@ -36,7 +37,10 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
      */
     private static final Pattern MAY_BE_TYPED = Pattern.compile("-?[0-9][0-9.E-]*|true|false");
 
-    /** Creates a ring key from the bytes that the queue's key listing shows. */
+    /**
+     * Creates a ring key from a key's bytes, as the elastic queue reports them. They may be truncated, in which case
+     * the hash is unknown.
+     */
     public static RingKey of(ConsistentHashRouter ring, QueueRecord queue, Set<Destination> entrances, byte[] key) {
         ElasticSettings elastic = queue.settings().elastic();
         KeySource source = ring.source();
@@ -104,7 +108,10 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
                 && !before.equals(change.after().destinationOf(hash.getAsLong()));
     }
 
-    /** Whether a ring change certainly leaves the key at its previous destination, or moves it to its own queue. */
+    /**
+     * Whether it is certain that after a ring change the key has the same destination as before, or one that leads to
+     * this key's queue. False if the hash is unknown.
+     */
     public boolean staysOrReturns(RingChange<RingMember> change) {
         if (hash.isEmpty()) {
             return false;

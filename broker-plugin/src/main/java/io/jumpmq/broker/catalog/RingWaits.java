@@ -22,8 +22,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The unfinished {@linkplain RingWait ring waits} of a virtual host, the oldest first. The catalog's loop changes them,
- * and any thread may read them. A wait is added before its queues get its {@linkplain QueueRecord#epoch epoch}, so a
- * thread that has read a queue's epoch sees all waits up to it.
+ * and any thread may read them.
+ *
+ * <p>In this class, an <i>epoch</i> is a {@linkplain RingWait#epoch sequence number} of a change of an ordered ring,
+ * and a queue's epoch is that of the last change that moved keys to or from it. A wait is added before the epochs of
+ * its queues are raised, so a thread that has read a queue's epoch sees all waits up to that epoch.
  */
 public final class RingWaits {
     public static final Comparator<RingWait> OLDEST_FIRST = (a, b) ->
@@ -44,7 +47,7 @@ public final class RingWaits {
     /** The recorded losses of order, by exchange name and ring epoch. */
     private final Map<String, NavigableMap<Long, LostOrder>> lostOrders = new ConcurrentSkipListMap<>();
 
-    /** The queues that have an epoch, by id. */
+    /** The queues that have ever gained or lost keys of an ordered ring, and so have an epoch, by id. */
     private final Map<Long, QueueRecord> queues = new ConcurrentHashMap<>();
 
     /** The waits of one ring. */
@@ -113,8 +116,8 @@ public final class RingWaits {
     }
 
     /**
-     * Adds the waits that are chained to {@code root}. It visits the oldest first, so one visit per queue finds all of
-     * that queue's waits in the chain.
+     * Adds the waits that are chained to {@code root}. Older waits are followed first, so each waiting queue has to be
+     * examined only once: a later wait could add none of that queue's waits that the oldest has not added.
      */
     private void extend(Set<RingWait> chain, RingWait root) {
         Set<Long> visited = new HashSet<>();
@@ -130,7 +133,7 @@ public final class RingWaits {
         }
     }
 
-    /** Whether this wait was chained to one that has timed out. */
+    /** Whether this wait was {@linkplain #isChained chained} to one that has timed out. */
     public boolean followsTimeout(RingWait ringWait) {
         return followingTimeout.contains(ringWait);
     }

@@ -33,14 +33,17 @@ public final class Rings {
      */
     private static final long MAX_RESTORED_EPOCH = Ring.MAX_EPOCH / 2;
 
-    /** The space for history in a catalog snapshot: for all rings together, and for one ring. */
+    /** The most bytes of ring history in a catalog snapshot: for all rings together, and for one ring. */
     private static final long HISTORY_BYTES = 8 << 20;
 
     private static final long HISTORY_BYTES_EACH = 1 << 20;
 
     private static final byte[] AS_IT_IS = {};
 
-    /** Encodes a queue as its name. An exchange may have the same name, so it gets a prefix that no name contains. */
+    /**
+     * Encodes destinations for a ring's digest. A queue is encoded as its name. An exchange may have the same name, so
+     * it gets a prefix that no name contains.
+     */
     private static final DestinationCodec<RingMember> DIGESTED = new DestinationCodec<>() {
         @Override
         public byte[] encode(RingMember member) {
@@ -155,7 +158,7 @@ public final class Rings {
         }
     }
 
-    /** The weights by destination, in their order. */
+    /** Validates the requested weights, and returns them by destination in the order of the list. */
     static Map<Destination, Integer> wanted(VirtualHost vhost, List<Command.Weight> weights) {
         Map<Destination, Integer> wanted = new LinkedHashMap<>();
         for (Command.Weight weight : weights) {

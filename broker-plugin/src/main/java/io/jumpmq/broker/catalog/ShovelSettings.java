@@ -61,7 +61,8 @@ public record ShovelSettings(Source source, Target target, AckMode ackMode, int 
             OptionalLong deleteAfterCount) {}
 
     /**
-     * Where messages go. Without a queue, a message keeps its exchange and its routing key unless the end names others.
+     * Where messages go. If the destination is not a queue, a message keeps its exchange and its routing key unless
+     * {@code end} names others.
      *
      * @param properties those that are not null replace the message's own
      */
@@ -95,7 +96,8 @@ public record ShovelSettings(Source source, Target target, AckMode ackMode, int 
     }
 
     /**
-     * Whether a message that no queue takes is discarded. If a destination queue is missing, the shovel fails instead.
+     * Whether the shovel discards a message that is routed to no queue. It does so only if the ack mode is not {@code
+     * on-confirm} and the destination is not a queue; a missing destination queue makes the shovel fail.
      */
     public boolean mayDiscard() {
         return ackMode != AckMode.ON_CONFIRM && target.end().queue() == null;

@@ -23,7 +23,8 @@ public final class SiteIds {
 
     /**
      * As {@link #in(Iterable)}, but leaves out the replicas of other nodes. A queue's initial replicas all have the
-     * same id, so with them a node could not tell that its own replica was dropped.
+     * same id. If the other nodes' replicas were included, that id would still seem to be in use after this node's
+     * replica was dropped.
      *
      * @param node null to keep the replicas of all nodes
      */

@@ -103,12 +103,15 @@ public final class VirtualHost {
         return tracedBy;
     }
 
-    /** The id sources of all its queues that deduplicate. */
+    /** The headers or properties from which this virtual host's deduplicating queues read message ids. */
     public Set<IdSource> idSources() {
         return idSources;
     }
 
-    /** Records that a queue has taken (1) or dropped (-1) these settings. */
+    /**
+     * Updates the counts behind {@link #idSources}. {@code change} is 1 when a queue starts to use these settings, and
+     * -1 when it stops.
+     */
     void countIdSource(QueueSettings settings, int change) {
         if (settings.deduplication().isEnabled()) {
             queuesByIdSource.merge(
@@ -208,7 +211,7 @@ public final class VirtualHost {
         return names((kind, missing) -> new Gone(kind == DestinationKind.QUEUE, missing));
     }
 
-    /** Adapts a codec to the interface through which routers encode destinations. */
+    /** Adapts a codec to the interface through which exchange types encode the destinations in their stored state. */
     static DestinationNames written(DestinationCodec<Destination> names) {
         return new DestinationNames() {
             @Override
@@ -362,8 +365,8 @@ public final class VirtualHost {
         }
 
         /**
-         * The {@linkplain QueueRecord#epoch queue epoch} to send with the last message to a queue that an ordered ring
-         * chose.
+         * The {@linkplain QueueRecord#epoch queue epoch} that the last message must carry to a queue that an ordered
+         * ring chose. The queue uses it to detect an outdated route.
          */
         public long epochOf(QueueRecord queue) {
             return retirements == null ? queue.epoch() : retirements.routeEpoch(queue);
@@ -428,9 +431,9 @@ public final class VirtualHost {
     }
 
     /**
-     * Whether a ring has routed the message to a retiring queue. Such a route is treated like that of an ordered ring,
-     * even if the ring is not ordered, because the queue refuses the publishes that arrive while its former keys are
-     * being switched to their new queues.
+     * Whether a ring has routed the message to a retiring queue. Such a queue refuses the publishes that arrive while
+     * its former keys are being switched to their new queues, and they must be routed again in order. The route is
+     * therefore treated like that of an ordered ring, even if this ring is not ordered.
      */
     private boolean isDetour(ExchangeRecord exchange, @Nullable Destination destination) {
         return destination instanceof QueueRecord queue && retirements.of(queue) != null && exchange.hasRing();

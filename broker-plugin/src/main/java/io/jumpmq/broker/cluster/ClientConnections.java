@@ -2,7 +2,7 @@ package io.jumpmq.broker.cluster;
 
 import io.jumpmq.broker.node.ConnectionId;
 
-/** The client connections of this node, as the cluster needs them. Any thread. */
+/** Lets the cluster's code check and close this node's client connections. Any thread may call it. */
 public interface ClientConnections {
     /** Whether its socket is still open. */
     boolean isOpen(ConnectionId connection);

@@ -3,9 +3,9 @@ package io.jumpmq.broker.cluster;
 /**
  * A router as operators see it.
  *
- * @param address its cluster port, as HOST:PORT
- * @param appliedIndex the entry of the cluster's log that it has last reported; 0 if no node has a report
- * @param lag how many entries it lacks
+ * @param address the host and port on which nodes reach it, as HOST:PORT
+ * @param appliedIndex the last entry of the catalog's log that it has reported as applied; 0 if no node has a report
+ * @param lag how many entries of that log it has yet to apply
  */
 public record RouterState(
         String name, Health health, String region, String version, String address, long appliedIndex, long lag) {

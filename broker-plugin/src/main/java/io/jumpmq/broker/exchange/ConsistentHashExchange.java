@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConsistentHashExchange implements ExchangeType {
     public static final String NAME = "x-consistent-hash";
 
-    /** All arguments that this type reads. {@code EffectsTest} requires a test of the effect of each. */
+    /** All arguments that this type reads. {@code EffectsTest} fails unless each has a test that shows its effect. */
     public static final List<String> ARGUMENTS =
             List.of("hash-header", "x-hash-on", "hash-property", "hash-algorithm", "x-algorithm");
 
@@ -367,8 +367,8 @@ public final class ConsistentHashExchange implements ExchangeType {
         }
 
         /**
-         * Returns the destination of a hash: a retiring queue whose detour covers it, or else the ring's choice; null
-         * if there is none.
+         * Returns the destination of a hash: the retiring queue that owned the hash's bucket, if its {@link Detour}
+         * still exists, or else the ring's choice; null if there is none.
          *
          * @param afterEpoch only the detours that began after this ring epoch count
          */
@@ -394,7 +394,7 @@ public final class ConsistentHashExchange implements ExchangeType {
             return algorithm.hash(key);
         }
 
-        /** Formats a text as Erlang prints a binary. */
+        /** Formats a text as Erlang prints a binary, for error texts that must match RabbitMQ's. */
         private static String erlang(String text) {
             return text.isEmpty() ? "<<>>" : "<<\"" + text + "\">>";
         }

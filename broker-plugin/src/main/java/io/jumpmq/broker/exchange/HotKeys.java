@@ -26,7 +26,7 @@ public final class HotKeys {
     private final long fadeAt;
     private long sampled;
 
-    /** The counter value that the most recently evicted keys had. */
+    /** The count that the most recently evicted keys had. */
     private long evicted;
 
     /**
@@ -55,7 +55,7 @@ public final class HotKeys {
         this(1 << 16);
     }
 
-    /** Creates a sketch that halves its counts whenever they add up to {@code fadeAt}. */
+    /** Creates an instance that halves all counts whenever they add up to {@code fadeAt}. */
     public HotKeys(long fadeAt) {
         this.fadeAt = fadeAt;
     }
@@ -66,8 +66,8 @@ public final class HotKeys {
     }
 
     /**
-     * Counts a message's key. The routing hash is passed too, because it cannot be derived from a long, typed or
-     * missing key.
+     * Counts a message's key. The hash by which the ring routed the message is passed too, because the key's bytes do
+     * not determine it if the key is truncated, is not a string, or is missing.
      */
     public synchronized void see(byte[] bytes, long hash) {
         see(bytes, hash, 1);

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stored state of an exchange whose type comes from a plugin: the last snapshot of its {@link Router}, and the
- * binding changes that happened while the plugin was missing. Replaying both gives the state that it would have if the
- * plugin had always been installed.
+ * binding changes that happened while the plugin was missing. Replaying both gives the state that the exchange would
+ * have if the plugin had always been installed.
  *
- * @param state null for a new exchange
+ * @param state the snapshot; null for a new exchange
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record KeptState(byte @Nullable [] state, List<Step> since) {
@@ -25,7 +25,7 @@ record KeptState(byte @Nullable [] state, List<Step> since) {
     /** A binding was added or removed. */
     record Step(boolean added, BindingRecord binding) {}
 
-    /** Restores this state in a new router. */
+    /** Restores this state in a newly created {@link Router}. */
     void replay(Router router, DestinationNames names) {
         if (state != null) {
             router.restore(state.clone(), names);

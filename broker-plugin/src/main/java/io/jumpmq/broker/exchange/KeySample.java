@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.stream.LongStream;
 
 /**
- * A bounded, uniform sample of the hashes of the distinct keys that a ring has seen. It keeps the hashes whose mark, a
- * second hash, is below a bound that falls as more keys arrive (bottom-k sampling: Cohen and Kaplan, 2007). A key's
- * frequency has no effect. Thread-safe.
+ * A bounded, uniform sample of the hashes of the distinct keys that a ring has seen. Each key's hash is hashed once
+ * more, and the result is called its <i>mark</i>. The sample keeps the hashes whose marks are below a bound, which
+ * falls as more keys arrive (bottom-k sampling: Cohen and Kaplan, 2007). A key's frequency has no effect. Thread-safe.
  */
 public final class KeySample {
     /** The most keys that are kept. */

@@ -33,7 +33,9 @@ public record KeySource(@Nullable String header, @Nullable String property) {
         };
     }
 
-    /** Hashes a key of any type. Those of a type that has no hash count as missing. */
+    /**
+     * Hashes a key of any type. A key of a type that cannot be hashed, such as a table, gets the hash of a missing key.
+     */
     public static long hash(HashAlgorithm algorithm, @Nullable Object value) {
         if (value instanceof String text) {
             return algorithm.hash(text.getBytes(UTF_8));

@@ -59,8 +59,8 @@ final class OneBindingRouter implements Router {
     }
 
     /**
-     * Ignores the snapshot, which can only come from a removed plugin of the same name. This router needs only its
-     * bindings.
+     * Ignores the snapshot, which can only come from a removed plugin that provided an exchange type of the same name.
+     * This class has no state apart from its bindings.
      */
     @Override
     public void restore(byte[] snapshot, DestinationNames names) {}

@@ -15,8 +15,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps an exchange type of a plugin. Its errors name the plugin, and an error during routing fails only that message.
- * Its state is wrapped in a {@link KeptState}, so that it survives while the plugin is missing.
+ * Wraps an exchange type that a plugin provides. The wrapper adds the plugin's name to the type's errors, and makes an
+ * error during routing fail only that message. It stores each exchange's state as a {@link KeptState}, so that the
+ * state survives while the plugin is missing.
  */
 public final class PluginExchange implements ExchangeType {
     private final ExchangeType type;

@@ -28,7 +28,7 @@ public final class RingMember {
         this.current = destination;
     }
 
-    /** A member of an earlier state of a ring. */
+    /** Creates a member that has already left the ring, for an earlier state in the ring's history. */
     static RingMember former(Destination destination) {
         RingMember member = new RingMember(destination);
         member.leave();

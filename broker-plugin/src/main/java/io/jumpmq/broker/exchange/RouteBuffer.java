@@ -72,7 +72,7 @@ public final class RouteBuffer<D> implements Consumer<D> {
         return size;
     }
 
-    @SuppressWarnings("unchecked") // Only add puts anything in.
+    @SuppressWarnings("unchecked") // Only add() stores elements, and it takes a D.
     public D get(int index) {
         return (D) found[index];
     }

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * A {@link HotKeys} counter that all loops feed. Each loop buffers its samples, and takes the shared lock only once per
- * {@value #BATCH} samples, or 2,048 messages. A separate counter per loop would not work, because the old counts of an
- * idle loop would never fade.
+ * A {@link HotKeys} instance that all event loops feed. Each loop buffers its sampled keys, and takes the shared lock
+ * only once per {@value #BATCH} samples, which is about once per 2,048 messages. A separate instance per loop would not
+ * work, because the old counts of an idle loop would never fade.
  */
 final class SharedHotKeys {
     private static final int BATCH = 64;
@@ -16,7 +16,7 @@ final class SharedHotKeys {
 
     /**
      * The sample buffers of all loops. Each is guarded by its own lock, which is taken before the lock of the shared
-     * sketch.
+     * {@link HotKeys}.
      */
     private final List<List<HotKeys.Key>> buffers = new CopyOnWriteArrayList<>();
 
@@ -45,7 +45,7 @@ final class SharedHotKeys {
         }
     }
 
-    /** Returns the shared sketch after adding all buffered samples to it. Any thread may call it. */
+    /** Returns the shared {@link HotKeys} after adding all buffered samples to it. Any thread may call it. */
     HotKeys current() {
         buffers.forEach(this::merge);
         return keys;

@@ -20,8 +20,8 @@ public final class Coalescing {
     private static final double GAIN = 1.5;
 
     /**
-     * The share of the throughput without pauses that must remain. Rates vary anyway, so a drop of a tenth does not
-     * count as a loss.
+     * Pauses must keep at least this share of the throughput that was measured without them. Rates vary anyway, so a
+     * drop of a tenth does not count as a loss.
      */
     private static final double MIN_RATE = 0.9;
 
@@ -32,8 +32,8 @@ public final class Coalescing {
     private static final int MAX_WINDOWS_BETWEEN_TRIALS = 256;
 
     /**
-     * A read that combines this many separate reads counts as a full batch, however small they are, because the cost of
-     * a round does not depend on its size.
+     * A read counts as a full batch if, without pauses, its data would have taken this many reads. That holds however
+     * little data it is, because the cost of a round hardly depends on its size.
      */
     private static final int FULL_FINDS = 16;
 
@@ -59,7 +59,7 @@ public final class Coalescing {
     /** The number of reads that this window would have needed without pauses. */
     private double plainFinds;
 
-    /** The number of the last window without pauses. */
+    /** Windows without pauses are numbered, and this is the number of the latest. */
     private int plainWindow;
 
     private double plainPerNano;
@@ -164,10 +164,10 @@ public final class Coalescing {
     }
 
     /**
-     * Doubles or halves the pause after a measurement. A light stream keeps the shortest pause, and so its low latency,
-     * because even the longest pause would not collect half a batch.
+     * Doubles or halves the pause after a window with pauses. Under a load so light that even the longest pause would
+     * not collect half a batch, the pause stays at its minimum, which keeps the latency low.
      *
-     * @param fill the part of a full batch that one read gets with the current pause
+     * @param fill the fraction of a full batch that one read gets with the current pause
      */
     private void adjustPause(boolean pays, double fill) {
         if (!pays) {

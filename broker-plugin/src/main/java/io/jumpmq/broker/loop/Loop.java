@@ -38,8 +38,8 @@ public final class Loop {
     private final int index;
     private final LoopThread thread;
     /**
-     * This variant avoids Unsafe, about which newer Java versions warn. With one operation per batch, it is not
-     * measurably slower.
+     * This JCTools queue avoids Unsafe, about which newer Java versions warn. With one operation per batch, it is not
+     * measurably slower than the one that uses Unsafe.
      */
     private final MpscUnboundedAtomicArrayQueue<Batch> mailbox = new MpscUnboundedAtomicArrayQueue<>(MAILBOX_CHUNK);
 
@@ -100,8 +100,8 @@ public final class Loop {
     }
 
     /**
-     * Work that cannot be split into turns calls this between its steps. In a long turn, it advances {@link #nowMillis}
-     * and runs the action of {@link #duringLongTurns}.
+     * Call this between the steps of long work that cannot be split into turns. If the turn has become long, it
+     * advances {@link #nowMillis} and runs the action of {@link #duringLongTurns}.
      */
     public void noteProgress() {
         long sinceMillis = nowMillis();

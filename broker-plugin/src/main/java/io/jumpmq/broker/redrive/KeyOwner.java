@@ -20,17 +20,24 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the queue to which a dead letter should return, given that a ring may have moved its key since it died. The
- * queue in which it died is called the <i>origin</i> here, and the result the key's <i>owner</i>. The owner is the
- * origin itself if the message is still routed there. Otherwise the rings' histories show which ring on the route led
- * there last, and that ring's current destination for the key is the owner. Other rings on the route serve other
- * subscribers, and are ignored. Any thread may use it.
+ * Finds the queue to which a dead letter should return, given that a ring may have moved its key since it died. In this
+ * class, the <i>origin</i> is the queue in which the message died, and the key's <i>owner</i> is the queue to which it
+ * should return.
+ *
+ * <p>The owner is the origin itself if the message would still be routed there. Otherwise the histories of the rings on
+ * the message's route show which of them last sent the key to the origin, and that ring's current destination for the
+ * key is the owner. Other rings on the route serve other subscribers, and are ignored. Any thread may use it.
  */
 final class KeyOwner {
-    /** The time value for a ring that has never led to the origin, as far as is known. */
+    /**
+     * The {@code untilMillis} of a {@link Past} if the ring has never sent the key to the origin, as far as is known.
+     */
     private static final long NEVER = -1;
 
-    /** The time value for a ring that may have led to the origin before its history begins. */
+    /**
+     * The {@code untilMillis} of a {@link Past} if the ring may have sent the key to the origin before its oldest
+     * history entry.
+     */
     private static final long BEFORE_HISTORY = 0;
 
     /**
@@ -48,7 +55,10 @@ final class KeyOwner {
     /** The queues and rings that the message reaches from an exchange, by the current bindings. */
     private record Route(Set<String> queues, List<ConsistentHashRouter> rings) {}
 
-    /** A destination to which a ring sent the key until this time, and from which the message reached the origin. */
+    /**
+     * A ring's former route to the origin: until {@code untilMillis}, the ring sent the key to {@code destination},
+     * which is the origin or led to it.
+     */
     private record Past(ConsistentHashRouter ring, @Nullable Destination destination, long untilMillis) {}
 
     private final VirtualHost vhost;
@@ -97,8 +107,8 @@ final class KeyOwner {
     }
 
     /**
-     * The queues to which a ring now routes the key, except those that already got their own copy together with the
-     * origin.
+     * The queues to which a ring now routes the key. Queues that the ring's former destination also fed are left out,
+     * because they got their own copy of the message when the origin did.
      */
     private Set<String> successors(Past past) {
         Set<String> queues = new TreeSet<>(routeFrom(choice(past.ring, past.ring.state())).queues);
@@ -138,8 +148,8 @@ final class KeyOwner {
     }
 
     /**
-     * Whether the ring may have led to the origin before its history begins. That is assumed if the message was
-     * published to this ring, or one of the ring's destinations is the origin or led to it.
+     * Whether the ring may have sent the key to the origin before its oldest history entry. That is assumed if the
+     * message was published to this ring, or one of the ring's destinations is the origin or led to it.
      */
     private boolean mayHaveForgotten(ConsistentHashRouter ring) {
         ExchangeRecord first = vhost.exchange(message.exchange());

@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code x-retire-after}: once a queue that this node leads has had no consumer for that long, it is
- * retired, that is, removed from its ring and emptied into the other queues. Only the time in which another queue of
- * the ring has a consumer counts, so the first consumer that returns after an outage does not retire all other queues.
- * The node has one timer, and only while a ring has the setting. It runs on one event loop.
+ * retired, that is, removed from its ring and emptied into the other queues. The time counts only while another queue
+ * of the ring has a consumer. Otherwise, after an outage of all consumers, the first one to return would cause all
+ * other queues to be retired. The node polls with one timer, and only while a ring has the setting. This class runs on
+ * one event loop.
  */
 public final class AbandonedQueues {
     /** The user name that a ring's history shows for these retirements. */
@@ -32,7 +33,7 @@ public final class AbandonedQueues {
 
     private static final long POLL_MILLIS = 1_000;
 
-    /** How many queues of other nodes one poll asks for their consumers. */
+    /** The most queues on other nodes that one poll asks whether they have consumers. */
     private static final int MAX_PROBES = 32;
 
     /**

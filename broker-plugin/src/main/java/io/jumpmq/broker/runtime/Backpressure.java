@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** A node's flow control: its resource alarms, and each loop's credit with queues. Any thread. */
+/**
+ * A node's flow control: its resource alarms, and the credit that each event loop has for publishing to queues. Any
+ * thread may call it.
+ */
 public final class Backpressure {
     private final MemoryBudget memory;
     private final MessageStore store;
@@ -72,8 +75,8 @@ public final class Backpressure {
     }
 
     /**
-     * Returns the alarm that forbids publishing to these queues, or empty. This node's own state, {@code here}, counts
-     * only for local queues and for a message that has no queue.
+     * Returns the alarm that forbids publishing to these queues, or empty. {@code here} is this node's own congestion.
+     * It counts only for queues on this node, and for a message that is routed to no queue.
      */
     public static String alarmFor(QueuePort[] queues, Congestion here) {
         for (QueuePort queue : queues) {

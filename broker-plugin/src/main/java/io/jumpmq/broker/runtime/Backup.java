@@ -8,7 +8,7 @@ import java.util.List;
  * closed.
  */
 public interface Backup {
-    /** The size of a part, except the last one of a file. */
+    /** Files are read in parts of this size; a file's last part may be shorter. */
     int PART_BYTES = 1 << 20;
 
     /** A file, named by its path within the directory. */

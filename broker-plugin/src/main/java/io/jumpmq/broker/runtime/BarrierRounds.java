@@ -7,21 +7,22 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Tells this node's queues that an ordered ring has taken keys from them. It batches these notices into <i>rounds</i>
- * with pauses between them, because every bind takes keys from all queues of its ring.
+ * Notifies this node's queues that an ordered ring has taken keys from them. Every bind takes keys from all queues of
+ * its ring, so the notices are sent in batches, called <i>rounds</i> here, with pauses between them.
  *
- * <p>A notified queue sets a <i>barrier</i>, which records the position at which its messages from before the change
- * end, and later reports to the catalog that it has settled them. In a burst of binds, it needs only one barrier and
- * one report for each round. A late notice only lengthens a ring wait, and a queue sets its barrier at once when a
- * message arrives that was routed by the newer ring. This class runs on the catalog's loop.
+ * <p>A notified queue sets a <i>barrier</i>: it records the position at which its messages from before the change end.
+ * It later reports to the catalog that it has settled those messages. In a burst of binds, a queue thus needs only one
+ * barrier and one report per round. Delaying a notice is safe: it only lengthens a ring wait, and a queue sets its
+ * barrier without a notice when a message arrives that was routed by the newer ring. This class runs on the catalog's
+ * loop.
  */
 final class BarrierRounds {
-    /** The pause after a round lasts up to this long for each queue in that round. */
+    /** The pause after a round is this long for each queue that the round notified, up to {@link #MAX_PAUSE_MILLIS}. */
     private static final long MILLIS_PER_QUEUE = 20;
 
     private static final long MAX_PAUSE_MILLIS = 4_000;
 
-    /** A burst is over, and the pause ends, when no ring has changed for the pause divided by this. */
+    /** A burst is over, and the pause ends early, when no ring has changed for {@code pauseMillis / QUIET_PARTS}. */
     private static final long QUIET_PARTS = 16;
 
     /**

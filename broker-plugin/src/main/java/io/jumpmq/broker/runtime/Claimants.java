@@ -6,9 +6,10 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Lists the nodes and routers that a queue's leader must wait for before it redelivers unsettled messages, because
- * their consumers may still hold them. These are all that have not failed. The catalog records the failure of a cluster
- * node; a router has failed when its lanes have closed. Any thread may call it.
+ * Lists the nodes and routers whose consumers may still hold a queue's unsettled deliveries. The queue's leader must
+ * wait for their resumptions before it redelivers those messages. The list has all nodes and routers that have not
+ * failed. A cluster node has failed when the catalog records it as down, and a router when its lanes have closed. Any
+ * thread may call it.
  */
 public final class Claimants {
     /** How long a leader waits for a resumption before it requests one, and between its requests. */
@@ -18,8 +19,8 @@ public final class Claimants {
 
     /**
      * Returns the cluster nodes that have started, plus the {@code visitors} (the nodes and routers with open lanes to
-     * this node), minus the nodes that the catalog records as down. Lanes alone are no guide for a cluster node: they
-     * open some time after its start, and seem open after it has lost power.
+     * this node), minus the nodes that the catalog records as down. Lanes alone do not show whether a cluster node
+     * runs: they open only some time after its start, and still seem open after it has lost power.
      */
     public static Set<NodeId> of(Catalog catalog, Set<NodeId> visitors) {
         Set<NodeId> nodes = new HashSet<>(visitors);

@@ -12,9 +12,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Times out the {@linkplain RingWait ring waits} for unreachable queues. While a queue of this node waits, the node
- * probes every queue of that virtual host that has lost keys. It probes all of them because the awaited queue may be
- * down or deleted while it is itself waiting for any of the others. It runs on one event loop.
+ * Times out the {@linkplain RingWait ring waits} for unreachable queues. While a queue of this node is held by a ring
+ * wait, the node checks that every queue of that virtual host which has lost keys still answers. Checking only the
+ * awaited queue is not enough: that queue may itself be waiting for any of the others, and cannot check them if it is
+ * down or deleted. This class runs on one event loop.
  */
 public final class DrainProbes {
     private static final long POLL_MILLIS = 100;

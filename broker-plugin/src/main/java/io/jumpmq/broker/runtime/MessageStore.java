@@ -102,8 +102,8 @@ public interface MessageStore {
 
     /**
      * Returns the state of a queue that the store recovered at startup; empty once the queue has been deleted. If the
-     * settings require message priorities that the index lacks, this reads the messages, which for a priority queue
-     * means all of them.
+     * queue's settings need the messages' priorities and the store's index does not have them, this reads the messages
+     * from disk, which for a priority queue means all of them.
      */
     LogListener.Recovered recovered(long queue, QueueSettings settings);
 

@@ -53,8 +53,8 @@ public final class PauseWarnings {
     }
 
     /**
-     * Checks the pauses that a queue's new leader has recovered, since their keys may have moved while no leader could
-     * report it. Any loop may call it.
+     * Checks the paused keys that a queue's new leader has recovered from its log, since a ring may have moved them
+     * while the queue had no leader to warn of it. Any loop may call it.
      */
     public void recovered(Loop from, QueueRecord queue) {
         from.send(loop, this::lookBack, queue);
@@ -118,7 +118,8 @@ public final class PauseWarnings {
         long epoch = ring.router.state().epoch();
         leader.keys().paused(loop, reply -> {
             if (reply instanceof QueueReply.Answered<List<byte[]>> paused) {
-                // All keys whose hash is unknown are equal here, so they are checked only once.
+                // Cache the answers. Keys whose ring hash is unknown all give the same RingKey, and so are checked
+                // once.
                 Map<RingKey, Boolean> answers = new LinkedHashMap<>();
                 long count = paused.value().stream()
                         .map(key -> RingKey.of(ring.router, queue, entrances, key))

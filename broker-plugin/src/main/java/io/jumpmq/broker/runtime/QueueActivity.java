@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  * far behind must visit all queues. Any thread may use it.
  */
 public final class QueueActivity {
-    /** The entry of a queue that has none yet. */
+    /** The {@code lastEntry} for a queue's first call of {@link #note}. */
     public static final long NO_ENTRY = -1;
 
     static final int CAPACITY = 16_384;
@@ -25,8 +25,8 @@ public final class QueueActivity {
     private volatile long unread;
 
     /**
-     * Records that a queue has worked, and returns the number of its entry in the journal. Between two reads, only a
-     * queue's first call takes a lock.
+     * Records that a queue has been active, and returns the number of its entry in the journal. A queue whose last
+     * entry is still unread needs no new one, so only its first call after each read takes a lock.
      *
      * @param lastEntry what the queue's previous call returned
      */
@@ -43,7 +43,7 @@ public final class QueueActivity {
         return new Reader();
     }
 
-    /** One task's place in the journal. */
+    /** The read position of one periodic task in the journal. */
     public final class Reader {
         // Where the journal ended at the last two reads.
         private long beforeLast = Long.MIN_VALUE;

@@ -18,7 +18,7 @@ public interface QueuePlacement {
     /** Passes the node's services. It is called once, before any queue is placed. */
     default void attach(QueueContext node) {}
 
-    /** Places a new queue, and returns the port through which this node reaches it until it is deleted. */
+    /** Places a new queue, and returns the {@link QueuePort} through which this node reaches it until it is deleted. */
     default QueuePort place(QueueRecord queue, QueueRegistry here) {
         return here.run(queue);
     }
@@ -49,7 +49,7 @@ public interface QueuePlacement {
         return 0;
     }
 
-    /** The counters of dropped messages, which the broker shares with this placement. It is called once. */
+    /** Returns the counters of dropped messages, which both the broker and this object update. It is called once. */
     default DropCounters drops() {
         return new DropCounters();
     }
@@ -63,26 +63,30 @@ public interface QueuePlacement {
      * Asks another node's loops to register their consumers and deliveries again with a queue's leader on this node,
      * unless they have done so. Any thread may call it.
      *
-     * @return false for a router without a lane, which cannot get the request and may never register
+     * @return false if {@code node} is a router that has no lane to this node. It cannot get the request, and may never
+     *     register
      */
     default boolean requestResumption(NodeId node, QueueRecord queue) {
         return false;
     }
 
-    /** The state of this node's publishes to the queues of another node. Any thread may call it. */
+    /**
+     * How far this node's publishes to the queues of another node are from being received and flushed there. Any thread
+     * may call it.
+     */
     default LinkFigures link(NodeId leaderNode) {
         return LinkFigures.NONE;
     }
 
     /**
-     * Describes this node's broken link to a node whose queues other nodes can still reach; empty if there is none. Any
-     * thread may call it.
+     * Describes a partial partition: this node's link to another node is broken, although other nodes can still reach
+     * that node's queues. Empty if there is none. Any thread may call it.
      */
     default String cutLink() {
         return "";
     }
 
-    /** Sends a direct reply to the node of its address, if that node is reachable. Call it on {@code from}. */
+    /** Sends a direct reply-to message to the requester's node, if that node is reachable. Call it on {@code from}. */
     default void reply(Loop from, NodeId node, Message reply) {}
 
     /**

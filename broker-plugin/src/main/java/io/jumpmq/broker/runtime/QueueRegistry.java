@@ -75,7 +75,8 @@ public final class QueueRegistry {
                 .toList();
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
         this.rounds = new BarrierRounds(context);
-        // The placeholder broker of a stopped node has only the catalog's loop, and no queue that could wait.
+        // A stopped node keeps an empty broker for logins (Broker.dormant). It has no event loops and no queues, so the
+        // catalog's loop is used instead.
         this.probes = new DrainProbes(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.abandoned = new AbandonedQueues(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.pauses = new PauseWarnings(context);
@@ -84,7 +85,7 @@ public final class QueueRegistry {
 
     // Catalog changes, on the catalog's loop.
 
-    /** Returns the port of a new queue. */
+    /** Places a new queue, and returns the {@link QueuePort} through which this node reaches it. */
     public QueuePort declared(QueueRecord queue) {
         QueuePort port = placement.place(queue, this);
         // Set this last, so that a thread that reads the new id also finds the queue.
@@ -98,7 +99,7 @@ public final class QueueRegistry {
         newestQueue = Math.max(newestQueue, queue.site().id());
     }
 
-    /** A queue has a new epoch, or one of its ring waits has ended. */
+    /** An ordered ring has moved keys to or from a queue, or one of the queue's ring waits has ended. */
     public void ringWaitsChanged(QueueRecord queue) {
         RunningQueue leader = local.get(queue.site().id());
         if (leader != null) {
@@ -140,7 +141,7 @@ public final class QueueRegistry {
         context.backpressure().deleted(queue.port());
     }
 
-    /** Runs a queue without replicas here, directly on the store's log. */
+    /** Starts an unreplicated queue on this node. It writes directly to its log in the message store. */
     public QueueLeader run(QueueRecord queue) {
         long storeId = queue.site().id();
         Loop loop = loopOf(queue);
@@ -150,7 +151,10 @@ public final class QueueRegistry {
         return register(storeId, leader);
     }
 
-    /** Discards a deleted queue's port, and its messages if it runs here. */
+    /**
+     * Unregisters a deleted queue and tells its {@link QueuePort}. If the queue runs on this node, it drops its
+     * messages.
+     */
     void discard(QueueRecord queue) {
         remove(queue.site().id());
         queue.port().deleted(context.commands().loop());
@@ -163,7 +167,10 @@ public final class QueueRegistry {
         return context.loops().get((int) (queue.id() % context.loops().size()));
     }
 
-    /** Creates and registers a queue's leader. The caller starts it, and passes the log's callbacks on to it. */
+    /**
+     * Creates and registers a queue's leader. The caller must start the leader, and forward the callbacks of {@code
+     * log} to it.
+     */
     public QueueLeader lead(QueueRecord queue, long storeId, MessageLog log) {
         return register(storeId, leaders.create(context, queue, storeId, loopOf(queue), listener -> log));
     }
@@ -269,7 +276,7 @@ public final class QueueRegistry {
         return reviewed;
     }
 
-    /** Pages out what the queues can, under memory pressure. */
+    /** Makes all local queues page out as many messages as they can, because memory is short. */
     public void pageOut() {
         local.values().forEach(RunningQueue::pageOut);
     }
@@ -277,7 +284,8 @@ public final class QueueRegistry {
     /**
      * Stops all queues from sending dead letters and delayed messages, because the node is shutting down.
      *
-     * @return completed when those in flight are answered; the next start would send an unanswered one again
+     * @return completed when the target queues have answered those in flight. One that is left unanswered would be sent
+     *     again after the restart, as a duplicate
      */
     public CompletableFuture<?> stopForwarding() {
         isForwarding = false;
@@ -289,10 +297,11 @@ public final class QueueRegistry {
     }
 
     /**
-     * Makes the queues that no other node will take over refuse publishes that need a confirm, because the node is
-     * shutting down.
+     * Prepares for this node's shutdown: the queues that no other node will take over refuse further publishes that
+     * need a confirm.
      *
-     * @return completed when all earlier ones are confirmed; another node would send an unconfirmed one again
+     * @return completed when all earlier publishes are confirmed. One that is left unconfirmed would be resent by the
+     *     publisher's node, as a duplicate
      */
     public CompletableFuture<?> stopConfirming() {
         return awaitEach(RunningQueue::stopConfirming);
@@ -339,8 +348,8 @@ public final class QueueRegistry {
     }
 
     /**
-     * The reason that queues are given for the consumers of a channel that closes now. It decides whether auto-delete
-     * queues are deleted.
+     * The reason to give queues when a channel's consumers are removed now: the client has left, or this node has
+     * disconnected it. The reason decides whether auto-delete queues are deleted.
      */
     public ConsumerExit consumerExit() {
         return consumerExit;
@@ -356,7 +365,7 @@ public final class QueueRegistry {
         return defaultDeliveryLimit;
     }
 
-    /** Sets the receiver of what queues report. It is called on their loops. */
+    /** Sets the receiver of the events that queues report. The receiver is called on the queues' loops. */
     public void reportTo(BiConsumer<QueueRecord, QueueEvent> receiver) {
         events = receiver;
     }

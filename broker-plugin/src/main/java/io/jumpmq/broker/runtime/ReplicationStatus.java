@@ -30,7 +30,7 @@ public interface ReplicationStatus {
     enum State {
         /** The leader cannot reach it, or it has not answered yet. */
         DISCONNECTED,
-        /** The leader compares it with its own replica, and sends what it lacks. */
+        /** The leader compares the follower's log with its own, and sends what the follower lacks. */
         CATCHING_UP,
         /** It receives each new record at once. */
         FOLLOWING

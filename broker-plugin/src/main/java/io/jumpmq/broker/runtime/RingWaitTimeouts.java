@@ -18,16 +18,17 @@ import java.util.function.Consumer;
 
 /**
  * Measures the timeouts of {@linkplain RingWait ring waits}, and proposes the catalog commands that end them. Each
- * component that polls ring waits has its own instance, which runs on its loop.
+ * component that polls ring waits has its own instance, which runs on that component's loop.
  *
- * <p>Waits form a chain when an awaited queue is itself waiting for another, and their timeouts do not add up. The
- * first timeout ends only the waits for the stuck queue, so that the healthy queues behind it can still keep order.
- * Each of these gets a quarter of the timeout to settle its first message, and a second timeout ends the rest of the
- * chain.
+ * <p>Waits form a chain when an awaited queue is itself waiting for another. A chain does not take one full timeout per
+ * link. The first timeout ends only the waits for the stuck queue, so that the healthy queues that waited for it can
+ * still keep order. Each of those queues then gets a quarter of the timeout to settle its first message. If one of them
+ * times out too, all remaining waits of the chain end at once.
  */
 public final class RingWaitTimeouts {
     /**
-     * The most that one interval between polls adds to the clock. A longer interval means that this node was paused.
+     * The most that the interval between two polls adds to {@link #clock}. A longer interval means that this process
+     * was paused, which must not make a wait time out.
      */
     private static final long PAUSE_MILLIS = 1_000;
 
@@ -58,8 +59,8 @@ public final class RingWaitTimeouts {
     }
 
     /**
-     * Advances the clock at the start of a poll. The time since the last poll is added only if the watcher has been
-     * polling and the catalog is reachable.
+     * Advances the clock at the start of a poll. The time since the last poll is added only if the caller has been
+     * polling without a break, and this node is not cut off from its cluster.
      */
     public void advance(boolean wasPolling) {
         boolean counts = wasPolling && !context.commands().isCutOff();
@@ -78,8 +79,8 @@ public final class RingWaitTimeouts {
     }
 
     /**
-     * Ends a queue's oldest wait if it is overdue. The queue's following waits on the same ring end with it, unless
-     * they depend on another queue's wait.
+     * Ends the oldest wait for the queue {@code losing} if it is overdue. The later waits for that queue on the same
+     * ring end with it, unless the queue is itself held back by an earlier wait for another queue.
      */
     public void check(VirtualHost vhost, QueueRecord losing, RingWait first, Obstacle obstacle, long since) {
         long timeout = timeoutMillis(vhost, first);

@@ -51,7 +51,7 @@ public interface RunningQueue extends QueueLeader {
      */
     boolean reviewConsumers();
 
-    /** Changes whenever a consumer subscribes. */
+    /** A number that changes whenever a consumer subscribes. */
     long subscriptions();
 
     /** See {@link QueueRegistry#pausedKeys}. */

@@ -14,7 +14,8 @@ public interface Endpoint {
     /** Creates endpoints. */
     interface Connector {
         /**
-         * Starts to log in and to declare the end's queue. The owner learns the outcome in a later call.
+         * Starts to log in and to declare the queue of this source or destination. The outcome is reported to {@code
+         * owner} later.
          *
          * @throws AmqpException if the URI cannot be used
          */
@@ -61,7 +62,8 @@ public interface Endpoint {
     /**
      * Creates the transfer's target. It is called at most once, on an open destination endpoint.
      *
-     * @param isCopy whether the messages come from the same cluster, whose deduplication may already know their ids
+     * @param isCopy whether source and destination are in the same cluster. Deduplication may then have seen the
+     *     messages' ids already, and must not discard them
      * @param prepare gives the message to publish, with its exchange
      */
     Transfer.Target target(boolean isCopy, Function<Delivery, Message> prepare);

@@ -100,7 +100,7 @@ final class LocalEndpoint implements Endpoint {
         return request.isSource() && request.end().queue() == null;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The owner learns the outcome.
+    @SuppressWarnings("FutureReturnValueIgnored") // The outcome is reported to Endpoint.Owner.
     void open(Authenticator authenticator) {
         logIn(authenticator)
                 .whenComplete((outcome, failure) -> loop.submit(
@@ -322,7 +322,8 @@ final class LocalEndpoint implements Endpoint {
     @Override
     public Transfer.Target target(boolean isCopy, Function<Delivery, Message> prepare) {
         Firehose firehose = new Firehose(broker, loop, vhost, request.shovel().toString(), 1, userName());
-        // The user_id of a message from this cluster was already checked when it was published.
+        // Check user_id only if the shovel sets it or the source may be another broker. That of a message from this
+        // cluster was already checked when it was published.
         boolean checksUserId = request.settings().target().properties().userId() != null
                 || !request.settings().source().end().uris().stream().allMatch(ShovelUri::isLocal);
         return new ExchangeTarget(firehose, pacing, isCopy, delivery -> {

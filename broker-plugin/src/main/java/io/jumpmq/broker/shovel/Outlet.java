@@ -48,7 +48,10 @@ final class Outlet implements Transfer.Target {
         opened.start(transfer);
     }
 
-    /** Fails the messages in flight, whose outcome is unknown, and blocks all others. */
+    /**
+     * Disconnects from the destination. Messages in flight fail, since their outcome is unknown, and further messages
+     * are blocked until a destination is attached again.
+     */
     void detach() {
         stop();
         while (!attempts.isEmpty()) {
@@ -102,7 +105,10 @@ final class Outlet implements Transfer.Target {
         }
     }
 
-    /** Passes on the first answer to a message. A destination that was detached may give a second one. */
+    /**
+     * One attempt to send a message. It passes on only the first answer, because a destination may still answer after
+     * {@link #detach} has failed the message.
+     */
     private final class Attempt implements Transfer.Answer {
         private Transfer.@Nullable Answer answer;
 

@@ -104,7 +104,7 @@ public final class Shovels implements ShovelWorkers {
     @SuppressWarnings("FutureReturnValueIgnored") // A node that never catches up runs no shovels.
     public void startAfter(CompletableFuture<?> caughtUp) {
         caughtUp.thenRun(() -> change(() -> {
-            review(); // Notes that the existing shovels may be running elsewhere.
+            review(); // Starts nothing yet, but marks all shovels as possibly running on other nodes.
             isStarted = true;
         }));
     }

@@ -144,7 +144,8 @@ final class Worker implements Transfer.Listener {
 
     private void opened(Side side, long backlog) {
         if (side.isSource && settings.source().deletesAfterQueueLength()) {
-            // Raise the goal if necessary: after a reconnect, messages may still be returning to the queue, or some may
+            // With src-delete-after=queue-length, the shovel must move the present backlog. A reconnect never lowers
+            // that goal, because messages may still be returning to the queue, but it may raise it, because some may
             // have to be sent twice.
             goal = Math.max(goal == Transfer.UNLIMITED ? 0 : goal, forwarded() + backlog);
         }
@@ -227,7 +228,7 @@ final class Worker implements Transfer.Listener {
             isEnding = true;
             after(STOP_MILLIS, outlet::detach);
             if (!target.isOpen) {
-                target.close(); // It may be reconnecting.
+                target.close(); // Abort a reconnect that may be in progress.
             }
             transfer.stop();
         }
@@ -255,7 +256,7 @@ final class Worker implements Transfer.Listener {
         }
     }
 
-    /** Deletes the shovel, which then stops this worker. */
+    /** Deletes the shovel from the catalog. That deletion stops this worker. */
     private void finish() {
         broker.commands().submit(loop, new Command.FinishShovel(shovel), "", false, outcome -> {
             if (outcome.failure() != null && !isStopping) {
@@ -296,8 +297,8 @@ final class Worker implements Transfer.Listener {
     }
 
     /**
-     * Refreshes the status periodically while the transfer holds messages, because messages that arrive while the
-     * transfer cannot send any more trigger no update.
+     * Refreshes the status periodically while the transfer holds messages. Otherwise the status would miss the messages
+     * that arrive from the source while the transfer cannot send any more.
      */
     private void refreshWhileBusy() {
         if (!isRefreshDue && held() > 0) {

@@ -31,7 +31,10 @@ public final class ConsumingSource implements Transfer.Source, Subscriber {
 
     private long consumer;
 
-    /** The footprint of the deliveries that the queue still counts against this consumer's window. */
+    /**
+     * The memory size of the deliveries received since this consumer last returned byte credit to the queue. The queue
+     * counts them against {@link QueuePort#WINDOW_BYTES}.
+     */
     private int receivedBytes;
 
     public ConsumingSource(Loop loop, QueueRecord queue, Subscription terms) {

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Supplies a {@link Transfer} by fetching a queue's messages as {@code basic.get} does, one whenever the transfer can
- * send another. It is not a consumer, so it works beside exclusive consumers, takes no buckets and causes no
- * auto-delete. It ends when no message is ready.
+ * send another. It is not a consumer, so it works beside exclusive consumers, is assigned no buckets of an elastic
+ * queue, and does not trigger auto-delete. It ends when no message is ready.
  */
 public final class FetchingSource implements Transfer.Source {
     private final Loop loop;

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * to one loop.
  *
  * <p>Many messages are in flight at once. After a failure nothing more is sent, so that no further message overtakes
- * the failed one. A target that may refuse one message and accept the next sends them {@linkplain Sending#ALONE alone}.
+ * the failed one. If a target might refuse one message and accept the next, it keeps their order by having only
+ * {@linkplain Sending#ALONE one in flight} at a time.
  *
  * <pre>
  * RUNNING -> FAILING    the target has not accepted a message
@@ -30,7 +31,7 @@ public final class Transfer {
     /** No further message is sent while this many are in flight. */
     public static final int WINDOW_MESSAGES = 4096;
 
-    /** No further message is sent while those in flight have this footprint. */
+    /** No further message is sent while those in flight take this many bytes of memory. */
     public static final int WINDOW_BYTES = 4 << 20;
 
     /** Supplies messages with {@link Transfer#offer}, and keeps them until they are acknowledged. */
@@ -38,8 +39,8 @@ public final class Transfer {
         void start(Transfer transfer);
 
         /**
-         * Signals that the transfer could send another message now. Without this call, a source offers only a bounded
-         * amount.
+         * Signals that the transfer could send another message now. A source must limit how much it offers between two
+         * such calls.
          */
         void request();
 

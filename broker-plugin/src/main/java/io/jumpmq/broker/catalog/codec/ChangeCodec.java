@@ -58,8 +58,8 @@ public final class ChangeCodec {
             trailing(FieldCodecs.listOf(RecordCodec.of(Candidate.class)));
 
     /**
-     * An optional node id after a replica set's candidates, omitted when null. It begins with a zero, which older
-     * releases read as an empty list of candidates.
+     * An optional node id at the end of an encoded replica set, omitted when null. It follows the optional list of
+     * candidates and begins with a zero, so that older releases read it as an empty list if that list is omitted.
      */
     private static final Codec<@Nullable NodeId> TRAILING_NODE = trailingNode(RecordCodec.of(NodeId.class));
 

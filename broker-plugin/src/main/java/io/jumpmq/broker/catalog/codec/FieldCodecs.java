@@ -54,7 +54,10 @@ final class FieldCodecs {
             },
             in -> Set.copyOf(readItems(in, in.readInt(), TEXT)));
 
-    /** Filled in order: a record's codec is derived from the entries before it. */
+    /**
+     * The codec for each type of field. The order of registration matters, because a record's codec is built from the
+     * codecs that were registered before it.
+     */
     private static final Map<Class<?>, Codec<?>> BY_CLASS = new HashMap<>();
 
     static {
@@ -83,7 +86,7 @@ final class FieldCodecs {
                 BOOLEAN.map(
                         isQueue -> isQueue ? DestinationKind.QUEUE : DestinationKind.EXCHANGE,
                         kind -> kind == DestinationKind.QUEUE));
-        // A connection is stored as nullable even where it is required.
+        // A connection id is always stored with the flag byte of a nullable field, even where it cannot be null.
         put(ConnectionId.class, nullable(ConnectionId.class).map(Objects::requireNonNull, id -> id));
     }
 
@@ -123,8 +126,8 @@ final class FieldCodecs {
     }
 
     /**
-     * A codec for an obsolete record of this size. Reading skips its bytes and returns {@code harmless}, which has no
-     * effect.
+     * A codec for an obsolete record of this size. Reading skips its bytes and returns {@code harmless}, a substitute
+     * that has no effect on the catalog.
      */
     static <T> Codec<T> retired(int bytes, T harmless) {
         return new Codec<>((out, value) -> out.writeZero(bytes), in -> {
@@ -220,7 +223,8 @@ final class FieldCodecs {
     }
 
     /**
-     * A topic permission is stored as it was given. Compiling its patterns needs the names of the user and the vhost.
+     * The stored form of a topic permission: its patterns as text, with the names of the user and the virtual host,
+     * which are needed to compile them again.
      */
     record StoredTopicPermission(String vhost, String user, String exchange, String write, String read) {
         static final Codec<StoredTopicPermission> CODEC = RecordCodec.of(StoredTopicPermission.class);

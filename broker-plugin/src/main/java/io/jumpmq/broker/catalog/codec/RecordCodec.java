@@ -37,7 +37,7 @@ public final class RecordCodec<R> {
         return of(type, overrides, FieldCodecs::of);
     }
 
-    /** As above, with the given format for each type of component in place of the catalog's. */
+    /** As above, but {@code formats} supplies the codec for each type of component, instead of {@link FieldCodecs}. */
     public static <R> Codec<R> of(Class<R> type, Map<String, Codec<?>> overrides, Function<Type, Codec<?>> formats) {
         RecordCodec<R> codec = new RecordCodec<>(type, overrides, formats);
         return new Codec<>(codec::write, codec::read);

@@ -96,7 +96,10 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         return followedBy(List.copyOf(declared), raised);
     }
 
-    /** Appends the changes that raise the catalog version to a command's changes, unless the command has none. */
+    /**
+     * Returns a command's changes followed by {@code raised}, the changes that raise the catalog version. A command
+     * that changes nothing does not raise the version either.
+     */
     private static List<Change> followedBy(List<Change> changes, List<Change> raised) {
         return changes.isEmpty() || raised.isEmpty()
                 ? changes
@@ -300,7 +303,10 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     // Nodes and connections.
 
-    /** Refuses a late request from a node's earlier incarnation, whose result would never be cleaned up. */
+    /**
+     * Refuses a late request from a node's earlier incarnation. That incarnation's objects have already been deleted,
+     * so anything that the request created would never be cleaned up.
+     */
     private void requireAlive(ConnectionId connection) {
         catalog.cluster().requireMember(connection.node().node());
         Incarnation alive = catalog.incarnation(connection.node().node());

@@ -95,8 +95,8 @@ public final class ElasticUpgrade {
     }
 
     /**
-     * Refuses to admit an older node if elastic queues exist. The catalog version alone does not show that: a cluster
-     * founded from a standalone node may have them at a low version.
+     * Refuses to admit a node that does not support the elastic queues that exist. Comparing catalog versions is not
+     * enough: a cluster founded from a standalone node starts at a low version, but keeps that node's queues.
      */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < VERSION && catalog.vhosts().stream().anyMatch(ElasticUpgrade::usesThem)) {
@@ -111,8 +111,9 @@ public final class ElasticUpgrade {
     }
 
     /**
-     * Whether a queue of this virtual host has the type elastic. The default queue type is not checked: an older node
-     * can read it, and all nodes then refuse declarations that use it.
+     * Whether a queue of this virtual host has the type elastic. A default queue type of elastic does not count,
+     * because it is harmless to an older node: that node can read the setting, and while it is a member all nodes
+     * refuse the declarations that would use it.
      */
     private static boolean usesType(VirtualHost vhost) {
         return vhost.queues().stream().anyMatch(queue -> ElasticType.isNamedIn(queue.arguments()));

@@ -17,9 +17,9 @@ import io.jumpmq.value.ReplyCode;
 import java.util.stream.Stream;
 
 /**
- * Keeps the {@linkplain QueueOption queue options} compatible with older nodes. Such a node ignores the arguments, so
- * no node checks them while it is a member. It cannot read the policy keys, and it refuses a classic queue with a
- * delivery limit.
+ * Keeps the {@linkplain QueueOption queue options} compatible with older nodes. An older node ignores these queue
+ * arguments, so no node validates them while one is in the cluster. An older node also cannot read the corresponding
+ * policy keys, and refuses a classic queue with a delivery limit.
  */
 public final class OptionUpgrade {
     /**
@@ -60,14 +60,16 @@ public final class OptionUpgrade {
     }
 
     /**
-     * Refuses to admit an older node if the options are in use. The catalog version alone does not show that: a cluster
-     * founded from a standalone node may use them at a low version.
+     * Refuses to admit a node that does not support the queue options that are in use. Comparing catalog versions is
+     * not enough: a cluster founded from a standalone node starts at a low version, but keeps that node's queues and
+     * policies.
      */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (catalog.vhosts().stream().anyMatch(vhost -> isUnreadable(vhost, command.catalogVersion()))) {
             throw AdmissionRefusal.unsupported(command, "policies or queue arguments");
         }
-        // An older node would compute a different result for this command.
+        // Check this only if all members know "auto". An older member would skip the check and admit the node, and all
+        // members must reach the same result.
         if (command.catalogVersion() < AUTO_BALANCE
                 && catalog.cluster().allKnow(AUTO_BALANCE)
                 && catalog.vhosts().stream().anyMatch(OptionUpgrade::usesAuto)) {

@@ -30,8 +30,9 @@ public final class OrderingRules {
     private OrderingRules() {}
 
     /**
-     * Checks a command before it enters the cluster's log. An older member would ignore the argument, and could not
-     * read the policy keys.
+     * Refuses a command that needs ordered rings or retirements, before it enters the cluster's log, unless all members
+     * support them. An older member would ignore the exchange argument that makes a ring ordered, and could not read
+     * the policy keys.
      */
     public static void requireProposable(Command command, Catalog catalog) {
         RetirementRules.requireProposable(command, catalog.cluster());
@@ -52,8 +53,8 @@ public final class OrderingRules {
     }
 
     /**
-     * Refuses to admit an older node if ordered rings exist. The catalog version alone does not show that: a cluster
-     * founded from a standalone node may have them at a low version.
+     * Refuses to admit a node that does not support ordered rings if any exist. Comparing catalog versions is not
+     * enough: a cluster founded from a standalone node starts at a low version, but keeps that node's rings.
      */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < ClusterRecord.ORDERED_RINGS

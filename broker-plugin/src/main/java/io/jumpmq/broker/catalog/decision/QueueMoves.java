@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Computes the catalog changes for the moves of queues between nodes. */
+/**
+ * Computes the catalog changes for moving a queue to another node in a cluster that has not enabled replication yet.
+ * Afterwards, {@link ReplicaOperations} starts moves instead.
+ */
 final class QueueMoves {
     private final Catalog catalog;
 
@@ -61,8 +64,8 @@ final class QueueMoves {
     }
 
     /**
-     * Handles a lost node. A queue that was moving to it stays where it is, and messages that were still to come from
-     * it are lost.
+     * Ends the moves to and from a node that has left the cluster. A queue that was moving to that node returns to its
+     * old one. A queue that was moving away from it loses the messages that had not been transferred yet.
      */
     static List<Change> without(VirtualHost vhost, NodeId lost) {
         List<Change> changes = new ArrayList<>();
@@ -78,8 +81,8 @@ final class QueueMoves {
     }
 
     /**
-     * Handles a restarted node. A transient queue that was moving away from it has lost the messages that were still
-     * there.
+     * Ends the moves of transient queues away from a node that has restarted. The messages that had not been
+     * transferred yet were lost in the restart.
      */
     static List<Change> withoutEnded(VirtualHost vhost, Incarnation now) {
         List<Change> changes = new ArrayList<>();

@@ -19,17 +19,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A working copy of one queue's {@link ReplicaSet}, which is edited while a command is decided. Every transition is
- * here, and each keeps these rules:
+ * A working copy of one queue's {@link ReplicaSet}, which is edited while a command is decided. All changes to a
+ * replica set are made here. The set's <i>minimum</i> is the number of replicas that must be in sync for the queue to
+ * confirm messages. Each change keeps these rules:
  *
  * <ul>
- * <li>Only a replica in sync becomes the leader, and always in a new epoch.
- * <li>Only the leader adds a replica to the in-sync set, as long as one in that set can serve.
- * <li>A replica in sync whose node restarts becomes a <i>candidate</i>, since its disk may have been restored to an
- *     earlier state. It leads only after its progress was compared with that of other candidates.
- * <li>A slow or unreachable replica leaves that set only if the <i>minimum</i> number of replicas stays in it.
- * <li>A replica that may have lost data leaves it in any case, unless the queue never promised a second copy.
- * <li>The minimum is a majority of the replicas, but rises only as far as replicas are in sync.
+ * <li>Only an in-sync replica becomes the leader, and always in a new leader epoch.
+ * <li>Only the leader adds a replica to the in-sync set, as long as some in-sync replica can serve.
+ * <li>An in-sync replica whose node restarts becomes a <i>candidate</i>, since its disk may have been restored to an
+ *     earlier state. It leads only after its log's progress was compared with that of other candidates.
+ * <li>A slow or unreachable replica leaves the in-sync set only if the minimum number of replicas stays in it.
+ * <li>A replica that may have lost data leaves the in-sync set in any case, unless the queue has confirmed its messages
+ *     with that single copy.
+ * <li>The minimum is a majority of the replicas. When replicas are added, it rises only as they get in sync.
  * </ul>
  *
  * <p>The one exception is {@link #force}, which an operator asks for.
@@ -88,8 +90,9 @@ final class ReplicaDraft {
         }
         switch (request.kind()) {
             case ADD_IN_SYNC -> {
-                // Ignore the request of a leader that is cut off. The same command would then replace that leader,
-                // possibly by this replica, before the catalog has ever recorded the replica as in sync.
+                // Ignore the request if the leader cannot reach the minimum number of replicas. This same command will
+                // replace such a leader, and could otherwise choose this replica before the catalog has ever recorded
+                // it as in sync.
                 if (has(node) && !inSync.contains(node) && reachesMinimum(leader.node())) {
                     addToSync(node);
                     dismissCandidates();
@@ -169,8 +172,8 @@ final class ReplicaDraft {
 
     /**
      * Replaces a quorum queue's leader if it is down, or if it reaches fewer than the minimum of replicas while another
-     * replica reaches enough. The new leader meets neither condition, so the same partition never causes a second
-     * failover.
+     * replica reaches enough. The new leader would not be replaced by these rules, so the same partition never causes a
+     * second failover.
      */
     private void replaceLostLeader() {
         NodeId old = leader.node();
@@ -200,15 +203,19 @@ final class ReplicaDraft {
         }
     }
 
-    /** Whether the queue has confirmed its messages with a single copy. */
+    /**
+     * Whether the queue confirms messages as soon as a single replica has them, and no other replica is in sync or a
+     * candidate.
+     */
     private boolean isOnlyCopy() {
         return minimum == 1 && inSync.size() == 1 && candidates.isEmpty();
     }
 
     /**
-     * Elects a candidate at once if no in-sync replica is up and enough candidates can be compared: a majority that is
-     * not all from backups, or all remaining candidates. The comparison also exposes a restored disk that is not marked
-     * as a backup.
+     * Elects a candidate as the leader if no in-sync replica is up and enough candidates are up to compare their logs.
+     * Enough means a majority, of which at least one was not restored from a backup, or all candidates if no replica is
+     * in sync. The comparison also guards against a restored disk that is not marked as a backup, since a candidate
+     * with a longer log wins.
      */
     private void chooseCandidate() {
         if (candidates.isEmpty() || inSync.stream().anyMatch(availability::isUp)) {
@@ -228,8 +235,8 @@ final class ReplicaDraft {
     }
 
     /**
-     * Makes the candidate with the most progress the leader. If any of these candidates has every safe record, that one
-     * has them too.
+     * Makes the candidate whose log has progressed furthest the leader. If any of these candidates has every safe
+     * record, the chosen one has them too.
      */
     private void electFurthest(List<Candidate> compared) {
         Comparator<Candidate> furthestFirst =
@@ -246,7 +253,7 @@ final class ReplicaDraft {
                 restartEpoch = epoch;
             }
         } else if (!isQuorum) {
-            mayHaveLostData(node); // The restart has lost its transient messages.
+            mayHaveLostData(node); // The restart has lost the replica's transient messages.
         }
         failOver();
     }
@@ -260,7 +267,7 @@ final class ReplicaDraft {
         dismiss(node);
     }
 
-    /** Drops the replica of a node that has left the cluster; the queue has another. */
+    /** Drops the replica of a node that has left the cluster. The queue must have another replica. */
     void forgotten(NodeId node) {
         drop(node);
         if (!leads(node) || !inSync.isEmpty()) {
@@ -331,15 +338,16 @@ final class ReplicaDraft {
     }
 
     /**
-     * Applies the consequences of all changes, and returns the new set. It keeps the old version if nothing has
-     * changed.
+     * Completes the edit: chooses a leader if one is needed, continues a pending leader transfer, and updates the
+     * minimum. Returns the new set, which keeps the old version if nothing has changed.
      */
     ReplicaSet finish() {
         chooseCandidate();
         if (!inSync.contains(leader.node())) {
             best(node -> true).ifPresent(this::lead);
         }
-        replaceLostLeader(); // A leader's last request may be committed after the report that its node is down.
+        // Check the leader again, because its last request may be committed after the report that its node is down.
+        replaceLostLeader();
         continueHandOver();
         updatePreferred();
         int wanted = isQuorum ? majority(staying()) : 1;
@@ -364,7 +372,8 @@ final class ReplicaDraft {
     }
 
     /**
-     * Records the first leader that was replaced as the preferred leader, until it leads again or loses its replica.
+     * Remembers a replaced leader as the preferred leader, to which the leadership should return, unless there is one
+     * already. The preference ends when that replica leads again or is dropped.
      */
     private void updatePreferred() {
         NodeId node = preferred == null ? before.leader().node() : preferred;

@@ -100,8 +100,8 @@ final class ReplicaOperations {
     }
 
     /**
-     * Chooses the replica that a move drops: the leader's, unless another zone would have more replicas than the
-     * leader's zone.
+     * Chooses the replica that a move to {@code target} drops. It is the leader's replica, unless another zone would
+     * then have more replicas than the leader's zone; in that case it is one from the zone with the most.
      */
     private NodeId replacedBy(NodeId target, QueueRecord queue, ReplicaSet set) {
         NodeId leader = set.leader().node();

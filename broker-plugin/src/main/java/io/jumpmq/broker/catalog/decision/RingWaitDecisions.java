@@ -51,14 +51,18 @@ final class RingWaitDecisions {
     private final Set<Long> retiring = new HashSet<>();
 
     /**
-     * The retirements that end. If their queues return at once, they wait on any ring, because their backlog has just
-     * moved to the queues from which they take their keys back.
+     * The retirements that this command ends. If it also binds such a queue to its ring again, the queue gets a ring
+     * wait even if the ring is not ordered. Its backlog has just moved to the queues from which it now takes its keys
+     * back, and must not be overtaken.
      */
     private final Set<Change> retired = new HashSet<>();
 
     private final Set<Change> ended = new HashSet<>();
 
-    /** By queue id, the epoch up to which all of its waits end. */
+    /**
+     * By queue id, the {@linkplain QueueRecord#epoch queue epoch} up to which this command ends all waits for that
+     * queue.
+     */
     private final Map<Long, Long> endedUpTo = new HashMap<>();
 
     private final List<RingWait> begun = new ArrayList<>();
@@ -144,9 +148,10 @@ final class RingWaitDecisions {
     }
 
     /**
-     * Adds the new waits, combining those with the same waiting queues into one change, since one bind takes keys from
-     * every queue of a ring. A queue that also gains keys is not combined, because it must get its new epoch only after
-     * all waits of that epoch.
+     * Adds the changes that begin the new waits. One bind takes keys from every queue of a ring, so waits with the same
+     * waiting queues are combined into one change, which also raises the {@linkplain QueueRecord#epoch epochs} of the
+     * queues that lose keys. A queue that also gains keys is left out of it, because that queue's epoch may rise only
+     * after all waits that hold it back have begun.
      */
     private void addGrouped(List<Change> changes) {
         Set<Long> gaining = new HashSet<>();

@@ -23,7 +23,8 @@ public final class UnlimitedDeliveries {
     /**
      * Checks that all members support a command's negative delivery limit, if it has one.
      *
-     * @return the changes that raise the catalog version, which a cluster with only its founding node has not done yet
+     * @return the change that raises the catalog version to {@link #VERSION} if it is still lower, as in a cluster that
+     *     has only its founding node; otherwise nothing
      * @throws AmqpException PRECONDITION_FAILED if a member does not support the limit
      */
     public static List<Change> requireKnown(Command command, ClusterRecord cluster) {

@@ -15,7 +15,7 @@ import java.util.List;
 final class AwaitArgument {
     private static final String NAME = "x-await";
 
-    /** What the answer to a change waits for. */
+    /** Which nodes must have applied a change before the client gets its answer. */
     enum Scope {
         /** This node. */
         SELF,

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * CatalogLog}, which calls back to <i>decide</i> it (turn it into changes or an error) and to apply the changes.
  */
 public final class CatalogActor implements CatalogLog.Machine {
-    /** The most characters of a command that a report shows. */
+    /** The most characters of the commands that an error message quotes. */
     private static final int SHOWN = 500;
 
     private final Loop loop;
@@ -49,7 +49,7 @@ public final class CatalogActor implements CatalogLog.Machine {
     private final Receiver<Request> propose = this::onRequest;
     private final Receiver<Sequence> proposeEach = this::onSequence;
 
-    /** Whether a change waits for all live nodes by default. */
+    /** Whether, by default, a user's command is answered only when all live nodes have applied it. */
     private volatile boolean awaitsAll;
 
     /** Whether a new queue goes to the node with the fewest queues by default. */
@@ -94,8 +94,8 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Makes this actor refuse commands that {@linkplain OlderRouters 0.2.0 routers} cannot read, whenever the supplier
-     * returns the name of such a router that is running.
+     * Makes this actor refuse commands whose changes {@linkplain OlderRouters 0.2.0 routers} cannot read, while such a
+     * router is running. The supplier returns the name of one that is, or empty.
      */
     public void protectRouters(Supplier<Optional<String>> older) {
         olderRouter = older;
@@ -281,8 +281,8 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Proposes a sequence of pipelined commands. A command that waits for all nodes is proposed alone, because the
-     * commands after it must not run if that wait fails.
+     * Proposes commands that a client has pipelined. They are proposed together where possible. A command whose answer
+     * must wait for all nodes is proposed alone, because the commands after it must not run if that wait fails.
      */
     private void onSequence(Sequence asked) {
         int count = 0;
@@ -393,7 +393,8 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Answers a request that has its result on this node, after waiting for the other nodes if its scope requires that.
+     * Answers a request that has its result on this node. If it succeeded, this first waits for the other nodes as far
+     * as the {@code scope} requires.
      */
     private void onAnsweredHere(Request request, Scope scope, CatalogLog.Outcome outcome) {
         switch (outcome.failure() == null ? scope : Scope.SELF) {
@@ -412,7 +413,7 @@ public final class CatalogActor implements CatalogLog.Machine {
      */
     private <T> Consumer<T> afterApplying(Consumer<T> then) {
         AtomicReference<Runnable> answer = new AtomicReference<>();
-        // Counts down for the answer and for the end of this turn, in any order.
+        // Two events must happen first, in any order: the log answers, and this turn ends.
         AtomicInteger awaited = new AtomicInteger(2);
         Runnable arrive = () -> {
             if (awaited.decrementAndGet() == 0) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * it.
  */
 public final class CatalogDifference {
-    /** The current catalog's changes by their encoding, which identifies them. */
+    /** The changes of the current catalog's snapshot, keyed by their encoded bytes, by which changes are compared. */
     private final Map<ByteBuffer, Change> now = new LinkedHashMap<>();
 
     private final Map<ByteBuffer, Change> then = new LinkedHashMap<>();
@@ -113,7 +113,10 @@ public final class CatalogDifference {
         return change instanceof Change.ExchangeDeclared || change instanceof Change.QueueDeclared;
     }
 
-    /** Keeps as many bindings of each exchange as are already in the wanted order. The others are added after them. */
+    /**
+     * Finds the bindings of each exchange that can stay, because they are already in the wanted order. The other wanted
+     * bindings are added after them.
+     */
     private void keepBindings() {
         Map<List<Object>, List<Change.BindingAdded>> before = bySource(now);
         Map<List<Object>, List<Change.BindingAdded>> after = bySource(then);
@@ -160,7 +163,7 @@ public final class CatalogDifference {
         return bySource;
     }
 
-    // The keys that identify the objects of changes.
+    // Keys that identify the object which a change describes.
 
     private static List<Object> exchange(String vhost, String name) {
         return destination(vhost, DestinationKind.EXCHANGE, name);
@@ -213,7 +216,8 @@ public final class CatalogDifference {
         } else if (change instanceof Change.ConnectionEvicted one) {
             return List.of("eviction", one.connection());
         }
-        return List.of(change.getClass()); // The catalog has at most one of these, and never removes it separately.
+        // The catalog has at most one object of this kind, and never removes it separately.
+        return List.of(change.getClass());
     }
 
     /** Returns the change that removes an object; null if it is removed with its parent, or is replaced. */

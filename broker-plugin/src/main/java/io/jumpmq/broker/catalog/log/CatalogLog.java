@@ -12,9 +12,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders all changes to the catalog. Callers propose commands. The log has the catalog <i>decide</i> each in order,
- * which turns it into changes or an error, and records the changes before they are applied. A single node keeps a
- * journal; in a cluster, the nodes agree on the order and each computes the changes.
+ * Orders all changes to the catalog. Callers propose commands. The log passes them to the catalog one at a time, and
+ * the catalog <i>decides</i> each, which means turning it into changes or an error. The log records the changes before
+ * they are applied. A single node keeps a journal; in a cluster, the nodes agree on the order of the commands, and each
+ * node computes the changes.
  */
 public interface CatalogLog {
     /** The maximum encoded size of all changes that result from one batch of commands. */
@@ -188,9 +189,9 @@ public interface CatalogLog {
     }
 
     /**
-     * Runs {@code then} after the catalog's loop has finished the turn in which it applied a proposal. It runs on a
-     * thread that may call {@link #awaitOthers} and {@link #awaitPropagation}. Any thread may call this, once the
-     * proposal is answered and the turn that proposed it has ended.
+     * Runs {@code then} after the catalog's loop has finished the turn in which it applied a proposal. {@code then}
+     * runs on a thread that may call {@link #awaitOthers} and {@link #awaitPropagation}. Any thread may call this
+     * method, once the proposal is answered and the turn that proposed it has ended.
      *
      * @param loop the catalog's loop
      */

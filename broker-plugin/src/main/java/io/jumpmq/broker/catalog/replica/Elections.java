@@ -18,14 +18,15 @@ public record Elections(List<Election> latest) {
     public static final int KEPT = 10_000;
 
     /**
-     * The minimum length of the result of {@link #since}. A shorter result therefore contains all elections from the
-     * start.
+     * {@link #since} returns at least this many elections if there are that many. A shorter list is therefore known to
+     * contain all elections since the cluster was founded.
      */
     public static final int EXCERPT = 32;
 
     /**
-     * A leader's first entry.
+     * One election of a catalog leader.
      *
+     * @param index the index of that leader's first log entry
      * @param leader identifies the leader's incarnation
      */
     public record Election(long index, long leader) {}
@@ -53,7 +54,7 @@ public record Elections(List<Election> latest) {
         return first <= 0 ? this : new Elections(latest.subList(first, latest.size()));
     }
 
-    /** Whether these go back far enough for a comparison at this index. */
+    /** Whether this list is complete from this log index on, so that histories can be compared at that index. */
     public boolean reaches(long index) {
         return completeFrom() <= index;
     }

@@ -7,7 +7,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue's move in progress. Until the last step, publishers send to the old node, which forwards in order.
+ * A queue's move to another node, in a cluster that has not enabled replication yet. Until the last step, publishers
+ * send to the old node, which forwards the messages in order.
  *
  * @param from the old location
  * @param isLastStep whether publishers wait until all messages have reached the new leader
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record QueueMove(QueueSite from, boolean isLastStep, List<NodeId> left) {
     /** A step of a move. */
     public enum Step {
-        /** Few messages are left, so publishers must wait. */
+        /** Few messages are left on the old node, so the last step begins: publishers must wait. */
         HOLD,
         /** The last step takes too long, so publishers send to the old location again. */
         RESUME,

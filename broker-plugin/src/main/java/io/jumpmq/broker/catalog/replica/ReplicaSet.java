@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
  * Where a queue's replicas are, which one leads, and which are in sync.
  *
  * @param leader always on a node with a replica; it leads only if {@link #hasLeader}
- * @param epoch rises with each change or restart of the leader
+ * @param epoch the leader epoch, which rises with each change or restart of the leader
  * @param inSync the replicas that have every safe record; only they may lead
  * @param minimum how many replicas must be in sync for a record to become safe
  * @param size how many replicas the declaration or an operator asked for; see {@code QueueRecord.targetReplicas}
  * @param version rises with each change; a {@code ReplicaRequest} for another version is skipped
- * @param seen positions up to here may have been delivered before this epoch; {@link Long#MAX_VALUE} unless the epoch
- *     began with a leader transfer
- * @param restartEpoch the last epoch that began with the restart of the only replica. That replica may have reused
- *     positions, so consumers cannot reclaim deliveries from earlier epochs
+ * @param seen the highest position that earlier leaders may have delivered. Only a leader transfer reports it; if the
+ *     epoch began in any other way, it is {@link Long#MAX_VALUE}
+ * @param restartEpoch the last epoch that began with the restart of the only in-sync replica. That replica may have
+ *     given the same positions to other messages, so consumers cannot claim deliveries from earlier epochs
  * @param successor the replica that is to become the leader, once it is in sync
  * @param leaving the replica that is dropped after that leader transfer
  * @param isMove whether the successor was added to replace the leaving replica
@@ -48,8 +48,8 @@ public record ReplicaSet(
     public static final int DEFAULT_SIZE = 3;
 
     /**
-     * The base of the position ranges of the leader epochs. It is above every position that releases without leader
-     * epochs assigned.
+     * Each leader epoch has its own range of message positions, and the first range starts here. This is above every
+     * position that releases without leader epochs assigned.
      */
     private static final long BASE_POSITION = 1L << 62;
 
@@ -118,7 +118,10 @@ public record ReplicaSet(
         return candidates.stream().anyMatch(candidate -> candidate.node.equals(node));
     }
 
-    /** Whether a node's replica is a candidate that is not from a backup, and so has every safe record. */
+    /**
+     * Whether a node's replica is one of the {@link #candidates} and was not restored from a backup, so that it has
+     * every safe record.
+     */
     public boolean isIntactCandidate(NodeId node) {
         return candidates.stream().anyMatch(candidate -> candidate.node.equals(node) && !candidate.isRestored);
     }
@@ -129,8 +132,9 @@ public record ReplicaSet(
     }
 
     /**
-     * Whether a node may ask for an election: it has an intact candidate and reaches the minimum of replicas, while no
-     * replica in sync reaches that many.
+     * Whether a node may ask for the election of a new leader. Its replica must be an {@linkplain #isIntactCandidate
+     * intact candidate}, and it must reach at least {@link #minimum} replicas while no in-sync replica reaches that
+     * many.
      */
     public boolean mayElect(NodeId node, NodeAvailability availability) {
         Predicate<NodeId> reachesMinimum = from -> availability.reached(from, replicas) >= minimum;
