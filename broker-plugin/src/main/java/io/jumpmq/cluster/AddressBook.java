@@ -59,8 +59,8 @@ final class AddressBook {
     }
 
     /**
-     * Exchanges addresses with the node at this address, and then with each member for which that node knows another
-     * address.
+     * Exchanges addresses with the node at this address. If that node lists a member at a different address than the
+     * one known here, this node then contacts the member there too.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The links log what fails, and the caller tries again.
     void exchange(String host, int port) {

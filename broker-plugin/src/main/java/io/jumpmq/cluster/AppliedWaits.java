@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Waits until the reachable members have applied the log up to an index. It runs on the catalog's loop. */
+/**
+ * Lets callers wait until the reachable members have applied the catalog's Raft log up to an index, so that a change is
+ * visible on all of them. It runs on the catalog's loop.
+ */
 final class AppliedWaits {
     /**
      * The default timeout of {@link #propagation}. It is just under a second, so that a client's change is committed
@@ -66,8 +69,8 @@ final class AppliedWaits {
     }
 
     /**
-     * Like {@link #all}, but without the members that are late from an earlier wait: a stalled member costs one
-     * timeout, not one for each change. Callers with the same index share one wait.
+     * Like {@link #all}, but skips each member that timed out in an earlier wait and has not caught up since. A stalled
+     * member thus costs one timeout, not one for each change. Callers with the same index share one wait.
      *
      * @param timeoutMillis 0: do not wait
      */

@@ -128,7 +128,8 @@ final class CatalogReplica implements StateMachine {
 
     /**
      * Stops following the log if this replica's rings were found to differ from the leader's, now or before a restart.
-     * Such a replica must neither apply entries nor lead, because its ring digests would stop the healthy nodes.
+     * Such a replica must neither apply entries nor lead: the healthy nodes would compare their rings with its digests,
+     * and stop following the log too.
      */
     void stopIfDiverged() {
         Change.Diverged diverged = machine.catalog().cluster().diverged();
@@ -213,10 +214,10 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * Applies the {@linkplain Request#steps single-command parts} of one request in order, up to the first that is
-     * refused. Each part is stored separately, so that a restart in the middle continues from there. Until the log
-     * entry is complete, the stored applied index is that of the previous entry, so that a restart does not compute
-     * earlier ring digests again.
+     * Applies the {@linkplain Request#steps steps} of one request in order, up to the first that is refused. Each step
+     * is stored separately, so that a restart in the middle continues from there. Only the entry's last step stores the
+     * entry's index as applied. The others store the previous index, so that a restart replays this entry but no
+     * earlier one, whose ring digest would now come out differently.
      *
      * @param index the log index of the request's entry
      * @param isLast whether this is the entry's last request
@@ -304,7 +305,7 @@ final class CatalogReplica implements StateMachine {
         try {
             return recorder.record(decision, machine);
         } catch (RuntimeException | Error e) {
-            defects.accept(e); // The catalog is half changed.
+            defects.accept(e); // The catalog is half changed, so the node must stop.
             throw e;
         }
     }
@@ -321,9 +322,9 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * Records that this node is no longer a member, and stops following the log. The entry that removed it may never
-     * arrive here, so the removal is recorded outside the log's order, and later entries could have other results here
-     * than on other nodes.
+     * Records that this node is no longer a member, and stops following the log. The log entry that removed this node
+     * may never arrive here, so the removal is written straight to the local catalog. That catalog then differs from
+     * the other nodes', and must not evaluate further entries.
      */
     void remove(NodeId self) {
         try {
@@ -392,7 +393,7 @@ final class CatalogReplica implements StateMachine {
     public void installSnapshot(long index, List<Object> parts) {
         entryBytes = 0;
         if (index <= appliedIndex || !alarm.isEmpty()) {
-            return; // At startup the stored catalog is already newer than the snapshot.
+            return; // At startup the stored catalog may be newer than the snapshot.
         }
         try {
             install(index, decode(parts));
@@ -411,7 +412,8 @@ final class CatalogReplica implements StateMachine {
         for (int from = 0, to; from < changes.size(); from = to) {
             to = Math.min(from + DIFFERENCE_CHANGES, changes.size());
             if (to < changes.size() && changes.get(to) instanceof Change.Placement) {
-                // Store a queue's placement with its declaration, or else the declaring node would lead the queue.
+                // Keep a queue's placement in the same part as its declaration. Without the placement, the declaring
+                // node would lead the queue.
                 to++;
             }
             if (!record(changes.subList(from, to))) {

@@ -14,12 +14,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** The operators' calls: list and remove members, transfer leadership, query other nodes. Any thread may call them. */
+/**
+ * Carries out operators' cluster commands: listing and removing members, transferring the catalog's leadership, and
+ * querying other nodes. Thread-safe.
+ */
 final class ClusterAdmin implements Cluster {
-    /** How long a leaving node waits to hear that its vote is removed; the other nodes may be down by then. */
+    /**
+     * How long a leaving node waits to hear that Raft has removed it as a voter. It then leaves anyway, because the
+     * other nodes may be down.
+     */
     private static final long LEAVE_MILLIS = 10_000;
 
-    /** How long {@code forget} waits for a leader after it has told restored nodes to stop waiting for the member. */
+    /**
+     * How long {@code forget} waits for a catalog leader to be elected. Nodes that were restored from a backup do not
+     * vote until they hear from all voters, so an election may become possible only when {@code forget} tells them not
+     * to wait for the forgotten member: see {@link RestoreGuard}.
+     */
     private static final long ELECTION_MILLIS = 8_000;
 
     private static final long POLL_MILLIS = 100;

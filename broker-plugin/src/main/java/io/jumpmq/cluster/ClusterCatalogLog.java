@@ -75,7 +75,10 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private @Nullable CatalogReplica replica;
     private @Nullable Engine engine;
     private @Nullable AppliedWaits waits;
-    /** The disk counts as full until it has space for this many bytes. */
+    /**
+     * The free space that the disk needs in order not to count as full. It is raised when a larger group of requests
+     * does not fit.
+     */
     private long wantedBytes = ENTRY_BYTES;
 
     private boolean handing;
@@ -103,7 +106,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return Objects.requireNonNull(machine, "attached").catalog();
     }
 
-    /** A node's name, for messages. */
+    /** A node's name, for log and error messages. */
     String nameOf(NodeId node) {
         Member member = catalog().cluster().member(node);
         return member == null ? node.toString() : member.name();
@@ -217,8 +220,9 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     }
 
     /**
-     * Proposes the commands as one sequence: a {@link Request} whose commands are evaluated separately and in order. If
-     * a node is too old for sequences, or proposals are being refused now, it proposes only the first command.
+     * Proposes the commands in one {@link Request}, in which they are evaluated separately and in order. It proposes
+     * only the first command if some node is too old for such requests, if proposals are being refused now, or if the
+     * disk is full.
      */
     @Override
     public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
@@ -279,14 +283,14 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         if (reason != null) {
             return new Outcome.NoQuorum(reason);
         }
-        return engine != null && engine.lacksEntries() // This node would never learn the result.
+        return engine != null && engine.lacksEntries() // A node that drops log entries would never learn the result.
                 ? new Outcome.Refused(-1, new AmqpException(ReplyCode.RESOURCE_ERROR, NO_ROOM_TO_FOLLOW))
                 : null;
     }
 
     /**
-     * Whether a batch would change nothing. Clients redeclare their topology whenever they connect, and that must not
-     * need a majority.
+     * Whether a batch would change nothing, and so may succeed without a majority. Clients redeclare their topology
+     * whenever they connect, and that must keep working while the cluster has no leader.
      */
     private boolean changesNothing(Batch batch) {
         if (batch.commands().stream().anyMatch(ClusterCatalogLog::mayRemove)) {
@@ -302,7 +306,10 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** A removal never counts as a no-op, because other nodes may have added the object since. */
+    /**
+     * Whether a command may remove something. Such a command never counts as changing nothing: this node's catalog may
+     * be out of date, and lack an object that other nodes have added.
+     */
     private static boolean mayRemove(Command command) {
         return command instanceof Command.Unbind
                 || command instanceof Command.OfReplicas
@@ -316,7 +323,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
                 || command instanceof Command.ClearGlobalParameter;
     }
 
-    /** Whether this node accepts only removals, both from clients and from the log. */
+    /** Whether the disk is too full for catalog additions. The node then proposes and appends only removals. */
     boolean isDiskFull() {
         boolean isFull = !recorder.hasRoom(wantedBytes);
         if (!isFull) {
@@ -327,8 +334,8 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     /**
      * Whether a batch only removes objects, and so is allowed on a full disk. A batch that will be refused changes
-     * nothing and is allowed too, unless it is a {@linkplain Request#isSequence sequence}, whose commands before the
-     * refused one would still be applied.
+     * nothing and is allowed too. That does not hold if its commands are {@linkplain Request#isSequence evaluated
+     * separately}, because those before the refused one would still be applied.
      */
     private boolean takesAway(Batch batch, boolean isSequence) {
         try {
@@ -486,8 +493,8 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     }
 
     /**
-     * If rings have changed and no further entry follows, appends an empty entry so that the nodes compare their ring
-     * digests.
+     * Appends an entry without requests if one is needed to make the nodes take or compare a digest of their rings.
+     * Otherwise a ring change would not be checked until the next catalog change.
      */
     private void compareRings() {
         Engine leading = leading();
@@ -522,7 +529,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         compareRings();
     }
 
-    // Results.
+    // Callbacks from CatalogReplica.
 
     @Override
     public void decided(Incarnation origin, long number, Outcome outcome) {

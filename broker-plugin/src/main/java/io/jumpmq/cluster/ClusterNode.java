@@ -152,19 +152,28 @@ public final class ClusterNode {
 
     // Startup. These run on the catalog's loop, after the broker has recovered its catalog.
 
-    /** Makes this broker's connection limits and alarms apply cluster-wide. */
+    /**
+     * Makes the broker's connection limits and alarms apply cluster-wide, and starts to answer other nodes' questions
+     * about this node's cluster and addresses.
+     */
     public void share(Broker sharing) {
         status.share(sharing);
         introductions.recovered();
         addresses.serve();
     }
 
-    /** Reports unresponsive nodes to these queues, and lists a node as reachable only while they have lanes to it. */
+    /**
+     * Connects this node's queues to failure detection. The queues are told which nodes are unresponsive, and a node is
+     * listed as reachable only while the lanes to its queues are open.
+     */
     public void attach(ClusterQueues queues) {
         liveness.attach(queues);
     }
 
-    /** Starts to reconcile these connections with the catalog's owners of exclusive queues: see {@link LocalOwners}. */
+    /**
+     * Starts to keep the client connections consistent with the catalog's record of exclusive queues: see {@link
+     * LocalOwners}.
+     */
     public void watch(ClientConnections connections) {
         owners = new LocalOwners(loop, log, wiring.incarnation, connections);
     }
@@ -179,7 +188,10 @@ public final class ClusterNode {
         restore.begin(clearMark);
     }
 
-    /** Resumes the node's membership, or its unfinished join. The other members know it and connect to it. */
+    /**
+     * Resumes the node's membership, or its unfinished join, from the stored Raft state. It needs no address of another
+     * node, because the other members know this one and connect to it.
+     */
     public void goOn(RaftStore store, RestoredRaftState state) {
         begin(machine -> Engine.restored(engineParts(machine, store), state));
     }
@@ -260,8 +272,8 @@ public final class ClusterNode {
     }
 
     /**
-     * Records this node's start in the catalog, after a {@link RestartReport}. That releases what its earlier
-     * incarnations owned, such as exclusive queues. Any thread may call it.
+     * Records this node's start in the catalog, after a {@link RestartReport}. The cluster then releases what the
+     * node's earlier incarnations owned, such as exclusive queues. Any thread may call it.
      *
      * @return completes when the node has caught up with the log; fails if the call must be retried
      */
@@ -274,7 +286,10 @@ public final class ClusterNode {
         });
     }
 
-    /** See {@link Controller#awaitHandOver}. Any thread may call it. */
+    /**
+     * Waits until this node, in maintenance mode, has transferred the leadership of its queues: see {@link
+     * Controller#awaitHandOver}. Any thread may call it.
+     */
     public CompletableFuture<Boolean> awaitHandOver(long timeoutMillis) {
         return log.onLoop(() -> controller.awaitHandOver(timeoutMillis));
     }
@@ -316,12 +331,15 @@ public final class ClusterNode {
         return member == null && cluster.member(self) == null ? introductions.member(node) : member;
     }
 
-    /** Completes if the cluster removes this node without its request. The node must then stop. */
+    /** Completes if the cluster removes this node although the node did not ask to leave. The node must then stop. */
     public CompletableFuture<?> forgotten() {
         return forgotten.copy();
     }
 
-    /** Whether this node has had no leader for longer than an election takes. Any thread may call it. */
+    /**
+     * Whether this node has known no catalog leader for longer than an election takes, or has stopped following the
+     * log. Any thread may call it.
+     */
     public boolean isInMinority() {
         return status.view().isInMinority();
     }
@@ -423,8 +441,8 @@ public final class ClusterNode {
     }
 
     /**
-     * Ends the membership if the catalog no longer lists this node. A node that leaves on request stays until a peer
-     * reports that Raft has removed it too, because that step may need its vote.
+     * Ends the membership if the catalog no longer lists this node. A node that an operator has asked to leave keeps
+     * running until a peer reports that Raft has removed it too, because that removal may need the node's vote.
      */
     private void endIfForgotten(ClusterRecord cluster) {
         boolean isMember = cluster.member(self) != null;
@@ -448,7 +466,8 @@ public final class ClusterNode {
             restore.end();
         }
         status.applied(index);
-        // Report at the end of the turn, when the other loops have been sent this entry's changes.
+        // Tell other nodes that the entry is applied only at the end of the turn, when this node's other loops have
+        // been sent its changes.
         loop.atTurnEnd(status::reportToWatchers);
         waits.update();
         controller.changed();
@@ -477,7 +496,8 @@ public final class ClusterNode {
     }
 
     /**
-     * The other members. Until the catalog lists this node, this includes those named in the response to its admission.
+     * The other members. Until the catalog lists this node, they include those that it was told of when it was
+     * admitted.
      */
     private Set<NodeId> others(ClusterRecord cluster) {
         Set<NodeId> others = new LinkedHashSet<>();
@@ -491,7 +511,8 @@ public final class ClusterNode {
 
     /**
      * Proposes this node's member record again if its address, name, release or catalog version has changed. It also
-     * does so when the cluster is ready to begin replicating queues, because that command switches replication on.
+     * does so when the cluster is ready to begin replicating queues, because replication is switched on as a side
+     * effect of that {@code AdmitMember} command.
      */
     private void updateOwnRecord(ClusterRecord cluster) {
         Member recorded = cluster.member(self);

@@ -3,8 +3,8 @@ package io.jumpmq.cluster;
 /**
  * The timeouts of a cluster node that operators can set.
  *
- * @param propagationMillis how long the answer to a change waits for the other reachable nodes to apply it; 0: it does
- *     not wait
+ * @param propagationMillis how long the reply to a client's catalog change waits for the other reachable nodes to apply
+ *     the change; 0: it does not wait
  * @param exclusiveQueueMillis how long a node may be unreachable before its exclusive queues are deleted; 0: they never
  *     are
  */

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the {@link Controller} to this node's log and peers, and logs what it reports. It runs on the catalog's
- * loop.
+ * Gives the {@link Controller} access to this node's catalog log and peers, and logs the controller's warnings. It runs
+ * on the catalog's loop.
  */
 record ControllerHost(ClusterCatalogLog log, Peers peers, Liveness liveness, PeerStatus status)
         implements Controller.Host {

@@ -43,8 +43,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs MicroRaft, the Raft engine, behind an {@link EngineGuard}. The catalog's loop is its executor, its timer and its
- * clock. MicroRaft's timeouts are whole seconds, so its clock runs four times as fast as real time to shorten them.
+ * Runs MicroRaft, the Raft library ("the engine"), behind an {@link EngineGuard}. The catalog's loop serves as the
+ * engine's executor, timer and clock. MicroRaft's heartbeat settings are whole seconds, so to get shorter ones the
+ * engine's clock runs four times as fast as real time.
  */
 final class Engine implements RaftNodeExecutor, Transport {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
@@ -66,8 +67,9 @@ final class Engine implements RaftNodeExecutor, Transport {
     private static final long MAX_APPEND_BYTES = 1 << 20;
 
     /**
-     * After the connection to the leader is lost, the first voter waits this long before it becomes a candidate, so
-     * that the others notice the loss too. Each further voter also waits for the length of one election.
+     * After the connection to the leader is lost, the voter with the lowest id waits this long before it becomes a
+     * candidate, so that the others notice the loss too. Each further voter waits {@link #NEXT_STAND_MILLIS} longer,
+     * which is the time for one election.
      */
     private static final long FIRST_STAND_MILLIS = 25;
 
@@ -110,12 +112,13 @@ final class Engine implements RaftNodeExecutor, Transport {
      * What the engine needs from its node.
      *
      * @param machine applies the log
-     * @param applied the applied index, including that from before a restart
-     * @param contradicted runs when the leader has a different entry than one that is applied here
+     * @param applied supplies the applied log index, which survives a restart
+     * @param contradicted runs when the leader sends an entry that differs from the one that this node has applied at
+     *     that index
      * @param room whether the disk has space for entries of this many bytes
      * @param changed runs when the leader may have changed
-     * @param commitsPerSnapshot the number of entries after which it takes a snapshot and discards them; fewer if they
-     *     are large
+     * @param commitsPerSnapshot the number of entries after which the engine takes a snapshot and discards them; fewer
+     *     if they are large
      */
     record Parts(
             Loop loop,
@@ -138,13 +141,14 @@ final class Engine implements RaftNodeExecutor, Transport {
         this.contradicted = parts.contradicted;
         this.random = parts.random;
         RaftConfig config = RaftConfig.newBuilder()
-                // Each vote is flushed before it counts, so on a busy machine a shorter timeout never elects a leader.
+                // Each vote is flushed before it counts, so with a shorter timeout a busy machine would never elect a
+                // leader.
                 .setLeaderElectionTimeoutMillis(4_000)
                 .setLeaderHeartbeatPeriodSecs(1)
                 .setLeaderHeartbeatTimeoutSecs(5)
                 .setAppendEntriesRequestBatchSize(200)
-                // A request to a follower for a snapshot chunk would never be repeated if it were lost when the term
-                // changes.
+                // Fetch snapshots from the leader only. If a chunk request to a follower were lost during a change of
+                // term, it would never be repeated.
                 .setTransferSnapshotsFromFollowersEnabled(false)
                 .setMaxPendingLogEntryCount(MAX_PENDING + 100)
                 .setCommitCountToTakeSnapshot(parts.commitsPerSnapshot)
@@ -318,8 +322,8 @@ final class Engine implements RaftNodeExecutor, Transport {
     }
 
     /**
-     * Whether a membership change can begin: the previous one is committed, and the leader has committed an entry of
-     * its own term.
+     * Whether a membership change can begin: the previous one is committed, the leader has committed an entry of its
+     * own term, and no leadership transfer is in progress.
      */
     boolean isSettled() {
         return node.getStatus() == RaftNodeStatus.ACTIVE && transfer.isDone();
@@ -434,7 +438,10 @@ final class Engine implements RaftNodeExecutor, Transport {
         }
     }
 
-    /** Cuts a request to the size limit. The follower's answer says how many entries arrived, and the rest follow. */
+    /**
+     * Drops the last entries of a request that exceeds {@link #MAX_APPEND_BYTES}. The follower's answer says how many
+     * entries arrived, so the engine sends the rest next.
+     */
     private static AppendEntriesRequest shortened(AppendEntriesRequest request) {
         List<LogEntry> entries = request.getLogEntries();
         long bytes = 0;

@@ -32,20 +32,20 @@ import org.slf4j.LoggerFactory;
  * Filters the messages between MicroRaft (the Raft engine) and the network, to work around these faults of MicroRaft:
  *
  * <ul>
- * <li>A follower acknowledges its commit index when a request starts below it, even beyond the request's last entry. A
- *     leader whose log was restored from an earlier copy would count entries that differ. So a response acknowledges no
- *     more than its request covered.
+ * <li>If an append request starts below a follower's commit index, the follower acknowledges that whole index, even
+ *     beyond the request's last entry. A leader whose log was restored from an earlier copy would then count entries
+ *     that differ from its own. The guard lowers the acknowledgement to the request's last entry.
  * <li>A former leader still serves a request for a snapshot chunk from an earlier term, and the requester would combine
- *     that chunk with those of the current leader. Such requests are dropped.
+ *     that chunk with those of the current leader. The guard drops such requests.
  * <li>A snapshot can move the start of the log backwards: see {@link EngineLogHead}.
- * <li>With an even number of voters, the engine commits what half of them have. A membership change could lose that,
- *     because a later leader needs a majority of other members. So a follower's response is lowered to what a majority
- *     has.
+ * <li>With an even number of voters, the engine commits an entry that only half of them have. After a membership
+ *     change, a leader could be elected without any of those voters, and the entry would be lost. The guard lowers each
+ *     follower's acknowledgement to the index that a majority has.
  * <li>A node with a lower term but a longer log is refused in the pre-vote, and does not adopt the higher term, so no
- *     leader is ever elected. The guard moves it to that term.
+ *     leader is ever elected. The guard moves the node to the higher term.
  * <li>A node that is not a voter counts its own vote. The guard drops its requests for votes.
- * <li>A node that has just voted knows no leader yet, and becomes a candidate if its heartbeat check falls into that
- *     moment, which deposes the new leader. The guard makes it wait for the time of an election.
+ * <li>A node that has just voted knows no leader yet. If its heartbeat check runs at that moment, it becomes a
+ *     candidate and deposes the new leader. The guard drops its pre-vote requests for one election timeout.
  * <li>The leader never resends entries that a follower has lost, as after a restore from a backup. The guard makes it
  *     resend them.
  * </ul>
@@ -60,7 +60,7 @@ class EngineGuard {
     private int ackedTerm;
     private long votedMillis;
 
-    /** The last index that the append request being handled covers. */
+    /** The index of the last entry in the append request that the engine is handling. */
     private long coveredIndex = Long.MAX_VALUE;
 
     EngineGuard(RaftNode engine) {
@@ -107,7 +107,10 @@ class EngineGuard {
         return message;
     }
 
-    /** Restores the start of the log after a snapshot. Call it with each report of the engine. */
+    /**
+     * Undoes a backward move of the log's start after a snapshot: see {@link EngineLogHead}. Call it with each status
+     * report that the engine publishes.
+     */
     void reported(RaftNodeReport report) {
         if (report.getReason() == RaftNodeReportReason.TAKE_SNAPSHOT
                 || report.getReason() == RaftNodeReportReason.INSTALL_SNAPSHOT) {
@@ -138,8 +141,8 @@ class EngineGuard {
     }
 
     /**
-     * Adopts the higher term of a node that has refused a pre-vote. A refusal for another reason than the term carries
-     * the requested term, which is one more than this node's.
+     * Adopts the higher term of a node that has refused a pre-vote. A response with this node's term plus one is
+     * ignored: that is the term that this node asked for, which a refusal for any other reason merely repeats.
      */
     void learnTerm(PreVoteResponse response) {
         if (response.getTerm() > term() + 1
@@ -236,7 +239,7 @@ class EngineGuard {
         long majority = indices[others.size() - (others.size() + 1) / 2];
         LeaderState leader = engine.state().leaderState();
         if (leader != null && majority > leader.flushedLogIndex()) {
-            // This node is part of the majority, and its entries count only once they are flushed.
+            // The majority includes this node, whose entries count only once they are flushed. So flush them now.
             new FlushTask(engine).run();
         }
         return withLastIndex(response, Math.min(response.getLastLogIndex(), majority));

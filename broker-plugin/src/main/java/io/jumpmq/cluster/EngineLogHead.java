@@ -5,12 +5,13 @@ import io.microraft.impl.util.ArrayRingbuffer;
 import java.lang.reflect.Field;
 
 /**
- * Keeps the start of the engine's in-memory log from moving backwards.
+ * Keeps the start of MicroRaft's in-memory log from moving backwards.
  *
  * <p>After a snapshot, MicroRaft sets the start a fixed number of entries before the snapshot's index, even if an
- * earlier snapshot has already removed those entries. The log then claims entries that are null, and as a leader the
- * node can never bring a follower up to date from there. This happens whenever two snapshots are close together, as
- * snapshots by size can be. The engine has no method that sets the start, so this class reads a private field.
+ * earlier snapshot has already removed those entries. The log then appears to contain entries that are in fact null,
+ * and as a leader the node can never update a follower that needs them. This happens whenever two snapshots are close
+ * together, as they can be when large entries trigger them early. MicroRaft has no method that sets the start, so this
+ * class reads a private field.
  */
 final class EngineLogHead {
     private final ArrayRingbuffer<?> entries;
@@ -27,7 +28,7 @@ final class EngineLogHead {
         this.head = entries.headSequence();
     }
 
-    /** Undoes any backward move of the log's start. Call it after each snapshot that the engine takes or installs. */
+    /** Undoes any backward move of the log's start. Call it after each snapshot that MicroRaft takes or installs. */
     void keep() {
         head = Math.max(head, entries.headSequence());
         entries.setHeadSequence(head);

@@ -11,11 +11,12 @@ import org.jspecify.annotations.Nullable;
  * An entry of the cluster's Raft log: requests, which are evaluated in order, and the digests by which nodes compare
  * their rings.
  *
- * @param known the digest of the leader's rings at an earlier entry; null if there is no new one
+ * @param known the digest that the leader took of its rings at an earlier entry, which each node compares with its own;
+ *     null if there is no new one
  * @param takesDigest whether every node takes a digest of its rings after it has applied this entry
- * @param requests as {@link Request#encode} encodes them
- * @param elected in a leader's first entry, which has nothing else, the number that identifies the leader; otherwise
- *     null
+ * @param requests each encoded by {@link Request#encode}
+ * @param elected in the first entry of a leader's term, which contains nothing else, a number that identifies the
+ *     leader's incarnation; otherwise null
  */
 record Entry(
         @Nullable RingDigest known,
@@ -32,8 +33,8 @@ record Entry(
     private static final int FORMAT = 1;
 
     /**
-     * The format of a leader's first entry. It is used only once the cluster replicates queues, because older nodes
-     * cannot read it.
+     * The format code of the first entry of a leader's term. It is used only once the cluster replicates queues,
+     * because older nodes cannot read it.
      */
     private static final int ELECTION = 2;
 

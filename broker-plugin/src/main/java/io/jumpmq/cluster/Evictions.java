@@ -26,7 +26,10 @@ import org.slf4j.LoggerFactory;
 final class Evictions {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
-    /** A longer gap between two updates is a stall of this process, and counts as no more than this. */
+    /**
+     * A longer gap between two updates means that this process has stalled. Only this much of the gap counts as time
+     * for which a member was unreachable.
+     */
     private static final long MAX_STEP_MILLIS = 2_000;
 
     private static final int MAX_IN_FLIGHT = 1_000;
@@ -40,8 +43,10 @@ final class Evictions {
     private int inFlight;
 
     /**
-     * @param isReachable true for this node too
-     * @param timeoutMillis 0: never evict
+     * Creates the timer of evictions.
+     *
+     * @param isReachable whether a node is reachable; it must be true for this node
+     * @param timeoutMillis how long a node may be unreachable; 0: never evict
      */
     Evictions(Loop loop, ClusterCatalogLog log, Predicate<NodeId> isReachable, long timeoutMillis) {
         this.loop = loop;

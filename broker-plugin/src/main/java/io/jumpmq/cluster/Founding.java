@@ -22,8 +22,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Creates the log of a new cluster, with the first node's catalog as a snapshot at the first index. A joining node gets
- * it like any other snapshot, and a node that was stopped while it founded the cluster continues from it.
+ * Creates the Raft log of a new cluster. The log begins with a snapshot of the first node's catalog. A joining node
+ * receives that snapshot like any other, and if the first node is stopped while it founds the cluster, it recovers from
+ * the snapshot too.
  */
 final class Founding {
     private static final long INDEX = 1;

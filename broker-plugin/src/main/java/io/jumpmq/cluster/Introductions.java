@@ -21,8 +21,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Client and server of the membership requests: admission, leadership transfer, and whether a node has a cluster. The
- * response to an admission lists the members, which the new node needs before its catalog has them.
+ * Sends and answers the membership requests between nodes: to admit a node, to transfer the catalog's leadership, and
+ * to ask whether a node belongs to a cluster. The response to an admission lists the members, which the new node needs
+ * before its catalog has them.
  */
 final class Introductions {
     private static final int ADMIT = 1;

@@ -50,15 +50,19 @@ final class Liveness {
         return isDiskStalled;
     }
 
-    /** Whether a node is this one, or sends heartbeats and has open lanes for this node's clients to use its queues. */
+    /**
+     * Whether a node is this one, or sends heartbeats and has the open lanes that this node's clients need to use its
+     * queues.
+     */
     boolean isReachable(NodeId node) {
         return peers.isConnected(node) && !unresponsive.contains(node) && (queues == null || queues.reaches(node));
     }
 
     /**
-     * Whether this node should transfer the catalog's leadership to another. A catalog leader with a broken link
-     * declares the node at the link's other end down. If the leader has a disk alarm, the leader itself should leave
-     * service instead, because queues need the other node's replicas to confirm messages.
+     * Whether this node should transfer the catalog's leadership to the given node. When a link of the catalog leader
+     * is broken, the leader always declares the node at the other end down. If the leader has a disk alarm, that is the
+     * wrong choice, because queues need the other node's replicas to confirm messages. After a transfer, the new leader
+     * can declare this node down instead.
      */
     boolean shouldYieldTo(NodeId other) {
         return hasDiskAlarm && detector.hasLastingCut() && !detector.hasDiskAlarm(other);
@@ -118,8 +122,8 @@ final class Liveness {
     }
 
     /**
-     * Whether this node reaches the catalog leader and is listed as up again. The absence of heartbeats that show a
-     * broken link proves nothing, because a node that cannot send soon receives no heartbeats at all.
+     * Whether this node reaches the catalog leader and is listed as up again. It is not enough that heartbeats no
+     * longer show a broken link, because a node that cannot send soon receives no heartbeats at all.
      */
     private boolean hasRejoined(NodeAvailability agreed) {
         NodeId leader = log.leader();

@@ -12,10 +12,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Reconciles this node's connections with the catalog's owners of exclusive queues after a partition: it closes
- * connections that the cluster has evicted, and releases those that closed in the meantime. It compares states instead
- * of following events, so the result is the same whether the node catches up by entries or by a snapshot. It runs on
- * the catalog's loop.
+ * Makes this node's client connections and the catalog's exclusive queues agree again after a partition. It closes the
+ * connections whose exclusive queues the cluster has deleted (see {@link Evictions}), and deletes the exclusive queues
+ * of connections that closed in the meantime. It compares states instead of following events, so the result is the same
+ * whether the node catches up by log entries or by a snapshot. It runs on the catalog's loop.
  */
 final class LocalOwners {
     private static final long SWEEP_MILLIS = 2_000;
@@ -44,8 +44,8 @@ final class LocalOwners {
 
     /**
      * Closes the connections whose exclusive queues the cluster has deleted (see {@link Evictions}). Call it in the
-     * turn that applies the deletion: the client then sees its connection close, which starts its recovery, and not a
-     * cancelled consumer.
+     * turn that applies the deletion, so that the client sees its connection close and starts to recover. Otherwise it
+     * would first see its consumers cancelled.
      */
     void closeEvicted() {
         Set<ConnectionId> evicted = log.catalog().cluster().evicted(self);

@@ -14,8 +14,8 @@ import java.util.List;
  * @param voters the voters as of the last entry
  * @param elections the latest leader elections that the node has applied, by which nodes check that their logs have the
  *     same history
- * @param hasEarlierElections whether the node has left out earlier elections, which it reports once it knows that the
- *     receiver needs them
+ * @param hasEarlierElections whether earlier elections were left out. The sender includes them once it knows that the
+ *     receiver's applied index is that far back
  * @param isRestored whether the node was restored from a backup and has not caught up yet
  */
 record LogState(

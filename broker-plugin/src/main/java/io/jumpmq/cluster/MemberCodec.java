@@ -10,7 +10,10 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
 
-/** Encodes members in requests and responses. Each is encoded as the command that would admit it. */
+/**
+ * Encodes cluster members for messages between nodes. Each member is encoded as the catalog command that would admit
+ * it.
+ */
 final class MemberCodec {
     private MemberCodec() {}
 

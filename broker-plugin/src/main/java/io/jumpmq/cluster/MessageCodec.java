@@ -17,9 +17,12 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** The wire format of Raft's messages: a tag, the term, then the listed properties. The lane identifies the sender. */
+/**
+ * The wire format of Raft's messages: a type tag, the term, then the properties that this class lists for the type. The
+ * sender is not encoded, because the receiver knows it from the lane.
+ */
 final class MessageCodec {
-    /** The only Raft group. */
+    /** The id of the cluster's only Raft group. */
     static final String GROUP = "catalog";
 
     private static final String LOG_END = "LastLogTerm LastLogIndex";
@@ -62,7 +65,7 @@ final class MessageCodec {
         codec(tag).write(out.writeByte(tag), message);
     }
 
-    /** Rejects malformed input as {@link EngineCodec} does. */
+    /** Decodes a message. Malformed input fails as described in {@link EngineCodec}. */
     static RaftMessage decode(ByteBuf in, RaftEndpoint sender) {
         return EngineCodec.whole(
                 in, bytes -> codec(bytes.readByte()).read(bytes, Map.of("GroupId", GROUP, "Sender", sender)));

@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the codec of a MicroRaft model class from a list of its properties, as {@link RecordCodec} does for a record.
- * Such a class has a getter and a setter for each property, and is its own builder.
+ * Derives the codec of one of MicroRaft's message or state classes (its "model") from a list of the class's properties,
+ * as {@link RecordCodec} does for a record. Such a class has a getter and a setter for each property, and is its own
+ * builder.
  */
 final class ModelCodec<T> {
     private record Property(Method getter, Method setter, Codec<@Nullable Object> codec) {}

@@ -36,8 +36,8 @@ final class OwnRequests {
         final byte[] bytes;
 
         /**
-         * The number of outcomes to expect if none is a failure: one per command for a sequence, otherwise one. They
-         * have consecutive request numbers.
+         * The number of outcomes to expect if none is a failure: one per command if the commands are {@linkplain
+         * Request#isSequence evaluated separately}, otherwise one. The outcomes have consecutive request numbers.
          */
         final int steps;
 
@@ -65,7 +65,7 @@ final class OwnRequests {
     private final Incarnation self;
     private final TreeMap<Long, Waiting> waiting = new TreeMap<>();
 
-    /** The leader of this term has been sent all requests up to this number. */
+    /** All requests up to this number have been sent to the leader of term {@link #handedTerm}. */
     private long handedNumber;
 
     private int handedTerm;
@@ -87,8 +87,9 @@ final class OwnRequests {
     /**
      * Adds a request.
      *
-     * @param isSequence see {@link Request}
-     * @param answer receives the outcomes of its steps, up to the first that failed
+     * @param isSequence whether its commands are evaluated separately: see {@link Request}
+     * @param answer receives its outcome or, if the commands are evaluated separately, the outcome of each up to the
+     *     first that failed
      * @return the outcome if the request cannot enter the log; otherwise null
      */
     @Nullable Outcome add(CatalogLog.Batch batch, boolean isSequence, Consumer<List<Outcome>> answer, long nowMillis) {
@@ -118,7 +119,10 @@ final class OwnRequests {
         hand(waiting.tailMap(from, false).values(), nowMillis, leader);
     }
 
-    /** The lane to the leader has closed, so the next {@link #hand} sends all requests, however large they are. */
+    /**
+     * Notes that the lane to the leader has closed. The next {@link #hand} then resends all requests, without waiting
+     * for their resend timeouts, which are long for large requests.
+     */
     void laneLost() {
         handedNumber = 0;
     }
@@ -168,7 +172,9 @@ final class OwnRequests {
         }
     }
 
-    /** Records the known outcomes of one request; a sequence has one for each command. */
+    /**
+     * Records the known outcomes of one request, which has one per command if its commands are evaluated separately.
+     */
     private void answerKnown(long first, LongFunction<@Nullable Outcome> outcomes) {
         for (Waiting one = waiting.get(first); one != null; one = waiting.get(first)) {
             long next = first + one.outcomes.size();

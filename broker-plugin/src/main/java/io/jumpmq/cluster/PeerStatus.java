@@ -24,7 +24,12 @@ final class PeerStatus implements AppliedWaits.Members {
     /** An unchanged status is repeated after this many ticks. */
     private static final int REPEAT_TICKS = 4;
 
-    /** The cluster as this node sees it. It is in a minority when it has had no leader for longer than an election. */
+    /**
+     * The cluster as this node sees it.
+     *
+     * @param isInMinority whether this node has known no catalog leader for longer than an election takes, or has
+     *     stopped following the log
+     */
     record View(List<MemberState> members, boolean hasQuorum, boolean isInMinority, Fitness fitness) {}
 
     private record Report(Incarnation incarnation, Peers.Status status) {}
@@ -141,8 +146,8 @@ final class PeerStatus implements AppliedWaits.Members {
     }
 
     /**
-     * Whether a node has applied different entries than this one. That can happen only if a node was restored from a
-     * copy without being told so.
+     * Whether a node has applied different entries than this one. That can happen only if a node's data directory was
+     * replaced by an older copy, and the node was started without being told that it was restored.
      */
     boolean hasOtherHistory(NodeId node) {
         Report report = reports.get(node);
@@ -156,9 +161,9 @@ final class PeerStatus implements AppliedWaits.Members {
     }
 
     /**
-     * Tells all nodes that were restored from a backup to stop waiting for a member's report.
+     * Tells all nodes that were restored from a backup to stop waiting for a member's report: see {@link RestoreGuard}.
      *
-     * @return whether any node is such a restored node
+     * @return whether there are such nodes, including this one
      */
     boolean abandon(NodeId member) {
         List<NodeId> restored = reports.values().stream()

@@ -21,9 +21,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consensus lanes to the other members. Each node opens one to every member that it knows, and answers members that
- * it does not know yet on their lanes. A message is lost if there is no lane or the lane is full, which is safe because
- * all messages here are repeated. It runs on the catalog's loop.
+ * The lanes that carry Raft messages, catalog requests, status reports and heartbeats to the other members. Each node
+ * opens a lane to every member that it knows. To a member that it does not know yet, it replies over the lane that the
+ * member has opened. A message is lost if there is no lane or the lane is full, which is safe because all messages here
+ * are repeated. It runs on the catalog's loop.
  */
 final class Peers {
     /** The limit for a message: the largest entry with its headers. */
@@ -56,7 +57,10 @@ final class Peers {
 
         void heartbeat(Incarnation node, Heartbeat heartbeat);
 
-        /** An operator is forgetting this member, so a restored node must not wait for it. */
+        /**
+         * An operator is forgetting this member. If this node was restored from a backup, it must stop waiting for the
+         * member's report: see {@link RestoreGuard}.
+         */
         void abandon(NodeId member);
 
         /** The status to send first on a new lane; null while this node has not started. */
@@ -70,9 +74,10 @@ final class Peers {
      * A node's status report.
      *
      * @param appliedIndex its applied log index
-     * @param alarm why it no longer follows the log; empty while it does
-     * @param load its connections and alarms, which count cluster-wide
-     * @param log null if it does not take part in Raft
+     * @param alarm its problem, for operators: it no longer follows the log, its disk is stalled or full, or it does
+     *     not vote yet after a restore; empty if there is none
+     * @param load its connections and resource alarms, which count cluster-wide
+     * @param log the state of its Raft log; null if it does not take part in Raft
      */
     record Status(
             long appliedIndex,
@@ -162,8 +167,8 @@ final class Peers {
     }
 
     /**
-     * Sends requests even on a busy lane, because a large one is repeated only after minutes. Check {@link #isWritable}
-     * first.
+     * Sends catalog requests to the leader. They are not dropped if the lane is full, because a large request would be
+     * repeated only after minutes. So check {@link #isWritable} first.
      */
     void send(NodeId to, List<byte[]> requests) {
         Lane lane = lane(to);
@@ -179,8 +184,8 @@ final class Peers {
     }
 
     /**
-     * Tells a node to stop waiting for a member. Send this only to a node that has reported that it was restored from a
-     * backup.
+     * Tells a node to stop waiting for a member's report (see {@link RestoreGuard}). Send this only to a node that has
+     * reported that it was restored from a backup.
      */
     void tellAbandoned(NodeId node, NodeId member) {
         send(node, Wire.writeUuid(Fragments.newMessage().writeByte(ABANDON), member.value()));

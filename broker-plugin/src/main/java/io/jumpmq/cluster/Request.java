@@ -14,14 +14,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A batch of commands that a node has proposed. It may enter the log several times, through several leaders, and its
- * origin and number identify the duplicates.
+ * A batch of commands that a node has proposed. It may enter the log several times, through several leaders; duplicates
+ * are recognized by {@code origin} and {@code number}.
  *
  * @param origin the node that proposed it
  * @param number its number among that node's requests, from 1
  * @param floor all of that node's requests below this number are answered, and are never repeated
- * @param isSequence whether its commands are evaluated separately and in order, up to the first that is refused. They
- *     then have consecutive numbers from {@code number}. This needs catalog version {@link #SEQUENCES}
+ * @param isSequence whether the request is a <i>sequence</i>, whose commands are evaluated separately and in order, up
+ *     to the first that is refused. They then have consecutive numbers from {@code number}. This needs catalog version
+ *     {@link #SEQUENCES}
  */
 record Request(Incarnation origin, long number, long floor, CatalogLog.Batch batch, boolean isSequence) {
     /** The first catalog version that has sequences. */
@@ -50,7 +51,7 @@ record Request(Incarnation origin, long number, long floor, CatalogLog.Batch bat
         Wire.writeString(out, batch.user());
         Wire.writeList(out, batch.commands(), (to, command) -> Wire.writeBytes(to, CommandCodec.encode(command)));
         if (isSequence) {
-            out.writeBoolean(true); // Older versions expect the end here, and so refuse the request.
+            out.writeBoolean(true); // Older versions expect the request to end before this flag, and so refuse a sequence.
         }
         return ByteBufUtil.getBytes(out);
     }

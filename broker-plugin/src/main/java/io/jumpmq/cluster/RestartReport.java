@@ -16,8 +16,8 @@ record RestartReport(Incarnation self, ClusterCatalogLog log, MessageStore store
 
     /** Commits the report; the result fails if the call must be retried. Call it on the catalog's loop. */
     CompletableFuture<?> send() {
-        // A directory that was copied before the cluster began to replicate must catch up to learn that it does now. To
-        // catch up, commit a command that all releases know and that does nothing.
+        // If the directory was copied before the cluster began to replicate queues, its catalog says that no report is
+        // needed. So catch up with the log first, by committing a command that all releases know and that does nothing.
         CompletableFuture<Void> caughtUp =
                 replicates() ? DONE : log.commit(new Command.ReleaseConnection(self.operator()));
         return caughtUp.thenCompose(unused -> replicates() ? report() : DONE);

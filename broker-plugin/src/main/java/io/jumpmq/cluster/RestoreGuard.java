@@ -19,25 +19,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a node that was restored from a backup from counting towards a majority, because it has forgotten entries and
- * votes. It only drops messages, which Raft tolerates.
+ * Keeps a node that was restored from a backup from counting towards a majority too early, because it has lost log
+ * entries and its record of votes. The guard only drops Raft messages, which Raft tolerates.
  *
  * <ul>
  * <li>Until all voters have reported their logs, the node neither votes nor becomes a candidate, and acknowledges only
  *     committed entries.
- * <li>Those reports cover everything that the node has forgotten. From then on it acts as if it had the newest of the
- *     logs, and had voted in the highest of the terms.
+ * <li>Together, those reports cover everything that the node has lost. From then on it votes as if it had the newest of
+ *     the reported logs, and had already voted in the highest of the reported terms.
  * </ul>
  *
- * <p>The guard ends when the node has applied the record of its own start, which follows all entries that were
- * committed before. It runs on the catalog's loop.
+ * <p>The guard ends when the node has applied the log entry that records its own start, because that entry follows all
+ * that were committed before. It runs on the catalog's loop.
  */
 final class RestoreGuard {
     private record Report(Incarnation node, LogState log) {}
 
     /**
-     * The first report of each incarnation, including this node's. Later reports are ignored, because each new election
-     * would raise their terms.
+     * The first report from each node's current incarnation, including this node's. Later reports are ignored, because
+     * each new election would raise the term that this node has to exceed before it votes.
      */
     private final Map<NodeId, Report> reports = new LinkedHashMap<>();
 

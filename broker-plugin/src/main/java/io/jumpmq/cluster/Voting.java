@@ -16,9 +16,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the membership of the Raft group on the leader. It adds the catalog's members as learners and promotes them,
- * one step at a time, until there are 1, 3 or 5 voters: an even number tolerates no more failures than the odd one
- * below it. It runs on the catalog's loop.
+ * Manages the membership of the Raft group; only the leader acts. It adds the catalog's members as learners and
+ * promotes them, one at a time, until there are 1, 3 or 5 voters: an even number tolerates no more failures than the
+ * odd one below it. It runs on the catalog's loop.
  */
 final class Voting {
     /** MicroRaft's limit on learners. */
@@ -85,8 +85,8 @@ final class Voting {
     }
 
     /**
-     * Whether a learner is reachable and close enough to the commit index to be promoted. It needs at least one entry,
-     * however short the log is.
+     * Whether a learner is reachable and close enough to the commit index to be promoted. It must have acknowledged at
+     * least one entry, however short the log is.
      */
     private boolean hasCaughtUp(Engine engine, NodeId node) {
         long index = engine.matchIndex(node);

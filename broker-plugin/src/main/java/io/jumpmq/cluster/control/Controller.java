@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * and proposes the difference, so a proposal that is lost or stale needs no handling of its own. While nothing is
  * wrong, the cost does not depend on the number of queues.
  *
- * <p>The catalog's leader reports which nodes are down. Each node reports its own maintenance mode, adds replicas to
- * the queues that it leads, and returns the queues that it has taken over to their preferred leaders. It runs on the
- * catalog's loop.
+ * <p>Every node runs a controller, on the catalog's loop. That of the catalog leader reports which nodes are down. Each
+ * controller reports its node's maintenance mode, adds replicas to the queues that its node leads, and returns the
+ * queues that its node has taken over to their preferred leaders.
  */
 public final class Controller {
     private static final long HEARTBEAT_MILLIS = 250;
@@ -195,8 +195,8 @@ public final class Controller {
     }
 
     /**
-     * Proposes the nodes and links that are down, if they have changed. A leader that does not reach a majority is
-     * itself cut off, and proposes nothing.
+     * Proposes the current list of down nodes and broken links, if it has changed. A catalog leader that does not reach
+     * a majority is itself cut off, and proposes nothing.
      */
     private void reportReach(NodeAvailability agreed) {
         NodeAvailability resolved = detector.resolveCuts(agreed);
@@ -207,8 +207,8 @@ public final class Controller {
     }
 
     /**
-     * Proposes this node's tags if they have changed. This does not wait until the node's start is recorded, because
-     * replicas are placed on the node from that moment.
+     * Proposes this node's tags if they have changed. The tags are sent even before the node's start is recorded,
+     * because from that moment replicas are placed on the node, and their placement depends on its tags.
      */
     private void reportTags(ClusterRecord cluster) {
         if (cluster.version() >= ClusterRecord.ZONES && !tags.equals(cluster.tagsOf(self.node()))) {

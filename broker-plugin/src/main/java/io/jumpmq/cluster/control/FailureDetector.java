@@ -21,20 +21,23 @@ import java.util.stream.Stream;
  * Each heartbeat names the nodes that its sender no longer hears, so a cut in either direction is seen from both ends.
  * Every node keeps this state, so that a new catalog leader need not wait for a timeout of its own.
  *
- * <p>Silence counts only while this node runs: its own pause says nothing about the others. After a stall it also
- * extends their timeout. All nodes apply the same log, so they are probably busy too, and a needless failover of many
- * queues would stall them again. A node may also be busy alone, as when it is behind in the log, so its heartbeats ask
- * the others for the same extension.
+ * <p>A peer's silence counts only while this node runs: this node's own pause says nothing about the others. After it
+ * has stalled, this node also extends the heartbeat timeout of its peers. All nodes apply the same log, so they are
+ * probably busy too, and a needless failover of many queues would stall them again. A node may also be the only busy
+ * one, as when it is behind in the log, so its heartbeats ask the others to grant it the same extension.
  */
 public final class FailureDetector {
-    /** A longer gap between two calls is a stall of this process, and counts as no more than this. */
+    /**
+     * A longer gap between two calls of {@link #advance} means that this process has stalled. Only this much of the gap
+     * counts as silence of the peers.
+     */
     private static final long MAX_STEP_MILLIS = 500;
 
     private static final long MAX_EXTENSION_MILLIS = 8_000;
 
     /**
-     * A cut is <i>lasting</i> after this time. Nodes notice a failure or a restart at different moments, which looks
-     * like a shorter cut.
+     * A cut is <i>lasting</i> after this time. A shorter one may be no cut at all: nodes notice a peer's failure or
+     * restart at different moments, and disagree meanwhile.
      */
     private static final long LASTING_CUT_MILLIS = 2_500;
 
@@ -47,12 +50,15 @@ public final class FailureDetector {
     private final Incarnation self;
     private final Map<NodeId, Peer> peers = new LinkedHashMap<>();
 
-    /** How long current heartbeats have shown each cut, including those of this node. */
+    /** For how long heartbeats have shown each cut, including the cuts between this node and a peer. */
     private final Map<Cut, Long> cutMillis = new HashMap<>();
 
     private long advancedMillis;
 
-    /** The time added to the heartbeat timeout: twice the last stall of this node, less half the time since. */
+    /**
+     * The time added to the heartbeat timeout. A stall of this node sets it to twice the stall's length, up to {@link
+     * #MAX_EXTENSION_MILLIS}. It then shrinks by half a second per second.
+     */
     private long extensionMillis;
 
     public FailureDetector(Incarnation self) {
@@ -61,7 +67,9 @@ public final class FailureDetector {
 
     // Input.
 
-    /** Watches these incarnations from now on; one that is new starts without a history. */
+    /**
+     * Watches exactly these incarnations from now on. A node's new incarnation inherits nothing from its previous one.
+     */
     public void watch(Collection<Incarnation> others) {
         peers.values().removeIf(peer -> !others.contains(peer.recorded()));
         others.forEach(other -> peers.computeIfAbsent(other.node(), unused -> new Peer(self, other)));
@@ -100,7 +108,7 @@ public final class FailureDetector {
     }
 
     /**
-     * Notes that there is no connection to a node. If the node was heard before, it counts as lost without a timeout.
+     * Notes that there is no connection to a node. If a heartbeat has ever arrived from it, it counts as lost at once.
      */
     public void disconnected(NodeId node) {
         peer(node).ifPresent(Peer::disconnected);
@@ -116,7 +124,8 @@ public final class FailureDetector {
 
     /**
      * Whether a peer is unresponsive although it is alive: its heartbeats still arrive, or a third node hears it. A
-     * third node without a leader is not trusted, because it does not report nodes that it never heard.
+     * third node that knows no catalog leader is ignored, because in that state it does not report a node that it has
+     * never heard as lost.
      */
     private boolean isBehindCut(Peer peer) {
         return peer.isUnresponsive()
@@ -189,8 +198,9 @@ public final class FailureDetector {
     }
 
     /**
-     * Whether any peer's heartbeat names the given node as the catalog leader. This is how a node learns that it is cut
-     * off from the leader, since its own catalog then no longer shows that it was declared down.
+     * Whether any peer's heartbeat names the given node as the catalog leader. A node that is cut off from the leader
+     * can find that out only in this way: it receives no more log entries, so its own catalog never shows that it was
+     * declared down.
      */
     private boolean isLeader(NodeId node) {
         return current().anyMatch(witness -> node.equals(witness.last().leader()));
@@ -231,8 +241,8 @@ public final class FailureDetector {
 
     /**
      * Like {@link #correct}, but also marks one end of each lasting cut as down, so that all nodes that are up reach
-     * each other. An end with a disk alarm is chosen first, since it cannot help to confirm messages. Otherwise, an end
-     * that is down stays down until its cut has healed.
+     * each other. It prefers the end with a disk alarm, which cannot help to confirm messages. Otherwise, the end that
+     * is already down stays down until the cut has healed.
      */
     NodeAvailability resolveCuts(NodeAvailability agreed) {
         NodeAvailability seen = correct(agreed);

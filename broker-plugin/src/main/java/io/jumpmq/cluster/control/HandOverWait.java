@@ -48,8 +48,8 @@ final class HandOverWait {
     }
 
     /**
-     * The number of leader transfers still to finish. Until maintenance mode is committed, every replica on this node
-     * counts.
+     * The number of leader transfers still to finish. Until the catalog lists this node as in maintenance mode, none
+     * has begun, and the number of its replicas is returned instead.
      */
     private long left(Catalog catalog) {
         if (!catalog.cluster().availability().isDrained(self)) {

@@ -17,20 +17,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when this node returns the queues that it has taken over to their preferred leaders. The preferred node must
- * first stay available for a delay. The delay doubles each time that the node fails soon after it got queues back, so
- * that leadership does not flap.
+ * first stay available for a waiting period. That period doubles each time that the node fails soon after it got queues
+ * back, so that leadership does not flap.
  */
 final class LeadReturns {
 
     private static final long MIN_DELAY_MILLIS = 30_000;
     private static final long MAX_DELAY_MILLIS = 960_000;
 
-    /** The delay is reset to its minimum if a node stays up for this long after it got queues back. */
+    /** A node's waiting period is reset to the minimum if it stays up for this long after it got queues back. */
     private static final long FORGET_MILLIS = 600_000;
 
     /**
-     * The most leader transfers in progress from this node to one other. Each pauses its queue until the whole batch is
-     * done.
+     * The most leader transfers in progress from this node to one other. They are limited because each queue is paused
+     * until the whole batch of transfers is done.
      */
     private static final int MAX_HAND_OVERS = 100;
 
@@ -63,7 +63,7 @@ final class LeadReturns {
         this.self = self;
     }
 
-    /** Records which nodes are available now, and returns those that have been available for their delay. */
+    /** Records which nodes are available now, and returns those that have stayed available for their waiting period. */
     List<NodeId> stableNodes(Catalog catalog, Predicate<NodeId> isAvailable, long nowMillis) {
         List<NodeId> members = catalog.startedMembers();
         histories.keySet().retainAll(members);
@@ -81,7 +81,10 @@ final class LeadReturns {
         return stable;
     }
 
-    /** The next leader transfers to one of the {@link #stableNodes}. */
+    /**
+     * Returns the requests for the next batch of leader transfers to a node, which must be one of the {@link
+     * #stableNodes}.
+     */
     List<ReplicaRequest> requests(Catalog catalog, NodeId node, long nowMillis) {
         NodeAvailability availability = catalog.cluster().availability();
         long inProgress = catalog.replicas().handingOver(self).stream()

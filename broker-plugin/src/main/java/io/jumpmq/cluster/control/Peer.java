@@ -4,13 +4,14 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 
 /**
- * The state of one other node, as its heartbeats show it. It can fail in two ways:
+ * The state of one other node, as its heartbeats show it. The node can count as failed in two ways:
  *
  * <ul>
- * <li><i>Lost</i> applies to the incarnation that the catalog has recorded. A closed lane is enough, so that the queues
- *     of a killed node fail over at once.
- * <li><i>Unresponsive</i> applies to whichever incarnation runs. It needs a heartbeat timeout in either direction, so
- *     that a lane that reopens at once stops no queue.
+ * <li><i>Lost</i>: the incarnation that the catalog has recorded is silent, or its lane has closed. This leads to a
+ *     failover. A closed lane is enough, so that the queues of a killed node fail over at once.
+ * <li><i>Unresponsive</i>: heartbeats have timed out in either direction, whichever incarnation runs. Queue leaders on
+ *     this node then stop counting on the peer. A closed lane is not enough, so that a lane that reopens at once stops
+ *     no queue.
  * </ul>
  */
 final class Peer {
@@ -39,7 +40,7 @@ final class Peer {
         this.recorded = recorded;
     }
 
-    /** See {@link FailureDetector#advance}. */
+    /** Adds elapsed time to the peer's silence, and checks the timeouts: see {@link FailureDetector#advance}. */
     void advance(long stepMillis, long extensionMillis, boolean isExpected) {
         absentMillis += wasHeard || isExpected ? stepMillis : 0;
         silentMillis += stepMillis;
@@ -101,7 +102,8 @@ final class Peer {
     }
 
     /**
-     * Whether the peer does not hear this node. After a stall of this node, the peer first gets time to hear it again.
+     * Whether the peer reports that it does not hear this node. If this node has just stalled, the peer first gets time
+     * to hear it again.
      */
     private boolean isDeaf(long extensionMillis) {
         return hasLost(self) && deafMillis >= Math.min(extensionMillis, TIMEOUT_MILLIS);

@@ -35,9 +35,9 @@ final class Reconciliation {
     }
 
     /**
-     * Requests new replicas for the queues that have too few, those with the fewest first. A target node needs disk
-     * space for as many replicas of that size as may catch up on it at once. The replica is placed in the least used
-     * zone that has such a node, even if it must wait for other catch-ups there.
+     * Requests new replicas for the queues that have too few, those with the fewest first. Several replicas may catch
+     * up on a node at once, so a target node needs disk space for that many queues of this queue's size. The replica is
+     * placed in the least used zone that has such a node, even if it must wait for other catch-ups there.
      *
      * @param tooLarge receives the queues for which no target has enough disk space
      */
