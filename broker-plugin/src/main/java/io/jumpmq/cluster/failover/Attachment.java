@@ -4,8 +4,9 @@ import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.port.LeaderPort;
 
 /**
- * The connection state between one event loop and one leader of a queue. It begins when the loop sends a resumption,
- * and ends when that leader or the lane to it is lost. Answers that belong to an earlier attachment are ignored.
+ * The state of one event loop's dealings with one leader of a queue. An attachment begins when the loop sends a
+ * resumption, and ends when that leader or the lane to it is lost. Answers that belong to an earlier attachment are
+ * ignored.
  *
  * <pre>
  * RESUMING -> OPEN -> FINISHING -> ENDED
@@ -22,7 +23,9 @@ final class Attachment {
         /** The loop has asked the leader for the queue's next position, which it needs before the next publish. */
         REFRESHING,
 
-        /** The leader has resigned; its last confirms and deliveries may be in flight. */
+        /**
+         * The leader has resigned, that is, it accepts no more work. Its last confirms and deliveries may be in flight.
+         */
         FINISHING,
         ENDED
     }
@@ -35,10 +38,10 @@ final class Attachment {
     /** Whether the leader is known to accept no more publishes or requests. */
     boolean hasResigned;
 
-    /** Whether the leader has answered a request that was sent after its resignation. */
+    /** Whether the leader has answered a request that this loop sent after learning that the leader had resigned. */
     boolean hasAnsweredAll;
 
-    /** Ends the wait for the leader's last answers. */
+    /** Limits how long the phase {@code FINISHING} waits for the leader's last answers. */
     Timer finishTimeout = Timer.NONE;
 
     Attachment(OriginQueue owner, LeaderLocation route) {

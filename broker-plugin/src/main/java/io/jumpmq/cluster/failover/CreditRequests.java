@@ -6,8 +6,9 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One loop's pending requests for publish credit from a clustered queue. Credit is granted only when the leader has
- * granted it and has answered all earlier publishes, because the loop keeps unanswered publishes in memory.
+ * One loop's pending requests for publish credit, which lets a publisher send more to a clustered queue. The publisher
+ * gets the credit only when the leader has granted it and has also answered all earlier publishes, because the loop
+ * keeps unanswered publishes in memory.
  */
 final class CreditRequests {
     private static final class Request {
@@ -45,7 +46,7 @@ final class CreditRequests {
         grantDue();
     }
 
-    /** Sends the open requests to a leader, after the publishes that waited for it. */
+    /** Sends the pending requests to a new leader. Call it after sending the publishes that waited for that leader. */
     void resend(CreditSource leader) {
         open.forEach(request -> send(leader, request));
     }

@@ -7,7 +7,10 @@ import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import java.util.List;
 
-/** Tells a new leader that it need not wait for a loop that has never used its queue. */
+/**
+ * A resumption without consumers or deliveries, from a loop that has never used the queue. A new leader waits for a
+ * resumption from every loop, so even such a loop must send one.
+ */
 final class EmptyResumption {
     private final FailoverQueue queue;
     private final Origins.OriginLoop origin;
@@ -35,7 +38,7 @@ final class EmptyResumption {
 
     private void onAnswer(LeaderPort leader, QueueReply<Resumed> reply) {
         if (queue.isUsedBy(origin.loop)) {
-            return; // The loop has resumed by itself since.
+            return; // The loop has begun to use the queue meanwhile, and sends its own resumption.
         }
         leader.detach(origin.loop);
         long waitedMillis = origin.loop.nowMillis() - startMillis;

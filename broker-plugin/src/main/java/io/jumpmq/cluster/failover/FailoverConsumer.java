@@ -14,8 +14,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer that stays subscribed while its queue's leader changes. It tracks the delivery credit and the bytes in
- * flight to the client, so that each leader gets exactly the credit that no earlier one has used.
+ * A consumer that stays subscribed while its queue's leader changes. It tracks the consumer's delivery credit and the
+ * bytes in flight to the client, so that a new leader is given only the credit that earlier leaders have not used.
  */
 final class FailoverConsumer {
 
@@ -63,8 +63,8 @@ final class FailoverConsumer {
     }
 
     /**
-     * A token that identifies this consumer to every leader of an elastic queue, so that it keeps its buckets without a
-     * member id. It is never 0.
+     * A token that identifies this consumer to every leader of an elastic queue, so that it keeps its buckets across a
+     * failover even if it has no {@code x-member-id}. It is never 0.
      */
     private long token() {
         return new SplittableRandom(owner.origin.origin.id() + number).nextLong() | 1;
@@ -74,7 +74,10 @@ final class FailoverConsumer {
         return isAccepted;
     }
 
-    /** Whether this consumer is active, and not waiting for another to leave. Any thread may call it. */
+    /**
+     * Whether this consumer is active, as opposed to waiting on standby behind another consumer. Any thread may call
+     * it.
+     */
     boolean isServed() {
         Binding bound = binding;
         return bound != null && bound.leader.port.serves(bound.number);
@@ -162,10 +165,11 @@ final class FailoverConsumer {
     }
 
     /**
-     * Describes this consumer for a resumption. A consumer that is leaving is registered as needing credit, and gets
-     * none, so that it receives no more deliveries.
+     * Describes this consumer for a resumption. A consumer that is being cancelled is registered as needing credit, and
+     * gets none, so that it receives no more deliveries.
      *
-     * @param isSuspendedThere whether its last subscription was at this leader, over a lane that broke
+     * @param isSuspendedThere whether its last subscription was at this leader, which has kept it suspended since the
+     *     lane broke
      */
     Resumption.Consumer resume(Attachment leader, boolean isSuspendedThere) {
         Binding last = binding;
@@ -236,8 +240,8 @@ final class FailoverConsumer {
                 owner.resigned(leader);
                 return;
             }
-            // The consumer was accepted before, so the session needs no answer. It subscribed again only because this
-            // leader cannot resume consumers.
+            // If the consumer was accepted before, it has subscribed again only to reach this leader, and the session
+            // needs no second answer.
             if (isAccepted) {
                 if (outcome != ConsumeOutcome.ACCEPTED && owner.consumers.remove(FailoverConsumer.this)) {
                     fail(outcome == ConsumeOutcome.QUEUE_DELETED);
@@ -262,8 +266,8 @@ final class FailoverConsumer {
         }
 
         /**
-         * Passes on a delivery that was held after a stall, unless its leader was lost meanwhile. An auto-ack delivery
-         * is passed on even then, because the message has already left its queue.
+         * Passes on a delivery that the {@link StallGate} has held back, unless its leader was lost meanwhile. An
+         * auto-ack delivery is passed on even then, because the message has already left its queue.
          */
         private void released(Delivery delivery) {
             if (leader.hasEnded() && !terms.noAck()) {
@@ -280,7 +284,7 @@ final class FailoverConsumer {
             subscriber.delivered(terms.noAck() ? delivery : owner.settlements.hold(delivery, FailoverConsumer.this));
         }
 
-        /** Discards a former leader's delivery without using credit, which is kept for the next leader. */
+        /** Discards a former leader's delivery. The consumer's credit is not reduced, so the next leader can use it. */
         private void discard(Delivery delivery) {
             if (terms.noAck()) {
                 owner.queue.origins().drops().count(DropReason.CONSUMER_GONE, owner.queue.record(), 1);
@@ -327,7 +331,10 @@ final class FailoverConsumer {
             });
         }
 
-        /** Handles an event after the earlier deliveries, unless the attachment has ended by then. */
+        /**
+         * Handles an event from the leader after any deliveries that the {@link StallGate} holds back, unless that
+         * leader is lost by then.
+         */
         private void inOrder(Runnable event) {
             leader.gate.inOrder(() -> {
                 if (!leader.hasEnded()) {

@@ -113,7 +113,9 @@ public final class FailoverQueue implements QueuePort {
         }
     }
 
-    /** Resets the failover timeout if a new lane leads to the leader's node. Any thread may call it. */
+    /**
+     * Resets the failover timeout if the node to which a lane has just opened is the leader's. Any thread may call it.
+     */
     public void laneOpened(NodeId node) {
         if (route.node().equals(node)) {
             noteUp();
@@ -159,8 +161,8 @@ public final class FailoverQueue implements QueuePort {
     }
 
     /**
-     * Whether a query may go straight to the leader: the queue is not replicated, and this loop has sent nothing that
-     * the query could overtake.
+     * Whether a query may go straight to the leader, bypassing the {@link OriginQueue}. It may if the queue is not
+     * replicated, and this loop has sent nothing that the query could overtake.
      */
     private boolean needsNoAttachment(Loop from) {
         return !route.isReplicated() && !isUsedBy(from);
@@ -216,8 +218,8 @@ public final class FailoverQueue implements QueuePort {
     }
 
     /**
-     * How many bytes of publish credit a publisher gets at a time. It is 0 if the leader grants none, or if this node
-     * is out of memory, because this node keeps each publish until it is answered.
+     * How many bytes of publish credit a publisher gets at a time. It is 0 if the leader grants none. It is also 0 if
+     * this node has used up its message memory, because the node keeps each publish until the leader answers it.
      */
     @Override
     public int creditWindow() {
@@ -350,8 +352,8 @@ public final class FailoverQueue implements QueuePort {
     }
 
     /**
-     * Answers with the queue's next position. A replicated queue first makes all earlier publishes safe, because a
-     * resend to the next leader would give them higher positions.
+     * Answers with the queue's next position, which is above those of all earlier publishes. A replicated queue first
+     * makes those publishes safe, because a resend to the next leader would give them higher positions.
      */
     @Override
     public void mark(Loop from, Receiver<QueueReply<Long>> answer) {
@@ -403,14 +405,14 @@ public final class FailoverQueue implements QueuePort {
         route.port().settingsChanged(from);
     }
 
-    /** Ends the work that waits for a leader. The leader's node discards the messages. */
+    /** Ends each loop's pending work, because the queue is deleted. The messages are discarded by the leader's node. */
     @Override
     public void deleted(Loop from) {
         for (int index = 0; index < byLoop.length(); index++) {
             OriginQueue queue = byLoop.get(index);
             if (queue != null) {
-                // Sent at the end of the catalog's turn, so that an evicted connection is closed before its consumers
-                // are cancelled.
+                // The loop receives this only after the catalog's turn has ended. So if the cluster has deleted a
+                // connection's exclusive queue, the connection is closed before its consumers are cancelled.
                 from.send(queue.loop, OriginQueue::deleted, queue);
             }
         }

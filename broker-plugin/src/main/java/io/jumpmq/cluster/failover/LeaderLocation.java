@@ -10,8 +10,8 @@ import java.util.function.Supplier;
  * The location of a queue's leader, according to the catalog.
  *
  * @param isHere whether the leader is on this node
- * @param leader supplies the leader's current port, or a port that answers that there is no leader. Any thread may call
- *     it
+ * @param leader supplies the {@link LeaderPort} through which the leader is called now, or a stand-in that answers that
+ *     there is no leader. Any thread may call it
  */
 public record LeaderLocation(ReplicaSet replicas, boolean isHere, Supplier<LeaderPort> leader) {
     public QueueSite site() {
@@ -43,7 +43,10 @@ public record LeaderLocation(ReplicaSet replicas, boolean isHere, Supplier<Leade
         return site().id() == other.id() && node().equals(other.node().node());
     }
 
-    /** Whether the epoch began with a planned leader transfer, so that the previous leader still answers. */
+    /**
+     * Whether the leader epoch began with a planned leader transfer, so that the previous leader still answers. Also
+     * true for a queue that is not replicated.
+     */
     boolean followsHandOver() {
         return !isReplicated() || replicas.seen() != Long.MAX_VALUE;
     }

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** One loop's consumers of one queue, from their subscription to their departure. */
+/** One loop's consumers of one queue, from their subscription until they are cancelled or closed. */
 final class OriginConsumers {
     /** Consumers that are cancelled or closed together, with the deliveries that are requeued in the same step. */
     private static final class Departure {
@@ -110,8 +110,8 @@ final class OriginConsumers {
     }
 
     /**
-     * Sends a departure to the leader. Without a leader it normally completes at once, because the next resumption
-     * omits its consumers and deliveries.
+     * Sends a {@link Departure} to the leader. Without a leader it normally completes at once, because the next
+     * resumption omits its consumers and deliveries.
      */
     private void send(Departure departure) {
         Attachment leader = owner.attachment();
@@ -175,7 +175,9 @@ final class OriginConsumers {
         sendDepartures();
     }
 
-    /** The consumers that a leader has accepted; the others subscribe again. */
+    /**
+     * The consumers to include in a resumption: those that an earlier leader has accepted. The others subscribe again.
+     */
     List<FailoverConsumer> toResume() {
         return byNumber.values().stream().filter(FailoverConsumer::isAccepted).toList();
     }

@@ -13,7 +13,10 @@ import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** The state of this node's event loops as origins (clients of queue leaders) that is shared across queues. */
+/**
+ * What this node's event loops need as clients of queue leaders, and share across all queues: each loop's {@link
+ * Origin} identity, the memory accounting of unanswered publishes, and the detection of {@link Stalls}.
+ */
 public final class Origins {
     /** A loop reports the size of its unanswered publishes to the memory budget in steps of this size. */
     private static final long REPORT_BYTES = 64 << 10;
@@ -39,7 +42,10 @@ public final class Origins {
             this.pauses = new Pauses(loop);
         }
 
-        /** Charges a publish to the memory budget, once for all queues that it is routed to. Returns the charge. */
+        /**
+         * Charges a publish to the memory budget, and returns the bytes charged. A message that is routed to several
+         * queues is charged only for the first.
+         */
         int keep(Message message) {
             int bytes = message == lastKept ? 0 : message.footprint();
             lastKept = message;

@@ -5,8 +5,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Times out the queues of one loop that wait for a leader. They share one timer: each first use of a queue waits
- * briefly, and a timer of its own would keep a short-lived queue in memory for the whole timeout.
+ * Fails the work of one loop's queues that have waited too long for a leader. All these queues share one timer. Every
+ * queue waits briefly when the loop first uses it, and a timer per queue would keep a short-lived queue in memory for
+ * the whole timeout.
  */
 final class Pauses {
     private final Loop loop;

@@ -116,7 +116,10 @@ final class Publishes {
         credit.add(leader != null && leader.takesWork() ? leader.port : null, kept.nextTag(), kept.size(), grant);
     }
 
-    /** The lowest position at which a leader may have one of these publishes. */
+    /**
+     * The lowest position at which an earlier leader may have enqueued one of these publishes. A new leader looks for
+     * duplicates from there on.
+     */
     long resendFrom() {
         long[] lowest = {Resumption.NO_RESENDS};
         kept.forEach((number, publish) -> {
@@ -172,8 +175,9 @@ final class Publishes {
     }
 
     /**
-     * Whether the leader must answer a publish only once it is safe. A leader transfer keeps every enqueued message,
-     * but a failover keeps only the safe ones.
+     * Whether the leader must answer a publish only once it is safe. That is so if the publisher wants a confirm, or if
+     * the queue can fail over: a failover keeps only the safe messages, so the others must stay here to be resent. A
+     * planned leader transfer keeps them all.
      */
     private boolean awaitsSafety(Kept publish) {
         return publish.publication != null || owner.queue.failsOver();

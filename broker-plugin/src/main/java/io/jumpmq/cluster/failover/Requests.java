@@ -10,7 +10,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** One loop's unanswered requests to one queue. One that may have taken effect is repeated only if that is harmless. */
+/**
+ * One loop's unanswered requests to one queue, such as a get or a purge. If the leader is lost, a request that may have
+ * taken effect is repeated only if repeating it is harmless.
+ */
 final class Requests {
     /** Sends a request to a leader. */
     interface Call<R> {

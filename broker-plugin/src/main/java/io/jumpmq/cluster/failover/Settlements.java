@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the deliveries that one loop has received from one queue, until their settlements are safe. The loop learns
- * that from a <i>checkpoint</i>, a request that the leader answers once all earlier ones are safe.
+ * that they are from a <i>checkpoint</i>: a request that the leader answers once all that the loop sent before is safe.
  *
- * <p>A delivery is identified by an <i>attempt</i> number. The client's session gets a number that is assigned here and
- * survives failovers. Each leader assigns its own, when it delivers the message or grants this loop's <i>claim</i> to
- * it in a resumption.
+ * <p>A delivery is identified by an <i>attempt</i> number, and has two of them. The one that the client's session sees
+ * is assigned here, and survives failovers. The other belongs to the current leader, which assigns it when it delivers
+ * the message, or when it grants this loop's claim to the delivery in a resumption.
  */
 final class Settlements {
     private static final byte[] EMPTY = {};
@@ -58,8 +58,8 @@ final class Settlements {
         private boolean isVoid;
 
         /**
-         * Whether the new leader of an elastic queue lacks this message. Settling it then only lets other consumers
-         * receive its bucket's messages.
+         * Whether the new leader of an elastic queue lacks this message. The leader still holds back the message's
+         * bucket from other consumers, and settling the delivery only ends that hold.
          */
         private boolean holdsBucketOnly;
 
@@ -73,7 +73,7 @@ final class Settlements {
 
     private final OriginQueue owner;
 
-    /** The deliveries that the client has not settled, by the session's attempt. */
+    /** The deliveries that the client has not settled, by the attempt number that the session sees. */
     private final UnackedDeliveries<Held> unsettled = new UnackedDeliveries<>();
 
     /** The deliveries that the client has settled while there was no leader. */
@@ -88,7 +88,10 @@ final class Settlements {
     private long sentCount;
     private boolean isCheckpointDue;
 
-    /** A placeholder for the message in a settlement, of which a leader reads only the position and the attempt. */
+    /**
+     * Stands in for the message in the deliveries that are sent with a settlement. A leader reads only their positions
+     * and attempt numbers.
+     */
     private @Nullable Message stub;
 
     Settlements(OriginQueue owner) {
@@ -147,7 +150,7 @@ final class Settlements {
         }
     }
 
-    /** See {@link QueuePort#watchSettlement}. */
+    /** Reports whether the delivery's coming settlement has become safe: see {@link QueuePort#watchSettlement}. */
     void watch(Delivery delivery, Receiver<Boolean> safe) {
         Held held = unsettled.get(tagOf(delivery));
         if (held == null) {
@@ -186,8 +189,8 @@ final class Settlements {
         if (held == null) {
             return null;
         }
-        // A requeued message counts against the prefetch limit until a leader has the requeue. Otherwise a new leader
-        // would deliver the next message first.
+        // A requeued message keeps counting against its consumer's prefetch limit until a leader has received the
+        // requeue. Otherwise a new leader would deliver the next message before the requeued one.
         held.consumer = isDeferred || how.isFinal() ? null : held.consumer;
         if (isDeferred) {
             return held.isVoid ? null : held;
@@ -331,7 +334,8 @@ final class Settlements {
 
     void sendWaiting(Attachment leader) {
         if (!unsafe.isEmpty()) {
-            // This covers the settlements that were sent while the attachment was in the state REFRESHING.
+            // No checkpoint is sent while the attachment is in the phase REFRESHING, so request one now for the
+            // settlements of that time.
             owner.checkpoint();
         }
         Map<Settlement, List<Delivery>> byKind = new LinkedHashMap<>();
@@ -341,7 +345,7 @@ final class Settlements {
                 byKind.computeIfAbsent(how, unused -> new ArrayList<>()).add(forLeader(held));
                 sent(held, how);
             } else if (held.wasSent && held.attempt == Resumed.GONE) {
-                held.isVoid = false; // An earlier leader applied the settlement. It is safe once this leader's log is.
+                held.isVoid = false; // An earlier leader applied it. It is safe once this leader's log is.
                 sent(held, how);
             } else {
                 report(held, false);

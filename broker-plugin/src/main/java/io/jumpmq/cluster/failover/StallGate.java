@@ -7,10 +7,10 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back the deliveries from one queue leader after this process has {@linkplain Stalls stalled}. They may have
- * waited in a socket while their leader requeued them, or come from a leader on this node that has been replaced. So
- * they wait until the leader has answered a request that was sent after the stall. For a quorum queue that request is
- * one that the leader cannot answer without its followers.
+ * Holds back the deliveries from one queue leader after this process has {@linkplain Stalls stalled}, because they may
+ * no longer be valid. They may have waited in a socket while the leader requeued them, or they may come from a leader
+ * on this node that has since been replaced. The deliveries wait until the leader has answered a request that was sent
+ * after the stall. For a quorum queue, that request is one that the leader cannot answer without its followers.
  */
 final class StallGate {
     private final OriginQueue owner;
@@ -32,7 +32,7 @@ final class StallGate {
         this.loop = owner.loop;
     }
 
-    /** Whether a delivery has to go through {@link #deliver}. */
+    /** Whether deliveries are being held back now, so that a new one must go through {@link #deliver}. */
     boolean isClosed() {
         return !held.isEmpty() || isInDoubt();
     }
@@ -47,7 +47,10 @@ final class StallGate {
                 && (!leader.route.isHere() || owner.queue.failsOver());
     }
 
-    /** Runs a delivery once the leader has answered, or the attachment has ended. */
+    /**
+     * Runs a delivery once the leader has answered a request that was sent after the last stall, or once the {@link
+     * Attachment} to that leader has ended.
+     */
     void deliver(Runnable delivery) {
         if (!isClosed()) {
             delivery.run();
@@ -111,7 +114,7 @@ final class StallGate {
         }
     }
 
-    /** Releases the held events when the attachment has ended. Each runs later, in a task of its own. */
+    /** Releases the held events, because the {@link Attachment} has ended. Each runs later, in a task of its own. */
     void end() {
         endRequest();
         held.forEach(event -> loop.send(loop, Runnable::run, event));

@@ -31,8 +31,8 @@ public final class Stalls {
 
     /**
      * Returns the time at which the last stall ended: what this process learned before then may be outdated. Returns
-     * {@link #NEVER} if there was no stall within the failover timeout, after which every replaced leader and broken
-     * lane has been noticed.
+     * {@link #NEVER} if no stall has ended within {@link FailoverQueue#TIMEOUT_MILLIS}, because in that time the
+     * process notices every replaced leader and broken lane.
      */
     long outdatedBefore(long nowMillis) {
         if (isStalled(nowMillis)) {

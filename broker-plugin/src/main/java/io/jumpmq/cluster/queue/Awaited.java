@@ -11,7 +11,10 @@ import io.jumpmq.broker.queue.port.Publication;
 final class Awaited {
     static final int NOT = 0;
 
-    /** The value for a sender that {@linkplain Publication#retriesRefusal retries a refused message}. */
+    /**
+     * The value for a publisher that awaits a confirm and {@linkplain Publication#retriesRefusal retries a refused
+     * message}.
+     */
     static final int RETRIES_REFUSAL = 255;
 
     private Awaited() {}
@@ -24,7 +27,7 @@ final class Awaited {
         return 1 + Integer.SIZE - Integer.numberOfLeadingZeros(unconfirmed);
     }
 
-    /** The publication that a received byte describes. */
+    /** Creates the {@link Publication} for a received message and the byte that preceded it. */
     static Publication publication(
             int awaited, Message message, long number, Loop loop, Publication.Settlement answers) {
         return new Publication(message, number, unconfirmed(awaited), awaited == RETRIES_REFUSAL, 1, loop, answers);

@@ -148,7 +148,7 @@ public final class ClusterQueues implements QueuePlacement {
         return parts().replicas;
     }
 
-    /** See {@link Stalls#noteRunning}. */
+    /** Records that the process is running, so that stalls can be detected: see {@link Stalls#noteRunning}. */
     public void noteRunning(long nowMillis) {
         parts().origins.stalls().noteRunning(nowMillis);
     }
@@ -188,7 +188,8 @@ public final class ClusterQueues implements QueuePlacement {
     }
 
     /**
-     * Logs a change of leader if this incarnation is the new leader, so replaying the catalog at startup logs nothing.
+     * Logs a change of leader, but only if this incarnation is the new leader. Replaying the catalog at startup
+     * therefore logs nothing.
      */
     private void logTakeOver(QueueRecord queue, NodeId previous) {
         if (queue.leaderNode().equals(self)) {
@@ -226,7 +227,7 @@ public final class ClusterQueues implements QueuePlacement {
     /**
      * Locates a queue's leader, on this node or behind a lane.
      *
-     * @param before the previous location, if the same replica led
+     * @param before the previous location if the leader is still the same replica; otherwise null
      */
     private LeaderLocation route(QueueRecord queue, QueueRegistry here, @Nullable LeaderLocation before) {
         QueueSite site = queue.site();
@@ -240,7 +241,7 @@ public final class ClusterQueues implements QueuePlacement {
         if (set.epoch() > 0) {
             return new LeaderLocation(set, true, lookUp);
         }
-        LeaderPort only = lookUp.get(); // This is the placeholder if the queue did not survive this node's restart.
+        LeaderPort only = lookUp.get(); // This is `absent` if the queue did not survive this node's restart.
         return new LeaderLocation(set, true, () -> only);
     }
 
@@ -277,7 +278,7 @@ public final class ClusterQueues implements QueuePlacement {
         return peer == null ? LinkFigures.NONE : peer.linkFigures();
     }
 
-    /** Whether all loops can reach a node's queues; also true if none needs to. Any thread may call it. */
+    /** Whether all loops can reach a node's queues; also true if the node has no queue. Any thread may call it. */
     public boolean reaches(NodeId node) {
         LeaderNode peer = peers.get(node);
         return peer == null || peer.isReachable();

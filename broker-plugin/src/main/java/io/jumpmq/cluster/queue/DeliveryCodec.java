@@ -5,7 +5,10 @@ import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.netty.buffer.ByteBuf;
 
-/** Encodes a delivery without its attempt number, which the caller writes only if the delivery needs a settlement. */
+/**
+ * Encodes a delivery for a lane. It omits the {@linkplain Delivery#attempt attempt number}, which the caller writes
+ * only if the delivery has to be settled.
+ */
 final class DeliveryCodec {
     /** A flag in the encoded delivery count, which says that a bucket number follows. Only elastic queues set it. */
     private static final int HAS_BUCKET = Integer.MIN_VALUE;

@@ -7,15 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A run-length encoded list of deliveries. Each is identified by its queue, its position and the attempt number that
- * the leader gave it.
+ * A run-length encoded list of deliveries. Each is identified by its queue, its position and the {@linkplain
+ * Delivery#attempt attempt number} that the leader gave it.
  */
 final class DeliveryRuns {
     interface Visitor {
         void visit(long queue, long position, int attempt);
     }
 
-    /** Deliveries whose positions and attempts both rise by one. */
+    /** Consecutive deliveries from one queue, whose positions and attempt numbers both rise by one. */
     private static final class Run {
         final long queue;
         final long position;

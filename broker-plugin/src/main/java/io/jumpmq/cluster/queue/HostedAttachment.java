@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The session of a remote origin with one local leader, from its resumption until it detaches. The leader records the
- * origin's unsettled deliveries under this object.
+ * The state that this node keeps for one remote origin at one local queue leader, from the origin's resumption until it
+ * detaches from that leader. The leader records this object as the holder of the origin's unsettled deliveries.
  */
 final class HostedAttachment implements DeliveryHolder {
     final LeaderPort leader;
@@ -23,8 +23,9 @@ final class HostedAttachment implements DeliveryHolder {
     boolean isDetached;
 
     /**
-     * The resumed deliveries of an elastic queue whose message the leader lacks. Until they are settled, they
-     * {@linkplain Resumed#holdsBucketOnly keep their buckets} from other consumers.
+     * The deliveries from an elastic queue that the origin claimed in its resumption, but whose messages the leader
+     * lacks. Until they are settled, other consumers get no messages from their buckets: see {@link
+     * Resumed#holdsBucketOnly}.
      */
     private final List<Delivery> bucketHolds = new ArrayList<>(0);
 
@@ -43,7 +44,10 @@ final class HostedAttachment implements DeliveryHolder {
         }
     }
 
-    /** Adds this origin's unsettled deliveries, if it has had any, to those that are returned to the leader. */
+    /**
+     * Arranges for this origin's unsettled deliveries to be returned to the leader, by adding them to that leader's
+     * {@link Parting}. Does nothing if the origin never had a delivery.
+     */
     void takeBack(Map<LeaderPort, Parting> partings) {
         if (hasDeliveries) {
             hasDeliveries = false;

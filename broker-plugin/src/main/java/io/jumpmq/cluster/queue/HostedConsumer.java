@@ -19,7 +19,7 @@ final class HostedConsumer implements Subscriber {
     private final boolean isMember;
     private long numberAtLeader;
 
-    /** The standby state that was last reported to the origin. */
+    /** Whether the consumer was on standby when its state was last reported to the origin. */
     private boolean standsBy;
 
     private boolean hasLeft;

@@ -42,7 +42,10 @@ final class HostedDeliveries {
     private final Loop loop;
     private final Outbox outbox;
     private final DropCounters drops;
-    /** A placeholder for the message in a settlement, of which a leader reads only the position and the attempt. */
+    /**
+     * Stands in for the message in the deliveries that are passed with a settlement. A leader reads only their
+     * positions and attempt numbers.
+     */
     private final Message stub;
 
     private final MessageWriter writer = new MessageWriter();
@@ -86,8 +89,8 @@ final class HostedDeliveries {
     }
 
     /**
-     * Closes a detached origin's resumed consumers and releases its deliveries. It cannot settle them any more, because
-     * the next leader on this node may reuse the attempt numbers.
+     * Closes a detached origin's resumed consumers and requeues its deliveries. The origin must not settle them any
+     * more, because a later leader on this node may give their attempt numbers to other deliveries.
      */
     private void release(HostedAttachment attachment) {
         Map<LeaderPort, Parting> partings = new HashMap<>();
@@ -302,7 +305,7 @@ final class HostedDeliveries {
         }
     }
 
-    /** Releases a delivery that arrives after its consumer has left, or counts it as dropped in auto-ack mode. */
+    /** Requeues a delivery that arrives after its consumer has left, or counts it as dropped in auto-ack mode. */
     void returnLate(LeaderPort queue, Delivery delivery, boolean noAck) {
         if (noAck) {
             drops.count(DropReason.CONSUMER_GONE, queue, 1);

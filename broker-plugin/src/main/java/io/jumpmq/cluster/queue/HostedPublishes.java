@@ -81,9 +81,9 @@ final class HostedPublishes {
         receivedNumber++;
         receivedBytes += in.readerIndex() - start;
         outbox.wake();
-        // A publish that a router routed by outdated bindings is only marked as stale, and the leader decides whether
-        // to refuse it. Only the leader knows whether it has the message from an earlier attempt; if so, a refusal
-        // would make the router send a duplicate to another queue.
+        // A publish that a router routed by outdated bindings is not refused here, but only marked as stale. The leader
+        // decides, because only it knows whether it already has the message from an earlier attempt. In that case a
+        // refusal would make the router send a duplicate to another queue.
         leader.publish(loop, routes.refuses(id, leader, publish.publication()) ? publish.asStale() : publish);
     }
 

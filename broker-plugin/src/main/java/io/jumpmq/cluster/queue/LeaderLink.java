@@ -7,8 +7,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One loop's lane to the queues of another node, which is reopened after a loss. Operations wait while the first lane
- * opens, or one to a node that has come back. At other times they fail at once if there is no lane.
+ * One loop's lane to the queues of another node; the lane is reopened after a loss. Operations wait for the lane to
+ * open if it is the first one, or if the node has just come back. At other times they fail at once if there is no open
+ * lane.
  */
 final class LeaderLink {
     /** How long work waits for a lane to open. */
@@ -104,7 +105,10 @@ final class LeaderLink {
         return true;
     }
 
-    /** Periodically updates the lag statistics and the set of watched queues. */
+    /**
+     * Periodically updates the statistics of unanswered publishes. On the first loop, it also updates which queues the
+     * other node reports statistics for.
+     */
     private void updateStatistics(OriginLane current) {
         if (lane != current) {
             return;

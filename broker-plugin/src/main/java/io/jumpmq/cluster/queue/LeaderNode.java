@@ -22,7 +22,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Another node that leads queues, with one link for each local loop. Thread-safe. */
+/**
+ * This node's view of another node that holds queues: which queues it leads or replicates, and one {@link LeaderLink}
+ * to it for each local loop. Thread-safe.
+ */
 final class LeaderNode {
     private final NodeId node;
     private final Incarnation self;
@@ -36,7 +39,7 @@ final class LeaderNode {
     /** The queues that have a replica on that node, leader or follower, by their ids in the catalog. */
     private final Map<Long, FailoverQueue> replicas = new ConcurrentHashMap<>();
 
-    /** The tags of local consumers, by consumer number. */
+    /** The tags of the local consumers of that node's queues, by consumer number. */
     private final Map<Long, String> consumers = new ConcurrentHashMap<>();
 
     /** The consumers that are on standby at an elastic queue. */
@@ -57,7 +60,7 @@ final class LeaderNode {
     private final DropCounters drops;
     private final LongAdder dropped = new LongAdder();
 
-    /** The alarm that any of the links has reported. */
+    /** The remote node's resource alarm, as any of the lanes has reported it; empty if there is none. */
     private volatile String alarm = "";
 
     LeaderNode(
@@ -192,7 +195,7 @@ final class LeaderNode {
         drops.count(reason, place, messages);
     }
 
-    /** Counts a dropped message in the statistics of the link only. */
+    /** Counts a dropped message in the statistics for this peer, but not in the node-wide drop counters. */
     void countDrop() {
         dropped.increment();
     }

@@ -9,28 +9,37 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 
 /**
- * The wire codes of an enum, and the constants of the protocol between origins and leaders. Codes never change; a new
- * value is appended.
+ * The constants of the protocol between origins and leaders. An instance of this record holds the wire codes of one
+ * enum. Codes never change; a new value is appended.
  *
- * @param values in the order of their codes, from 0
+ * @param values the enum's values in the order of their codes, from 0
  */
 record Numbers<E extends Enum<E>>(List<E> values) {
-    /** A lane extension from the leader's node, with the number and size of the publishes that have arrived. */
+    /**
+     * The id of a lane extension (an optional message) from the leader's node. It contains the number and total size of
+     * the publishes that have arrived.
+     */
     static final int RECEIVED = 0;
 
-    /** An extension that each end sends first on a lane: its {@link #PROTOCOL} version. Number 2 is retired. */
+    /** The id of the lane extension that each end sends first, with its {@link #PROTOCOL} version. Id 2 is retired. */
     static final int HELLO = 1;
 
-    /** An extension from the leader: the leader of the queue with this id waits for an {@link Order#RESUME}. */
+    /**
+     * The id of a lane extension from the leader's node. It names a queue whose leader waits for an {@link
+     * Order#RESUME}.
+     */
     static final int RESUMPTION_REQUEST = 3;
 
-    /** The version of release 0.2.0, the oldest that can connect. */
+    /** The protocol version of release 0.2.0, the oldest that can connect. */
     static final int OLDEST_PROTOCOL = 4;
 
-    /** The current protocol version. Version 5 adds the settlements that report a consumer's death. */
+    /**
+     * The current protocol version. Version 5 adds the settlements {@code ABANDON}, {@code SUSPECT} and {@code
+     * PRIME_SUSPECT}, which requeue the deliveries of a consumer that has died.
+     */
     static final int PROTOCOL = 5;
 
-    // The first byte of an answer.
+    // The values of an answer's first byte.
     static final int UNREACHABLE = 0;
     static final int ANSWERED = 1;
     static final int NOT_LEADER = 2;

@@ -1,6 +1,9 @@
 package io.jumpmq.cluster.queue;
 
-/** The types of request that an origin sends to a leader's node. Each request names a queue. */
+/**
+ * The types of request that an origin sends to a leader's node. Each request carries the id of a queue, or 0 if it does
+ * not concern one particular queue.
+ */
 enum Order {
     /** Stands for the codes that are no longer in use. */
     RETIRED,
@@ -26,7 +29,10 @@ enum Order {
      */
     INTERRUPT,
     DELETE,
-    /** Binds the lane to the queue's current leader, until {@link #DETACH}. */
+    /**
+     * Carries a resumption. The lane's later requests for the queue go to the leader that received it, until {@link
+     * #DETACH}.
+     */
     RESUME,
     DETACH,
     CHECKPOINT,

@@ -58,7 +58,7 @@ final class OriginLane implements LaneHandler {
 
     private final LeaderLink link;
 
-    /** This lane's sequence number, which is higher than those of the link's earlier lanes. */
+    /** This lane's sequence number, which is higher than those of this loop's earlier lanes to the same node. */
     private final long number;
 
     private final LeaderNode peer;
@@ -107,10 +107,7 @@ final class OriginLane implements LaneHandler {
         return outbox.begin(order, queue);
     }
 
-    /**
-     * Ends a request with the id that its response will carry. The response starts with whether the queue was
-     * reachable.
-     */
+    /** Ends a request by writing the id that its response will carry, and registers the receiver of that response. */
     private <R> void endRequest(ByteBuf order, Receiver<QueueReply<R>> answer, Function<ByteBuf, R> decoder) {
         order.writeLong(requests.<QueueReply<R>>add(
                 in -> switch (in.readByte()) {
@@ -142,7 +139,8 @@ final class OriginLane implements LaneHandler {
     /**
      * Sends a resumption to a queue's leader.
      *
-     * @param outlivesLane whether the leader must wait for another resumption if this lane breaks
+     * @param outlivesLane whether the leader must keep this origin's consumers and deliveries if this lane breaks, and
+     *     wait for another resumption
      */
     void resume(long queue, Resumption resumption, boolean outlivesLane, Receiver<QueueReply<Resumed>> answer) {
         List<Long> numbers = new ArrayList<>();
@@ -169,7 +167,10 @@ final class OriginLane implements LaneHandler {
                 in -> ResumptionCodec.readResumed(in, numbers, claims, readGrantedAttempts(in)));
     }
 
-    /** Subscribes to the statistics of exactly the queues that the node leads. */
+    /**
+     * Updates this lane's subscriptions to queue statistics, so that they cover exactly the queues that the other node
+     * leads.
+     */
     void watchQueues() {
         long changes = peer.queueChanges();
         if (changes == watchedChanges) {
@@ -336,8 +337,8 @@ final class OriginLane implements LaneHandler {
     }
 
     /**
-     * Whether settlements may be sent to a queue. They may not after a detach, when the leader has requeued the
-     * deliveries.
+     * Whether settlements may be sent to a queue. They may not after {@link #detach}, because the leader has then
+     * requeued the deliveries.
      */
     private boolean maySettle(long queue) {
         return ledgers.containsKey(queue);
@@ -370,7 +371,7 @@ final class OriginLane implements LaneHandler {
     public void opened(Lane lane) {
         if (link.opened(this)) {
             isOpen = true;
-            // This precedes all requests, since a leader of release 0.2.0 chooses its encodings by it.
+            // The version must precede all requests, because a leader of release 0.2.0 uses it to choose its encodings.
             lane.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
             outbox.open(lane);
         } else {

@@ -24,7 +24,10 @@ final class Outbox extends BatchWriter {
         super(loop, last);
     }
 
-    /** Begins a request to a leader's node. It starts with its length, so that the receiver can defer it. */
+    /**
+     * Begins a request to a leader's node. The request starts with its length, so that the receiver can set it aside
+     * without decoding it.
+     */
     ByteBuf begin(Order kind, long queue) {
         ByteBuf out = begin();
         order = out;

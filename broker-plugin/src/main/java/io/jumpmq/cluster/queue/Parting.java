@@ -15,11 +15,14 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The consumers of a remote origin that leave one leader, with the unsettled deliveries to return to that leader. */
+/**
+ * The consumers and unsettled deliveries that a remote origin gives up at one leader, because they were closed, the
+ * origin has detached, or its lane has broken.
+ */
 final class Parting {
     /**
-     * Identifies a resumed consumer when its origin never got the answer to the resumption, and so does not know its
-     * number.
+     * Identifies a consumer that was registered by a resumption whose answer was lost. The origin then cannot name that
+     * consumer by its number in the next resumption.
      */
     record Identity(Subscription terms, long subscribedMillis) {}
 
@@ -33,7 +36,7 @@ final class Parting {
 
     final List<Delivery> deliveries = new ArrayList<>();
 
-    /** If this is not null, all deliveries that the leader has recorded as held by it are returned too. */
+    /** If this is set, all deliveries that the leader has recorded under this holder are returned too. */
     @Nullable DeliveryHolder holder;
 
     Parting(LeaderPort leader) {
@@ -45,8 +48,8 @@ final class Parting {
     }
 
     /**
-     * Requeues the deliveries without raising their delivery counts, because no consumer has failed. It ends the
-     * subscriptions only after that, so that the next active consumer gets the deliveries first.
+     * Requeues the deliveries without raising their delivery counts, because no consumer has failed. The subscriptions
+     * end only after that, so that the next active consumer gets these deliveries before newer messages.
      */
     void release(Loop from) {
         consumers.values().forEach(consumer -> leader.suspend(from, consumer));

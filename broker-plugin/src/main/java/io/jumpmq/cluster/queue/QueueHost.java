@@ -30,14 +30,18 @@ import org.jspecify.annotations.Nullable;
  * The leader's end of an {@link OriginLane}: applies a remote origin's requests ({@link Order}) to this node's queues.
  */
 final class QueueHost implements LaneHandler {
-    /** How long a request waits for this node's catalog to know its queue. Requests for other queues do not wait. */
+    /**
+     * The longest that a request waits for its queue to appear in this node's catalog. Requests for other queues do not
+     * wait.
+     */
     private static final int CATALOG_LAG_MILLIS = 2_000;
 
     private static final int CATALOG_POLL_MILLIS = 2;
 
     /**
-     * A router with suspended consumers or deliveries counts as connected for this long after its lane has closed. By
-     * then it has disconnected its clients.
+     * If a router's consumers or deliveries were suspended when its lane closed, the router still counts as connected
+     * for this long, so that leaders keep them for it. By then a router that has not reconnected has disconnected its
+     * clients.
      */
     private static final int LINGER_MILLIS = 5_000;
 
@@ -86,7 +90,7 @@ final class QueueHost implements LaneHandler {
     private boolean isPollScheduled;
 
     /**
-     * Requests for queue ids up to this one run at once. A higher id may belong to a queue that this node's catalog
+     * The highest queue id for which requests run at once. A higher id may belong to a queue that this node's catalog
      * does not have yet, so such a request waits.
      */
     private long known;

@@ -240,7 +240,10 @@ final class RemoteQueue implements LeaderPort {
         }
     }
 
-    /** Whether a consumer is active, as last reported. The leader names a single active consumer only by its tag. */
+    /**
+     * Whether a consumer is active, as the leader last reported. For a queue with a single active consumer this
+     * compares consumer tags, because the leader reports only the tag.
+     */
     @Override
     public boolean serves(long consumer) {
         String active = figures.activeTag();

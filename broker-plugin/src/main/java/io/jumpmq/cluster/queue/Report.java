@@ -7,7 +7,10 @@ package io.jumpmq.cluster.queue;
 enum Report {
     /** Stands for the codes that are no longer in use. */
     RETIRED,
-    /** Only release 0.2.0 sends it. It is skipped, because {@link Numbers#RECEIVED} has the same information. */
+    /**
+     * Reports how many publishes have arrived. Only release 0.2.0 sends it. It is skipped, because {@link
+     * Numbers#RECEIVED} has the same information.
+     */
     HAVE,
     /** The text of the node's resource alarm; empty when it ends. */
     CONGESTION,

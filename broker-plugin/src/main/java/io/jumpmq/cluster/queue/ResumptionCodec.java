@@ -26,7 +26,7 @@ final class ResumptionCodec {
     private static final int HAS_MEMBER = 2;
     private static final int ASSIGNMENT_HEADERS = 4;
 
-    // The results of an origin's claim to an unsettled delivery, in addition to those in Resumed.
+    // The wire codes for a granted claim. A refused claim is sent as its code from Resumed.
     private static final int GRANTED = 1;
     private static final int BUCKET_ONLY = 2;
 

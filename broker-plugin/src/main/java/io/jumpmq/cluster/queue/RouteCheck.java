@@ -12,18 +12,22 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Refuses the publishes that a router has routed by outdated bindings. Each lane has one instance; on a lane from
- * another node it refuses nothing.
+ * Refuses the publishes that a router has routed by outdated bindings. Each lane has one instance; if the lane comes
+ * from a node and not from a router, nothing is refused.
  *
- * <p>Two catalogs route a message alike unless it passes an exchange that differs between them. If it does, the message
- * is still in the right place when this node routes it to the same queue and no other.
+ * <p>A router whose catalog is behind still routes a message correctly, unless the message passes an exchange whose
+ * routes have changed since. Even then the publish is accepted if this node would route it to the same queue and no
+ * other.
  *
- * <p>A router sends publishes that must stay in order under one {@linkplain RouteVersion#round round} number. After one
- * refusal, all publishes of that round are refused. Otherwise a later message of the same key could overtake the
- * refused one, if the ring changed back.
+ * <p>A router labels publishes that must stay in order with the same {@linkplain RouteVersion#round round number},
+ * which has nothing to do with an event loop's rounds. After one refusal, all later publishes with that number are
+ * refused. Otherwise a later message of the same key could overtake the refused one, if the ring changed back.
  */
 final class RouteCheck {
-    /** How many refused rounds are remembered. A round has ended long before this many later ones are refused. */
+    /**
+     * How many refused round numbers are remembered. A router stops using a number long before this many later ones are
+     * refused.
+     */
     private static final int MAX_REFUSED_ROUNDS = 16_384;
 
     private final Broker broker;
@@ -76,8 +80,8 @@ final class RouteCheck {
         }
         vhost.routeOrDrop(exchange, message, routing);
         // A route to the same queue is still outdated if that queue is being retired from its ring. A router that does
-        // not know of the retirement sends no epoch with its publishes, so the queue could not refuse them when the
-        // retirement ends.
+        // not know of the retirement sends no ring epoch with its publishes, so the queue could not refuse them when
+        // the retirement ends.
         if (routing.queues().size() == 1
                 && routing.queues().get(0) == queue
                 && vhost.retirements().of(queue) == null) {

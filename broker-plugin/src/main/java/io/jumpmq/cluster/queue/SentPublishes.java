@@ -12,7 +12,7 @@ import java.util.ArrayDeque;
 final class SentPublishes {
     private static final int MAX_UNRECEIVED_BYTES = 32 << 20;
 
-    /** When the bytes from an offset on were sent. */
+    /** The time at which the bytes from this offset on were sent. */
     private record Mark(long offset, long millis) {}
 
     private final Loop loop;
@@ -71,7 +71,10 @@ final class SentPublishes {
         }
     }
 
-    /** Whether so many bytes are in flight that direct replies must be dropped. No flow control limits them. */
+    /**
+     * Whether so many bytes are in flight that direct replies must be dropped. Unlike publishes, direct replies have no
+     * flow control.
+     */
     boolean isOverrun() {
         return sentBytes - receivedBytes > MAX_UNRECEIVED_BYTES;
     }

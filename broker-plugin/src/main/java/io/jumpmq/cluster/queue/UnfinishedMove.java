@@ -34,7 +34,9 @@ final class UnfinishedMove implements Subscriber {
     private final long sourceId;
     private final QueueLeader source;
 
-    /** Deliveries that are to be published, by position. After a failure they wait until none is in flight. */
+    /**
+     * The deliveries to publish after a publish has failed, by position. They wait until no other publish is in flight.
+     */
     private final TreeMap<Long, Delivery> waiting = new TreeMap<>();
 
     private long consumer;

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The remote origins whose lanes end on one local loop. For each it keeps the current lane, and the consumers and
- * deliveries that were suspended when its last lane broke.
+ * deliveries that were {@linkplain #suspend suspended} when its last lane broke.
  */
 final class VisitingOrigins {
     /**
-     * An origin is forgotten this long after its last lane has closed, which is long after any older link has timed
-     * out.
+     * An origin is forgotten this long after its last lane has closed. By then any older lane of that origin, which
+     * would have to be refused, has long timed out.
      */
     private static final long FORGET_MILLIS = 600_000;
 
@@ -75,7 +75,8 @@ final class VisitingOrigins {
     }
 
     /**
-     * Keeps an origin's consumers and deliveries at a leader, without serving them, until it resumes or has failed.
+     * Suspends an origin's consumers and deliveries: the leader keeps them but delivers nothing, until the origin
+     * resumes or has failed.
      *
      * @param remind asks the origin to resume, and returns whether it still can
      */

@@ -37,15 +37,18 @@ final class Visitors {
     }
 
     /**
-     * Whether leaders still keep a peer's deliveries for it: the peer has neither failed (see {@link Claimants}) nor
-     * restarted.
+     * Whether leaders should keep waiting for a peer to claim its deliveries: the peer has neither failed (see {@link
+     * Claimants}) nor restarted.
      */
     boolean isClaimant(Catalog catalog, Incarnation peer) {
         return Claimants.of(catalog, nodes()).contains(peer.node())
                 && of(peer.node()).stream().noneMatch(visit -> peer.endedBefore(visit.peer));
     }
 
-    /** Sends a {@link Numbers#RESUMPTION_REQUEST} on each lane of a peer. Returns false for a router that has none. */
+    /**
+     * Sends a {@link Numbers#RESUMPTION_REQUEST} on each lane of a peer. Returns false if the peer is a router and has
+     * no lane, so that there is no point in waiting for it.
+     */
     boolean requestResumption(Catalog catalog, NodeId peer, long storeId) {
         List<Visit> open = of(peer);
         open.forEach(visit -> visit.host.requestResumption(storeId));

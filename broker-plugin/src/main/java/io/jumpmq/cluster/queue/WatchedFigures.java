@@ -11,7 +11,10 @@ import io.netty.util.collection.LongObjectMap;
 import java.util.Set;
 import java.util.function.LongFunction;
 
-/** Sends another node the statistics of the queues that it watches, whenever they have changed. */
+/**
+ * Sends another node the statistics of the queues that it has subscribed to with {@link Order#WATCH}, whenever they
+ * have changed.
+ */
 final class WatchedFigures {
     /**
      * The shortest interval between two checks. With more than 1,000 active queues, the interval is a millisecond per
