@@ -8,10 +8,10 @@ import io.jumpmq.broker.node.NodeId;
 import java.util.Objects;
 
 /**
- * Asks the catalog to elect a leader from the <i>candidates</i>, the replicas that were in sync when their nodes
- * restarted. That is needed when a majority is up but no replica in sync can serve (rule 10 of {@code
- * docs/decisions/0012-replication.md}). It first waits for further candidates, because only a comparison reveals a disk
- * that was silently restored from an older copy.
+ * Asks the catalog to elect a queue's leader from the <i>candidates</i>: the replicas that were in sync before their
+ * nodes restarted. That is needed when a majority is up but no replica in sync can serve (rule 10 of {@code
+ * docs/decisions/0012-replication.md}). It first waits for further candidates to return, because a disk that was
+ * silently restored from an older copy shows only in a comparison with the others.
  */
 final class Candidacy {
     private static final long WAIT_MILLIS = 5_000;

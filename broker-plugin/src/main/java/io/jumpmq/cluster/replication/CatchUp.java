@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Makes a follower equal to its leader while the queue keeps serving: deletes what the leader lacks, then sends what
- * the follower lacks from the leader's store, lowest position first.
+ * Brings a follower's replica up to date while the queue keeps serving. It deletes the messages that the leader lacks,
+ * and then sends those that the follower lacks from the leader's store, lowest position first.
  *
- * <p>The store answers as of the moment that it was asked. So while a request is in flight, the queue's new records are
- * held back, and sent after the answer.
+ * <p>A read returns the store's content as of the moment at which it was requested. So while a read is in progress, the
+ * queue's new records are held back, and are sent after the result of the read.
  */
 final class CatchUp {
 
@@ -44,7 +44,7 @@ final class CatchUp {
         this.follower = follower;
     }
 
-    /** Starts a catch-up by comparing the follower's inventory with the leader's. */
+    /** Starts a catch-up by comparing the list of the follower's messages with that of the leader's. */
     void compareWith(Inventory theirs) {
         held = new ArrayList<>();
         leadership.localLog().inventory(own -> {

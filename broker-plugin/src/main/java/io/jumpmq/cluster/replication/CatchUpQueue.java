@@ -3,8 +3,8 @@ package io.jumpmq.cluster.replication;
 import java.util.ArrayDeque;
 
 /**
- * Lets the followers that catch up over one lane take turns. It keeps little catch-up data in flight, so that the
- * lane's new records are hardly delayed.
+ * Schedules the catch-ups of all replicas that share one lane, so that they take turns. It keeps little catch-up data
+ * in flight, so that the new records of other queues on the lane are hardly delayed.
  */
 final class CatchUpQueue {
 

@@ -7,10 +7,10 @@ import io.jumpmq.broker.runtime.TransferLimits;
  * Reads take longer when the disk or the processors are busy, so catch-up yields to clients. Thread-safe.
  */
 final class CatchUpRate {
-    /** After a pause, this much time's worth of bytes may be sent at once. */
+    /** After an idle time, a burst of this many milliseconds' worth of the byte rate may be sent at once. */
     private static final long BURST_MILLIS = 5;
 
-    /** The pause after a read, as a multiple of its duration. */
+    /** The pause after a read from the store, as a multiple of the time that the read took. */
     private static final int PAUSE_FACTOR = 7;
 
     /** The longest pause after a read, so that one stalled read does not stop catch-up for long. */
@@ -26,11 +26,11 @@ final class CatchUpRate {
     }
 
     /**
-     * Adds the pause for one read. A small read causes only its share of the pause, so that thousands of short queues
-     * do not take minutes.
+     * Records a read that was sent, and delays the next one accordingly. A read of less than the full size causes a
+     * proportionally shorter pause, so that thousands of short queues do not take minutes.
      *
-     * @param growthBytes how much the queue has grown since its last read. Up to twice this much is read without a
-     *     pause, so that the follower gains on the leader
+     * @param growthBytes how much the queue has grown since its last read. Up to twice this much is limited only by the
+     *     byte rate, so that the follower gains on the leader
      */
     synchronized void sent(long bytes, long growthBytes, long readNanos, long nowMillis) {
         double share = Math.min(1, (double) (bytes - 2 * growthBytes) / TransferLimits.DEFAULT.readBytes());

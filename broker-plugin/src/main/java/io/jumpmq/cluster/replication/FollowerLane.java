@@ -45,9 +45,9 @@ final class FollowerLane implements LaneHandler {
         }
 
         /**
-         * Whether this session comes from the replica set's leader and leader epoch, and is meant for the replica's
-         * current generation, which rises whenever it may have lost data. A replica accepts no other records (rules 6
-         * and 8).
+         * Whether this session comes from the replica set's current leader and leader epoch, and is meant for the
+         * replica's current generation, a counter that rises whenever the replica may have lost data. A replica accepts
+         * records from no other session (rules 6 and 8).
          */
         boolean matches(ReplicaSet set) {
             return set.epoch() == epoch
@@ -56,8 +56,9 @@ final class FollowerLane implements LaneHandler {
         }
 
         /**
-         * Tells the leader which version of the replica set this node has flushed. The leader stops waiting for a
-         * removed replica only after that (rule 4).
+         * Tells the leader which version of the queue's replica set this node's catalog has flushed. After a replica
+         * was removed from those in sync, the leader confirms nothing without it until enough followers have reported
+         * that version (rule 4).
          */
         void report(ReplicaSet flushed) {
             if (sessions.containsKey(id)) {
@@ -67,8 +68,8 @@ final class FollowerLane implements LaneHandler {
         }
 
         /**
-         * Ends the session and tells the leader. That message precedes any later flush report, which would not cover
-         * the records that are ignored from now on.
+         * Ends the session and tells the leader. The leader thus learns of the end before any later flush report, and
+         * does not take that report to cover the session's further records, which are ignored.
          */
         void end() {
             if (sessions.remove(id) != null) {

@@ -35,8 +35,8 @@ final class FollowerSession {
     private volatile boolean isAwaited;
 
     /**
-     * The last mark that the follower has flushed since it caught up; 0 if there is none. So nothing is safe under a
-     * new leader until its followers have caught up and flushed.
+     * The last mark that the follower has flushed since it caught up; 0 if there is none. It starts at 0, so nothing is
+     * safe under a new leader until its followers have caught up and flushed.
      */
     private long flushed;
 
@@ -138,8 +138,8 @@ final class FollowerSession {
     }
 
     /**
-     * Begins a session on an open lane. If the follower keeps this replica on another of its loops, it only switches to
-     * the lane to that loop.
+     * Begins a session on an open lane. If the follower keeps this replica on a different loop than the one that this
+     * lane leads to, it switches to the right lane instead, which then begins the session.
      */
     void begin() {
         end();
@@ -288,8 +288,8 @@ final class FollowerSession {
     }
 
     /**
-     * Sends the counter by which an election tells the newest replica: see {@link ReplicatingLog#saveProgress}. It is
-     * sent only to a follower that lacks no record.
+     * Sends the counter that shows, in an election, which replica is the newest: see {@link
+     * ReplicatingLog#saveProgress}. It is sent only to a follower that lacks no record.
      */
     void saveProgress(long epoch, long step) {
         if (state == ReplicationStatus.State.FOLLOWING) {

@@ -6,9 +6,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Commits the records of all queues that one loop leads together: one batch for each lane, and one flush on each node.
- * The next commit begins when this node has flushed the previous one. Records that nothing waits for, such as the
- * deletions of acknowledged messages, start a commit only after {@link #MAX_DELAY_MILLIS}.
+ * Batches the replication of all queues that one loop leads. A <i>commit</i> sends their new records in one batch per
+ * lane, and causes one flush on each node. The next commit begins when this node has flushed the previous one. Records
+ * that nothing waits for, such as the deletions of acknowledged messages, start a commit only after {@link
+ * #MAX_DELAY_MILLIS}.
  */
 final class GroupCommit {
     /** The longest that a record waits for its commit to begin, even if this node's disk stalls. */

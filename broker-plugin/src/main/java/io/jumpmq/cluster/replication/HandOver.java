@@ -9,23 +9,27 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transfers a queue's leadership to a follower that is in sync. When the catalog names a successor or the leader's disk
- * is full, the queue stops, all its records become safe, and then the leader proposes the new epoch. A leader with a
- * slow disk proposes the new epoch without stopping first.
+ * Transfers a queue's leadership to a follower that is in sync. A transfer begins when the catalog names a successor,
+ * or the leader's disk is full. The leader then stops the queue, waits until all its records are safe, and proposes the
+ * new leader epoch. A leader with a slow disk proposes the new epoch without stopping first.
  */
 final class HandOver {
     /** If the records are not safe after this long, the queue resumes and the transfer is retried later. */
     private static final long TIMEOUT_MILLIS = 2_000;
 
     /**
-     * A transfer waits this long for dead letters and delayed messages in flight, which the successor would send again.
-     * Even a publish to a queue that is down is answered after 30 s.
+     * The longest that a transfer waits for the confirms of dead letters and delayed messages that the queue has sent
+     * to other queues; without them the successor would send those again. It is longer than the 30 s after which even a
+     * publish to a queue that is down is answered.
      */
     private static final long DEAD_LETTER_MILLIS = 40_000;
 
     private static final long RETRY_MILLIS = 5_000;
 
-    /** The leader's disk is slow if it has not flushed a record of this age that a follower has flushed. */
+    /**
+     * The leader's disk counts as slow if a record is still not flushed there after this time, although a follower has
+     * flushed it.
+     */
     private static final long SLOW_MILLIS = 2_000;
 
     private static final class Attempt {
@@ -113,8 +117,9 @@ final class HandOver {
     private void begin(NodeId successor) {
         leadership.reviewSoon();
         long now = shared.loop.nowMillis();
-        // Wait until routers have reconnected to a successor that has just come back. A new leader waits only for
-        // connected routers, and would redeliver what the other routers' consumers hold.
+        // If the successor has just come back, wait until routers have reconnected to it. A new leader waits for the
+        // resumptions of connected routers only, and would redeliver the messages that the other routers' consumers
+        // hold.
         boolean isEarly =
                 Objects.requireNonNull(leadership.session(successor)).lane().hasJustReturned();
         if (isEarly

@@ -33,7 +33,7 @@ final class Healing {
 
     private final Set<FollowerSession> lacking = new HashSet<>(0);
 
-    /** The followers that were logged as down for the current position. */
+    /** The followers for which a warning was logged that the repair of the current position waits for them. */
     private final Set<FollowerSession> absent = new HashSet<>(0);
 
     Healing(ReplicaLoop shared, Leadership leadership) {
@@ -51,7 +51,10 @@ final class Healing {
         advance();
     }
 
-    /** Completes the result of a load with the messages that followers have. */
+    /**
+     * Replaces the unreadable messages in the result of a store read with copies from the followers, where they have
+     * any.
+     */
     void heal(Loaded loaded, Receiver<Loaded> then) {
         heal(loaded.unreadable().stream().map(Unreadable::position).toList(), healed -> {
             List<Stored> messages = new ArrayList<>(loaded.messages());
@@ -64,8 +67,8 @@ final class Healing {
     }
 
     /**
-     * Repairs a message that the store has reported as damaged. A load may be repairing it already, so this first reads
-     * it again after that load.
+     * Repairs a message that the store has reported as damaged. An earlier read may be repairing it already, so this
+     * waits for the pending repairs and then reads the message again, which repairs it if it is still unreadable.
      */
     void check(long position) {
         heal(List.of(), none -> leadership.log().read(position, 1, 1, loaded -> {}));

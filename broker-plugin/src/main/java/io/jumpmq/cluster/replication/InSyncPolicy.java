@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class InSyncPolicy {
     /**
-     * A follower is slow when it has not flushed a record this long after the majority, not counting pauses of the
-     * leader.
+     * A follower is slow if it has not flushed a record this long after the majority did. Time in which the leader's
+     * loop was paused does not count.
      */
     private static final long SLOW_MILLIS = 500;
 
@@ -103,8 +103,8 @@ final class InSyncPolicy {
             if (!set.inSync().contains(follower.node())) {
                 reviewOutOfSync(set, follower, follower.isFollowing() && !fails, healthy < set.minimum());
             } else if (fails && !isHealthy(follower) && healthy >= set.minimum()) {
-                // Enough replicas stay in sync (rule 5). Confirms wait for the follower until the catalog has removed
-                // it (rule 4).
+                // Remove the follower, since enough replicas stay in sync without it (rule 5). Confirms keep waiting
+                // for it until the catalog has removed it (rule 4).
                 removedAsSlow = isGone(follower) || !follower.isFollowing() ? removedAsSlow : follower.node();
                 leadership.proposals().propose(set, Kind.REMOVE_IN_SYNC, follower.node());
             }
@@ -112,8 +112,8 @@ final class InSyncPolicy {
     }
 
     /**
-     * Brings a follower that keeps up back into the in-sync set. Confirms first begin to wait for it, and it is
-     * proposed once it has flushed every safe record (rule 4).
+     * Brings a follower that keeps up back into the in-sync set, in two steps (rule 4). First, confirms begin to wait
+     * for the follower. Then, once it has flushed every safe record, its addition is proposed to the catalog.
      */
     private void reviewOutOfSync(ReplicaSet set, FollowerSession follower, boolean keepsUp, boolean isNeeded) {
         if (!proposed.contains(follower.node())) {
@@ -176,8 +176,9 @@ final class InSyncPolicy {
     }
 
     /**
-     * The number of the last {@link Safety.Mark} that the leader and enough followers for the replica set's minimum
-     * have flushed. It would be safe if the slowest followers were removed.
+     * The number of the last {@link Safety.Mark} that the replica set's minimum number of replicas has flushed,
+     * counting the leader and the fastest followers in sync. That mark would be safe if the other followers were
+     * removed.
      */
     private long majorityMark(ReplicaSet set) {
         long byFollowers = set.minimum() == 1 ? Long.MAX_VALUE : 0;

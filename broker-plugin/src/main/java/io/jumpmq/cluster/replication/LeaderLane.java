@@ -29,12 +29,16 @@ import org.jspecify.annotations.Nullable;
 final class LeaderLane implements LaneHandler {
 
     /**
-     * The lane closes if the follower is far behind and has not flushed this many bytes of records other than messages.
-     * Flow control does not limit those, so they would fill this node's memory.
+     * The lane closes if the follower is far behind, and this many bytes of records other than new messages (deletions,
+     * for example) were sent since its last flush. Flow control does not limit those records, so they would fill this
+     * node's memory.
      */
     private static final long MAX_OTHER_BYTES = 32 << 20;
 
-    /** The follower is asked to flush this many times per flow-control window, even if no queue waits. */
+    /**
+     * The follower is asked to flush this many times per flow-control window (the lane's limit of unflushed bytes),
+     * even if no confirm waits for it.
+     */
     private static final int MARKS_PER_WINDOW = 16;
 
     /** Within this time, all nodes and routers have tried again to connect to a node that was unreachable. */
@@ -131,7 +135,10 @@ final class LeaderLane implements LaneHandler {
         return isFull;
     }
 
-    /** Whether messages that no confirm waits for may be sent. */
+    /**
+     * Whether the follower has disk space and the lane is below its limit of unflushed bytes. Otherwise only messages
+     * whose confirms wait for this follower are sent.
+     */
     boolean hasRoom() {
         return !isFull && sent - flushed < shared.limits.laneBytes();
     }
@@ -230,15 +237,16 @@ final class LeaderLane implements LaneHandler {
     }
 
     /**
-     * Asks for a flush, and tells the session when the follower has flushed everything up to the end of this commit.
+     * Asks the follower to flush all records so far. When it has, the session is told that this {@link Safety.Mark} is
+     * flushed.
      */
     void mark(int session, Safety.Mark mark) {
         pending.add(new Pending(requestFlush(), session, mark));
     }
 
     /**
-     * Asks the follower to flush, and returns the offset that it will report. The offset is a new one, so that an
-     * earlier report cannot be taken for the answer.
+     * Asks the follower to flush, and returns the byte offset that it will report. The offset is advanced by one, so
+     * that an earlier report cannot be mistaken for the answer.
      */
     long requestFlush() {
         isMarkDue = true;

@@ -11,8 +11,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One period in which this node leads a queue, over one or more leader epochs. It owns the followers' sessions and the
- * components that serve, replicate and transfer the queue. Rule numbers refer to {@code
+ * One period in which this node leads a queue, over one or more leader epochs. It owns a {@link FollowerSession} for
+ * each follower, and the components that serve, replicate and transfer the queue. Rule numbers refer to {@code
  * docs/decisions/0012-replication.md}.
  */
 final class Leadership {
@@ -211,8 +211,9 @@ final class Leadership {
     }
 
     /**
-     * Whether records may become safe. That needs the minimum of replicas in sync (rule 1), each of which has flushed
-     * the last removal from the set (rule 4), and no {@linkplain Candidacy candidates} (rule 10).
+     * Whether records may become safe. That needs the minimum number of replicas in sync (rule 1), whose catalogs have
+     * all flushed the last removal from the in-sync set (rule 4). Also, the replica set must list no {@linkplain
+     * Candidacy candidates} (rule 10).
      */
     boolean mayConfirm() {
         ReplicaSet current = set;

@@ -72,8 +72,8 @@ final class LocalReplica implements LogListener {
     }
 
     /**
-     * Stops leading or following if a replica set requires it. The catalog may not have flushed the set yet, so no new
-     * role begins.
+     * Stops leading or following if a new replica set requires it. It does not begin a new role, because the catalog
+     * may not have flushed the set yet: see {@link #adopt}.
      */
     void learn(ReplicaSet applied) {
         newestEpoch = Math.max(newestEpoch, applied.epoch());
@@ -85,7 +85,7 @@ final class LocalReplica implements LogListener {
         }
     }
 
-    /** Becomes the leader or a follower, as a flushed replica set says. */
+    /** Becomes the leader or a follower, according to a replica set that this node's catalog has flushed. */
     void adopt(ReplicaSet flushed, boolean hasStarted) {
         if (isDropped || flushed.epoch() < newestEpoch) {
             return;
@@ -113,9 +113,9 @@ final class LocalReplica implements LogListener {
     }
 
     /**
-     * Whether a replica set lets this node lead. After a restart a leader needs a new leader epoch, unless it is the
-     * only replica. A leader that restarted as the only replica continues if another is added meanwhile, since the new
-     * replica accepts no records before the new epoch.
+     * Whether a replica set lets this node lead. After a restart, a former leader may lead again only in a new leader
+     * epoch, unless it is the only replica. Such a sole replica also keeps leading if a second one is added before the
+     * new epoch, because the new replica accepts no records until then.
      */
     private boolean mayLead(ReplicaSet known) {
         Incarnation self = shared.node.incarnation();

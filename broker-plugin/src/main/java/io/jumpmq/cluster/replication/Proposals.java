@@ -8,8 +8,8 @@ import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
 
 /**
- * A leader's requests to the catalog for one queue. Only one can succeed per version of the replica set, so one is in
- * flight at a time.
+ * Sends a leader's requests to change its queue's replica set to the catalog. Each request names the version of the
+ * set, and only one can succeed per version, so only one is in flight at a time.
  */
 final class Proposals {
     private static final long RETRY_MILLIS = 500;

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Map;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
-/** The records of a replication lane. Each is a type (1 byte), a session (4; 0 for the whole lane) and its fields. */
+/**
+ * The records of a replication lane. Each consists of a type (1 byte), a session id (4 bytes) and its fields. A session
+ * replicates one queue; id 0 means that the record concerns the whole lane.
+ */
 final class Protocol {
     /** The records from the leader. The ordinal is the type, so new ones go last. */
     enum Request {
@@ -41,7 +44,7 @@ final class Protocol {
         FETCH,
         /** Asks the follower to flush all earlier records. It contains their total size. */
         MARK,
-        /** Retired; it keeps the later codes in place. */
+        /** No longer used. It remains so that the later constants keep their ordinals. */
         PING,
         /** Stores an elastic queue's table of bucket assignments. */
         TABLE,
@@ -54,11 +57,11 @@ final class Protocol {
 
     /** The records from the follower. The ordinal is the type, so new ones go last. */
     enum Response {
-        /** How many loops the follower has. */
+        /** The follower's first record, with the number of its event loops. */
         HELLO,
         /** Accepts a session, and lists the messages that the replica holds. */
         INVENTORY,
-        /** The follower ignores the session's further records. */
+        /** Says that the follower has ended the session, and ignores its further records. */
         ENDED,
         /** Confirms that all records before a {@link Request#MARK} are flushed. It repeats the mark's byte count. */
         HAVE,

@@ -90,7 +90,7 @@ final class ReplicaLoop {
         this.commits = new GroupCommit(loop, flushed -> node.store().whenFlushed(loop, flushed));
     }
 
-    /** The lane to one of a follower's loops, counted modulo how many it has. */
+    /** The lane to the follower's loop with this index. The follower takes the index modulo its number of loops. */
     LeaderLane lane(NodeId follower, int itsLoop) {
         return outgoing.computeIfAbsent(
                 new Destination(follower, itsLoop), unused -> new LeaderLane(this, follower, itsLoop));
@@ -134,8 +134,8 @@ final class ReplicaLoop {
 
     /**
      * Periodically reviews all replicas, and discards the state of nodes that have left the cluster. A queue whose
-     * messages all pass straight to consumers is otherwise never reviewed, so it would not notice that it is running
-     * out of the positions that its leader epoch allows.
+     * messages all pass straight to consumers writes no records, and is otherwise never reviewed. It would not notice
+     * that it is using up its leader epoch's range of positions.
      */
     private void sweep() {
         List.copyOf(replicas.values()).forEach(LocalReplica::review);
@@ -173,8 +173,8 @@ final class ReplicaLoop {
     }
 
     /**
-     * Runs an action soon. All queues share the timer, which slows down if they are many, so that it cannot crowd out
-     * their work.
+     * Schedules a review. All queues of the loop share one timer. Its interval grows with the number of reviews, so
+     * that they cannot crowd out the queues' other work.
      */
     void reviewSoon(Runnable review) {
         if (reviews.isEmpty()) {
@@ -217,7 +217,7 @@ final class ReplicaLoop {
         }
     }
 
-    /** A node's name, for messages. */
+    /** A node's name, for log and alarm messages. */
     String nameOf(NodeId id) {
         Member member = node.commands().catalog().cluster().member(id);
         return member == null ? id.toString() : member.name();

@@ -39,8 +39,8 @@ public final class Replicas implements ReplicationStatus {
     private final Map<Long, LocalReplica> replicas = new ConcurrentHashMap<>();
 
     /**
-     * The actions that wait until the catalog's journal is flushed. A replica leads or follows only by a replica set
-     * that is on disk.
+     * The actions that wait until the catalog's journal is flushed. A replica begins to lead or follow only when the
+     * replica set that says so is on disk.
      */
     private List<Runnable> afterFlush = new ArrayList<>();
 
@@ -58,7 +58,10 @@ public final class Replicas implements ReplicationStatus {
                 new LaneAcceptor(node.loops(), (peer, loop) -> new FollowerLane(loops.get(loop.index()), peer)));
     }
 
-    /** Limits catch-up that no confirm waits for, in bytes per second. Any thread may call it. */
+    /**
+     * Limits the rate, in bytes per second, at which followers catch up. The limit does not apply while confirms wait
+     * for the follower. Any thread may call it.
+     */
     public void limitCatchUp(long bytesPerSecond) {
         catchUpRate.limit(bytesPerSecond);
     }
@@ -114,8 +117,8 @@ public final class Replicas implements ReplicationStatus {
     }
 
     /**
-     * Whether a queue's location is this node. A queue that does not survive a restart must also be from this
-     * incarnation.
+     * Whether the given location of a queue is on this node. For a queue that does not survive a restart, the location
+     * must also name this incarnation.
      */
     private boolean isHere(QueueRecord queue, QueueSite site) {
         return queue.isRecoverable()
@@ -144,8 +147,8 @@ public final class Replicas implements ReplicationStatus {
     }
 
     /**
-     * Whether the catalog has recorded this incarnation's start, and before it any loss of data. Until then this node's
-     * replicas may be missing messages without the cluster knowing it.
+     * Whether the catalog has recorded this incarnation's start. Any loss of data on this node is reported before the
+     * start, so until then this node's replicas may be missing messages without the cluster knowing it.
      */
     private boolean hasStarted() {
         return node.incarnation()

@@ -24,8 +24,8 @@ final class ReplicatingLog implements MessageLog {
     private final ReplicaLog local;
 
     /**
-     * For each read from the store that is in progress: the id that the queue gave it, by the id that the store was
-     * given.
+     * The store reads in progress. Each entry maps the id that this class passed to the store to the id that the queue
+     * gave the read.
      */
     private final Map<Integer, Integer> loads = new HashMap<>(0);
 
@@ -40,7 +40,7 @@ final class ReplicatingLog implements MessageLog {
         this.local = replica.log();
     }
 
-    /** Sets the queue that runs on this log; answers for an earlier one are dropped. */
+    /** Sets the queue that runs on this log. The results of reads by an earlier instance of the queue are dropped. */
     void serve(@Nullable LogListener newQueue) {
         queue = newQueue;
         loads.clear();

@@ -75,7 +75,7 @@ final class Safety {
         shared.commits.request();
     }
 
-    /** Includes the queue in the next commit, because it has written to its log. */
+    /** Includes the queue in the next commit, because the queue has written to its log. */
     void written() {
         if (!awaitsCommit) {
             awaitsCommit = true;
@@ -83,7 +83,10 @@ final class Safety {
         }
     }
 
-    /** Ends a commit's records on all replicas. Returns their mark, or null if nothing waits for them. */
+    /**
+     * Ends this queue's part of a commit, and sends a mark to all followers. Returns the mark, or null if nothing waits
+     * for the records and so no mark is needed.
+     */
     @Nullable Mark commit(long nanos) {
         awaitsCommit = false;
         leadership.log().saveProgress();

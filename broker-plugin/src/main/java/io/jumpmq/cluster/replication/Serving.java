@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the queue itself on a leader's log: starts it from the store, and stops it while the leader cannot serve. */
+/**
+ * Starts and stops the {@link QueueLeader}, the object that serves clients, on a leading replica. It starts the queue
+ * from the store, and stops it while this leader must not serve.
+ */
 final class Serving {
     /**
      * Each leader epoch has its own range of positions. A leader asks for a new epoch when this many are left, and
@@ -103,8 +106,8 @@ final class Serving {
     }
 
     /**
-     * Whether the queue may start. The internal queue of a delayed exchange releases all overdue messages at its start,
-     * so it waits until their deletion can become safe.
+     * Whether the queue may start. The internal queue of a delayed exchange publishes all overdue messages as soon as
+     * it starts, so it waits until enough replicas are in sync to make their deletion safe.
      */
     private boolean mayStart() {
         return !replica.queue().isHolding() || leadership.mayConfirm();
@@ -120,9 +123,9 @@ final class Serving {
     }
 
     /**
-     * Stops the queue. The internal queue of a delayed exchange first waits for the confirms of the messages that it
-     * has released, which its next start would release again. It has no consumers that another leader could be waiting
-     * for.
+     * Stops the queue. The internal queue of a delayed exchange first waits for the confirms of the due messages that
+     * it has published, or it would publish them again at its next start. The wait delays no failover, because that
+     * queue has no consumers.
      */
     private void stopWhenForwarded() {
         if (replica.queue().isHolding() && isRunning() && !pauseDeadLetters()) {
@@ -168,8 +171,8 @@ final class Serving {
     }
 
     /**
-     * Whether the queue may stop for a leader transfer. All origins must have resumed first, so that they keep what
-     * they may have to resend.
+     * Whether the queue may stop for a leader transfer. All origins must have sent this leader their resumptions first,
+     * so that they keep the publishes and settlements that they may have to resend.
      */
     boolean mayResign() {
         QueueLeader running = queue;
@@ -182,7 +185,7 @@ final class Serving {
         return haveOriginsResumed;
     }
 
-    /** See {@link QueueLeader#pauseDeadLetters}. */
+    /** Stops sending dead letters, and returns whether none is in flight: see {@link QueueLeader#pauseDeadLetters}. */
     boolean pauseDeadLetters() {
         return Objects.requireNonNull(queue).pauseDeadLetters();
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * entries.
  */
 public final class CatalogFeed implements CatalogRecorder {
-    /** The size of the entries that are kept. A router that is further behind gets a snapshot. */
+    /** The total size of the entries that are kept. A router that is further behind gets a snapshot. */
     private static final int HISTORY_BYTES = 2 << 20;
 
     @SuppressWarnings("ArrayRecordComponent") // The records are never compared.
@@ -33,8 +33,8 @@ public final class CatalogFeed implements CatalogRecorder {
     private long historyBytes;
 
     /**
-     * The last applied index. It is 0 until this process has applied an entry, because a restart may have recovered
-     * half of one.
+     * The last applied log index. It is 0 until this process has applied an entry, because the catalog that was
+     * recovered at startup may contain only part of the last entry.
      */
     private long index;
 

@@ -51,7 +51,7 @@ final class CatalogFollower {
         return progress.index;
     }
 
-    /** Sets the translation of each change before it is applied: see {@link ConnectionLease#toRouter}. */
+    /** Sets a function that rewrites each change before it is applied: see {@link ConnectionLease#toRouter}. */
     void translateBy(UnaryOperator<Change> newTranslation) {
         translation = newTranslation;
     }
@@ -68,7 +68,7 @@ final class CatalogFollower {
         }
     }
 
-    /** Applies an entry if it is the next. */
+    /** Applies an entry if it directly follows the last applied one; otherwise ignores it. */
     void offer(LogEntry entry) {
         if (entry.previous() == index()) {
             apply(entry, translated(entry));

@@ -6,9 +6,9 @@ import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 
 /**
- * A range of a node's connection numbers, lent to one router's {@link Uplink}. In the cluster's catalog a router's
- * clients are connections of that node. So their queues are placed on that node, and their exclusive queues are deleted
- * like those of its own clients when the uplink or the node is lost.
+ * A range of a node's connection numbers, lent to one router's {@link Uplink}. The cluster's catalog thus sees the
+ * router's clients as connections of that node. Queues that they declare are placed on that node. When the uplink or
+ * the node is lost, their exclusive queues are deleted, like those of any closed connection.
  *
  * @param number the lease's number, from 1; the node's own connections have 0
  */

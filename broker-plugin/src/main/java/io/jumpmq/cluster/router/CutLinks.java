@@ -15,8 +15,8 @@ final class CutLinks {
     private static final long RETURN_MILLIS = 4_000;
 
     /**
-     * A lane must be missing for this long. By then one that was reset has reopened, and the cluster has noticed a
-     * killed node.
+     * A link counts as broken only after its lane has been missing for this long. By then a lane that was merely reset
+     * has reopened, and the cluster has noticed a killed node.
      */
     private static final long CONFIRM_MILLIS = 900;
 
@@ -25,7 +25,7 @@ final class CutLinks {
     private volatile String fault = "";
 
     /**
-     * Updates the fault from the node states that the uplink has just reported.
+     * Updates {@link #fault} from the node states that the uplink has just reported.
      *
      * @param up the nodes that the cluster lists as up
      * @param isMissed whether a node leads queues, and this router has no lane to it

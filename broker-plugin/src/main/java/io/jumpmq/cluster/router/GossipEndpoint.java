@@ -42,7 +42,10 @@ final class GossipEndpoint implements GossipOutput {
     private static final long LOG_STREAM = 0;
     private static final long LEAVE_MILLIS = 1_000;
 
-    /** The placeholder for an entry that routers must fetch from a node, such as one that does not fit a datagram. */
+    /**
+     * The payload that is broadcast in place of an entry that routers must fetch from a node, such as one that does not
+     * fit a datagram.
+     */
     private static final byte[] FETCH = {};
 
     private final Loop loop;
@@ -62,8 +65,11 @@ final class GossipEndpoint implements GossipOutput {
     private boolean hasPeers;
 
     /**
-     * @param region null on a node
-     * @param handler receives the entries; an empty payload is one that has to be fetched from a node
+     * Creates an endpoint whose socket is not bound yet.
+     *
+     * @param region the router's region; null on a node
+     * @param handler receives the catalog's log entries; an empty payload stands for an entry that has to be fetched
+     *     from a node
      */
     GossipEndpoint(RouterWiring wiring, UUID cluster, @Nullable String region, EveryTopic.Handler handler) {
         loop = wiring.loop();
@@ -88,7 +94,7 @@ final class GossipEndpoint implements GossipOutput {
         return socket;
     }
 
-    /** The gossip core, which callers may only read. */
+    /** The gossip protocol's state machine. Callers must not change its state. */
     Gossip gossip() {
         return gossip;
     }
@@ -121,7 +127,10 @@ final class GossipEndpoint implements GossipOutput {
         socket.close();
     }
 
-    /** Broadcasts an entry, unless it is already known here. Members that do not get it fetch it from a node. */
+    /**
+     * Broadcasts a log entry, unless this endpoint has already sent or received it. Routers that miss it fetch it from
+     * a node.
+     */
     void publish(LogEntry entry) {
         byte[] payload = entry.encode();
         boolean mustBeFetched =
@@ -132,7 +141,7 @@ final class GossipEndpoint implements GossipOutput {
         if (!entries.publish(LOG_STREAM, entry.index(), mustBeFetched ? FETCH : payload, loop.nowMillis())) {
             skipTo(entry.index());
         }
-        if (isNode) { // This skips the batching delay, because the client that made the change may use a router next.
+        if (isNode) { // Skip the batching delay: the client that made the change may use a router next.
             gossip.broadcast(loop.nowMillis());
         }
         setTimer();
@@ -187,13 +196,15 @@ final class GossipEndpoint implements GossipOutput {
         }
     }
 
-    /** See {@link Routers#router}. Any thread may call it. */
+    /** The name and address of a router; null if it is unknown or down. Any thread may call it. */
     io.jumpmq.broker.cluster.@Nullable Member router(NodeId id) {
         Member member = routers.get(id);
         return member == null || !member.isUp() ? null : stateOf(member).member();
     }
 
-    /** See {@link Routers#peers}. Any thread may call it. */
+    /**
+     * The routers that have not left the cluster, sorted by name: see {@link Routers#peers}. Any thread may call it.
+     */
     List<MemberState> routers() {
         List<MemberState> known = routers.values().stream()
                 .map(GossipEndpoint::stateOf)
@@ -214,7 +225,7 @@ final class GossipEndpoint implements GossipOutput {
                 && !router.version().equals(version);
     }
 
-    /** The name of an older router that is up. Call it on the catalog's loop. */
+    /** The name of any {@linkplain #isOlder 0.2.0 router} that is up. Call it on the catalog's loop. */
     Optional<String> olderRouter() {
         return olderRouters.values().stream().findFirst();
     }

@@ -51,15 +51,15 @@ final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
     }
 
     /**
-     * Binds the socket. It blocks, so do not call it on a loop. Without a socket, routers still follow the catalog by
-     * their uplinks.
+     * Binds the socket. It blocks, so do not call it on a loop. A failure is only logged, because routers still receive
+     * the catalog's changes over their uplinks.
      */
     void bind(RouterWiring wiring) {
         ChannelFuture bound = new Bootstrap()
                 .group(wiring.eventLoop())
                 .channel(wiring.channel())
                 .disableResolver()
-                // One byte more than the limit, so that the core sees and counts an oversized datagram.
+                // One byte more than the limit, so that Gossip can recognize and count an oversized datagram.
                 .option(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(Gossip.MAX_DATAGRAM_BYTES + 1))
                 .option(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
                 .handler(this)

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Tracks the index of the log entry that last changed each exchange's routes. Exchanges share slots by hash, which
- * bounds the memory; an index may therefore be too new, but never too old. The catalog's loop writes, and any thread
- * reads.
+ * Tracks the index of the log entry that last changed each exchange's routes, so that a node can tell whether a router
+ * has used outdated routes. Exchanges share slots by hash, which bounds the memory; an index may therefore be too new,
+ * but never too old. The catalog's loop writes, and any thread reads.
  */
 final class RouteChanges {
     private static final int SLOTS = 1024;

@@ -23,8 +23,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A router's read-only catalog log. It sends commands to a node, and answers when their changes have come back. Even a
- * declaration that changes nothing here is sent, because its queue may have just been deleted.
+ * A router's catalog log. A router cannot change the catalog itself, so this sends each command to a node, and answers
+ * when the resulting changes have been applied here. Even a declaration that would change nothing here is sent, because
+ * this catalog may be behind, and the queue may have just been deleted.
  */
 final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     /** How long a command waits for a new uplink. */
@@ -95,8 +96,8 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     @Override
     public void lost() {
         lease = null;
-        // Close the owners of exclusive queues without waiting for the catalog to show the loss, because a node that
-        // stops deletes these queues before it closes its links.
+        // Close the connections that own exclusive queues now, without waiting for this catalog to show that the queues
+        // are gone. A node that stops deletes these queues before it closes its links.
         owners.forEach(owner -> Objects.requireNonNull(connections).close(owner, EXCLUSIVE_QUEUES_LOST));
         owners.clear();
     }

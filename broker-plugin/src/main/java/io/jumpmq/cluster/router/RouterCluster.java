@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * The cluster as a router's HTTP API shows it: the nodes, and this router beside them without a vote, so that listings
- * have the queues of the nodes and the connections of the router. Thread-safe.
+ * The cluster as a router's HTTP API shows it: the nodes, plus this router as a member without a vote. Listings thus
+ * include both the nodes' queues and the router's connections. Thread-safe.
  */
 final class RouterCluster implements Cluster {
     private final Member self;

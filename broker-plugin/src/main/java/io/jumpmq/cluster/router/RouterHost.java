@@ -50,7 +50,7 @@ public final class RouterHost implements Routers, AutoCloseable {
     private final RouterListing listing;
     private final Map<Long, Heard> heard = new HashMap<>();
 
-    /** The uplinks by the numbers of their leases. Any thread may read them. */
+    /** The uplinks, by the number of their {@link ConnectionLease}. Any thread may read them. */
     private final Map<Long, UplinkHost> uplinks = new ConcurrentHashMap<>();
 
     private long lastLease;
@@ -118,7 +118,7 @@ public final class RouterHost implements Routers, AutoCloseable {
         cluster.awaitApplied(feed.index(), AWAIT_NODES_MILLIS).thenAccept(names -> loop.submit(behind, names));
     }
 
-    /** The loads of this node and of those that it reaches. */
+    /** The {@link Load} (connections and alarms) of this node and of each node that it reaches. */
     Map<NodeId, Load> loads() {
         Map<NodeId, Load> loads = new HashMap<>(broker.clusterLoad().others());
         loads.put(cluster.self(), broker.clusterLoad().local());
@@ -134,8 +134,9 @@ public final class RouterHost implements Routers, AutoCloseable {
     }
 
     /**
-     * Combines a node's own connections with those of routers' clients under its {@linkplain ConnectionLease leases}. A
-     * router's client counts as open while its uplink is; to close it, the node closes the uplink.
+     * Returns a view of a node's connections that also includes those of routers' clients, which have ids from its
+     * {@linkplain ConnectionLease leases}. Such a connection counts as open while the router's uplink is open. To close
+     * one, the node closes the whole uplink.
      *
      * @param host supplies null while the node is starting
      */

@@ -74,7 +74,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         @Override
         public void onItem(long stream, long sequence, byte[] payload) {
             if (sequence > follower.index()) {
-                loop.atTurnEnd(uplink::sync); // Reports the new index, or fetches the entries that are missing.
+                loop.atTurnEnd(uplink::sync); // The sync reports the new index, or fetches missing entries.
                 if (payload.length > 0) {
                     follower.offer(LogEntry.read(Unpooled.wrappedBuffer(payload)));
                 }

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Tells a router's fences which version of the catalog their publishes are routed by, and fetches the newest catalog
- * from a node when a fence asks for it. Fences that ask at the same time share one request.
+ * Tells a router's fences (see {@code RouteFence}) which version of the catalog their publishes are routed by, and
+ * fetches the newest catalog from a node when a fence asks for it. Fences that ask at the same time share one request.
  */
 final class RouterRoutes implements RouteSource {
     private final Loop loop;

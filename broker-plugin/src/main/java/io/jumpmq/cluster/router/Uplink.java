@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A router's lane to one node, which is replaced by one to the next node when it is lost. It carries the router's
- * commands and applied index, and each response includes the catalog entries that the router lacks. The router also
- * polls the node every second (a <i>sync</i>), so gossip only speeds up changes and is not needed for correctness.
+ * A router's lane to one of the nodes. When the lane is lost, the router connects to the next node. The lane carries
+ * the router's commands and applied log index, and each response includes the catalog entries that the router lacks.
+ * The router also polls the node every second (a <i>sync</i>), so gossip only speeds up changes and is not needed for
+ * correctness.
  */
 final class Uplink {
     static final long SYNC_MILLIS = 1_000;
@@ -44,7 +45,7 @@ final class Uplink {
         /** The catalog is up to date, and requests may be sent. */
         void connected(ConnectionLease lease);
 
-        /** The uplink is lost, and its connection lease has ended. */
+        /** The uplink is lost, and its {@link ConnectionLease} has ended. */
         void lost();
     }
 
@@ -61,7 +62,7 @@ final class Uplink {
     private volatile long syncedMillis = Long.MIN_VALUE / 2;
     private volatile String lastFailure = "no response yet";
     private @Nullable Session session;
-    private int attempts = ThreadLocalRandom.current().nextInt(); // Spreads the routers over the nodes.
+    private int attempts = ThreadLocalRandom.current().nextInt(); // A random start spreads the routers over the nodes.
     private boolean isClosed;
 
     Uplink(
@@ -101,7 +102,10 @@ final class Uplink {
                 .toList();
     }
 
-    /** See {@link CutLinks#fault}. */
+    /**
+     * Why clients must use another router or a node; empty if no link to a running node is broken. See {@link
+     * CutLinks}.
+     */
     String fault() {
         return cuts.fault();
     }

@@ -38,13 +38,16 @@ final class UplinkCodec {
     /** A request over {@link Rpc} for the cluster's id and its members. */
     static final byte INTRODUCE = 1;
 
-    /** A request over {@link Rpc} for the reports of the routers whose uplink the node has, or had. */
+    /** A request over {@link Rpc} for the applied log index of each router that is, or was, connected to the node. */
     static final byte REPORTS = 2;
 
-    /** Sends the router's gossip record; answered with its connection lease and all gossip records. */
+    /**
+     * The router's first request, with its gossip member record. It is answered with the number of its {@link
+     * ConnectionLease} and the records of all gossip members.
+     */
     static final byte HELLO = 3;
 
-    /** Asks for the states and the loads of the nodes. */
+    /** Asks for the state of each node, and for its {@link Load} (connections and alarms). */
     static final byte SYNC = 4;
 
     /** Commands that take effect together; answered with one outcome. */
@@ -70,7 +73,8 @@ final class UplinkCodec {
     private static final byte NO_QUORUM = 3;
     private static final byte UNKNOWN = 4;
 
-    // Refusals that the HTTP API and AMQP 1.0 report in their own way.
+    // Two kinds of refusal that have their own codes, because the HTTP API and AMQP 1.0 report them differently from
+    // other refusals.
     private static final byte STALE_EPOCH = 5;
     private static final byte OVER_LIMIT = 6;
 

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A node's end of one router's {@link Uplink}. It runs the router's commands as it runs those of its own clients. */
 final class UplinkHost implements LaneHandler {
-    /** The delay before a refused router's lane is closed, because the router reconnects at once. */
+    /**
+     * The delay before the lane of a refused router is closed. The router reconnects at once, so without the delay it
+     * would retry in a tight loop.
+     */
     private static final long REFUSAL_MILLIS = 1_000;
 
     private final RouterHost host;
@@ -110,8 +113,8 @@ final class UplinkHost implements LaneHandler {
     }
 
     /**
-     * Converts changes to the form that a router of an older release can read. If they use a feature that it lacks, the
-     * router is refused.
+     * Omits the changes that a router of an older release cannot read. If the changes use a feature that the router
+     * would need for routing, the router is refused.
      */
     private List<Change> readable(List<Change> changes) {
         Optional<String> feature = OlderRouters.unsupportedIn(changes);
@@ -130,8 +133,8 @@ final class UplinkHost implements LaneHandler {
     }
 
     /**
-     * Sends a response with the entries that the router lacks. A node without a leader may be missing entries, so it
-     * closes the lane instead, and the router tries another node.
+     * Sends a response with the log entries that the router lacks. If this node knows no catalog leader, it may be
+     * missing entries itself, so it closes the lane instead, and the router tries another node.
      */
     private void respond(long id, Consumer<ByteBuf> content) {
         if (lane == null || isRefused) {
