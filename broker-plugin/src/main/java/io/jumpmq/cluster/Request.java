@@ -51,7 +51,7 @@ record Request(Incarnation origin, long number, long floor, CatalogLog.Batch bat
         Wire.writeString(out, batch.user());
         Wire.writeList(out, batch.commands(), (to, command) -> Wire.writeBytes(to, CommandCodec.encode(command)));
         if (isSequence) {
-            out.writeBoolean(true); // Older versions expect the request to end before this flag, and so refuse a sequence.
+            out.writeBoolean(true); // Older versions expect no such flag, and so refuse a sequence.
         }
         return ByteBufUtil.getBytes(out);
     }

@@ -10,8 +10,8 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Seals datagrams with AES-GCM. A datagram consists of the version (1 byte), the cluster (4), the key's id (1), a nonce
- * (12), the encrypted content and a tag (16) over all of these.
+ * Encrypts and authenticates datagrams with AES-GCM. A datagram consists of the format version (1 byte), a number for
+ * the cluster (4), the key's id (1), a nonce (12), the encrypted content and a tag (16) over all of these.
  *
  * <p>A nonce is a random prefix of 8 bytes and a counter. Wholly random nonces would be safe for only 2³² datagrams
  * under one key, which a thousand members send in two weeks.

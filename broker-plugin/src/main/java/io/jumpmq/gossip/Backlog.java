@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Frames that wait to be gossiped. Each is sent a number of times that depends on the cluster's size. A frame replaces
  * an older one with the same key, so the backlog is bounded by the number of keys. When the bandwidth limit does not
- * allow all frames to be sent, the least transmitted ones go first.
+ * allow all frames to be sent, those that were sent least often go first.
  */
 final class Backlog<K> {
     private static final class Entry {

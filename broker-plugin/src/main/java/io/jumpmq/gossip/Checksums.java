@@ -1,9 +1,9 @@
 package io.jumpmq.gossip;
 
 /**
- * Checksums of a set of versioned entries, by which two members find the entries in which they differ. The entries are
- * grouped into buckets by the hash of their keys, and each bucket has one checksum. The checksums do not depend on the
- * order of changes.
+ * Checksums of a set of versioned entries, by which two gossip members find the entries in which they differ. The
+ * entries are divided into groups, called buckets here, by the hash of their keys, and each group has one checksum. The
+ * checksums do not depend on the order of changes.
  */
 final class Checksums {
     static final int BUCKETS = 16;

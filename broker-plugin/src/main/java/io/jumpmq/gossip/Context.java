@@ -4,16 +4,16 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
-/** The state that all parts of one member's protocol share. */
+/** The state that all components of one {@link Gossip} instance share. */
 record Context(GossipSettings settings, RandomGenerator random, MemberTable table, Outbox outbox, Counters counters) {
 
     /** The time of a timer that is not set. */
     static final long NEVER = Long.MAX_VALUE;
 
-    /** New entries wait this long for others to share their datagram. */
+    /** A new member state or item waits this long before it is sent, so that others can share its datagram. */
     static final int BATCH_MILLIS = 10;
 
-    /** Each push goes to this many members. */
+    /** Each <i>push</i>, an unrequested transmission of new member states or items, goes to this many members. */
     static final int FAN_OUT = 4;
 
     void send(Member to, byte[] frame) {

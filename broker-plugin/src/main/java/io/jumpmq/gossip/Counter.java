@@ -1,13 +1,16 @@
 package io.jumpmq.gossip;
 
-/** The events that {@link Gossip#count} has counted since the start. */
+/**
+ * The events that a gossip member counts: see {@link Gossip#count}. An <i>item</i> is a payload that is broadcast in a
+ * {@link Topic}.
+ */
 public enum Counter {
     DATAGRAMS_SENT,
     BYTES_SENT,
     DATAGRAMS_RECEIVED,
     BYTES_RECEIVED,
 
-    /** Items that were sent, by push or on request. */
+    /** Items that were sent, whether as a broadcast or on request. */
     ITEMS_SENT,
     /** Items that arrived, duplicates included. */
     ITEMS_RECEIVED,
@@ -26,7 +29,7 @@ public enum Counter {
     UNSUPPORTED_FRAMES,
 
     DROPPED_OVERSIZED,
-    /** Datagrams that were too short to be sealed. */
+    /** Datagrams that were shorter than the header and tag that {@link Seal} adds. */
     DROPPED_TRUNCATED,
     /** Datagrams with another version, cluster or key. */
     DROPPED_FOREIGN,

@@ -14,12 +14,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broadcast topic in which every item is delivered. An item is identified by its stream and its sequence number,
- * which starts at 1 and has no gaps; several members may publish the same item. Each member delivers a stream's items
- * once and in order.
+ * A gossip broadcast channel (a {@link Topic}) in which every item is delivered. Items belong to <i>streams</i>, which
+ * are independent sequences with ids that the caller chooses. An item is identified by its stream and its sequence
+ * number, which starts at 1 and has no gaps; several members may publish the same item. Each member delivers a stream's
+ * items once and in order.
  *
- * <p>A member pushes each item once, to four peers and in the order of arrival, which reaches nearly all members. The
- * others pull it. An item is sent again only on request, so none can circulate for ever.
+ * <p>A member forwards (<i>pushes</i>) each item once, to four peers and in the order of arrival, which reaches nearly
+ * all members. The others request (<i>pull</i>) it. An item is sent again only on request, so none can circulate for
+ * ever.
  */
 public final class EveryTopic extends Topic {
     public static final int MAX_STREAMS = 10_000;
@@ -36,9 +38,9 @@ public final class EveryTopic extends Topic {
         void onItem(long stream, long sequence, byte[] payload);
 
         /**
-         * Reports that a peer that has reached {@code head} no longer keeps the stream's next item. The stream waits,
-         * and this call is repeated, until another peer has the item or the caller fetches the state elsewhere and
-         * calls {@link #skipTo}.
+         * Reports that the stream's next item could not be pulled, because a peer that has delivered the stream up to
+         * {@code head} no longer keeps it. The stream waits, and this call is repeated, until another peer has the
+         * item, or the caller fetches the state elsewhere and calls {@link #skipTo}.
          */
         default void onGap(long stream, long head) {}
     }
@@ -74,8 +76,8 @@ public final class EveryTopic extends Topic {
         long peerHead;
 
         /**
-         * No further pull is sent before this time. The pause is short, because waiting for a whole round trip would
-         * avoid few duplicates and be slow under heavy loss.
+         * No further pull is sent before this time. The pause may be shorter than a round trip: a longer one would
+         * avoid few duplicates, and would slow down recovery under heavy packet loss.
          */
         long pullingUntilMillis;
 
@@ -91,8 +93,8 @@ public final class EveryTopic extends Topic {
     private final ArrayDeque<Item> unpushed = new ArrayDeque<>();
 
     /**
-     * The streams that are behind a peer. Their pulls are repeated with each checksum comparison, in case they were
-     * lost.
+     * The streams in which this member is behind a peer. Their pulls are repeated with each checksum comparison, in
+     * case they were lost.
      */
     private final Set<Source> behind = new LinkedHashSet<>();
 

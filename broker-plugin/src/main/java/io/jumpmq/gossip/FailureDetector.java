@@ -5,11 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes members and times suspicions.
+ * SWIM's failure detector: it probes members, suspects those that do not answer, and declares them down when the
+ * suspicion times out.
  *
  * <p>In each period it probes two members: a random one, as SWIM does, and its own successor in the order of ids, which
- * bounds the time to the first probe of a crashed member. Without an answer it asks relays, and repeats the direct ping
- * meanwhile. The repeats cost nothing on a healthy network, and keep heavy loss from causing a storm of suspicions.
+ * bounds the time to the first probe of a crashed member. Without an answer it asks other members (<i>relays</i>) to
+ * probe the target, and repeats the direct ping meanwhile. The repeats cost nothing on a healthy network, and keep
+ * heavy packet loss from causing a storm of suspicions.
  */
 final class FailureDetector {
     /** Pings are repeated, and suspicions checked, this often in a period. */
@@ -72,7 +74,7 @@ final class FailureDetector {
 
     void tick(long nowMillis) {
         long stallMillis = nowMillis - Math.max(dueMillis(), checkMillis);
-        if (stallMillis > periodMillis / 2) { // This process stalled, so answers may be waiting in the socket.
+        if (stallMillis > periodMillis / 2) { // This process has stalled, so answers may still be unread.
             probes.clear();
             membership.extendSuspicions(stallMillis);
         }
@@ -120,8 +122,8 @@ final class FailureDetector {
     private void probe(@Nullable Member target, long relayMillis, long nowMillis) {
         if (target != null) {
             long retryMillis = nowMillis + roundTrips.timeout(target);
-            // The deadline is never much shorter than the period, or a short pause on a fast network would cause a
-            // suspicion.
+            // Allow at least the shortest probe period. Otherwise, on a fast network, a brief pause of the target would
+            // cause a suspicion.
             long deadlineMillis = Math.max(
                     retryMillis + relayMillis, nowMillis + context.settings().probeMillis());
             probes.add(new Probe(target, retryMillis, deadlineMillis));

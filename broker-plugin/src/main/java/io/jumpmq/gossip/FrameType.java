@@ -25,9 +25,12 @@ enum FrameType {
     JOIN,
     /** A member's record, to be passed on. */
     MEMBER,
-    /** A member's id, generation, incarnation and state, to be passed on. */
+    /**
+     * A short form of {@link #MEMBER}, with only the {@link Member}'s id, generation, incarnation and state. It is
+     * passed on.
+     */
     STATE,
-    /** A member's record that is sent by repair, and is not passed on. */
+    /** A member's record that {@link Repair} sends to a peer that lacks it. It is not passed on. */
     REPAIRED_MEMBER,
 
     /** Reports a frame type that the sender does not know. */
@@ -37,19 +40,22 @@ enum FrameType {
 
     /** The checksum of the whole topic. */
     DIGEST,
-    /** The checksum of each bucket; the receiver sends the entries of those that differ. */
+    /**
+     * The topic's {@link Checksums}, one per group of entries. The receiver answers with its entries in the groups that
+     * differ.
+     */
     COMPARE,
-    /** An item of a {@link LatestTopic}: origin, generation, key, version and payload. */
+    /** An item of a {@link LatestTopic}: its publisher's id and generation, its key, its version and its payload. */
     LATEST,
-    /** As {@link #LATEST}, but sent by repair. */
+    /** As {@link #LATEST}, but sent by {@link Repair}, and not passed on. */
     REPAIRED_LATEST,
     /** An item of an {@link EveryTopic}: stream, sequence and payload. */
     ITEM,
-    /** As {@link #ITEM}, but sent in answer to a pull. */
+    /** As {@link #ITEM}, but sent in answer to a {@link #PULL}, and not passed on. */
     PULLED_ITEM,
     /** A stream and its head: the sequence number up to which the sender has all items. */
     HEAD,
-    /** Requests missing items: a stream, the first missing sequence and how many follow. */
+    /** Requests missing items: a stream, the first missing sequence number, and the number of items. */
     PULL,
     /** Says that the sender no longer has the pulled items: a stream and its head. */
     GONE;

@@ -57,7 +57,7 @@ public final class Gossip {
     }
 
     /**
-     * Adds a topic in which a newer item replaces the older one.
+     * Adds a topic (a broadcast channel) in which a newer item replaces the older one.
      *
      * @param number the topic's number, which must be the same on all participating members
      * @param eligible selects the members that may receive the topic's items
@@ -90,7 +90,8 @@ public final class Gossip {
     }
 
     /**
-     * Announces this member to the seeds, now and whenever one of them is not up. These seeds replace any earlier ones.
+     * Joins a cluster by announcing this member to the seeds, which are addresses of other members. It announces itself
+     * again whenever a seed is not up. These seeds replace any earlier ones.
      */
     public void join(Collection<Address> seeds, long nowMillis) {
         reconnector.join(seeds, nowMillis);
@@ -98,8 +99,8 @@ public final class Gossip {
     }
 
     /**
-     * Merges another member's {@link #members}, which the caller has fetched. In a large cluster this is faster than
-     * repair.
+     * Merges the list of {@link #members} that the caller has fetched from another member. In a large cluster this is
+     * faster than waiting for {@link Repair} to find them.
      */
     public void learn(Collection<Member> members, long nowMillis) {
         for (Member member : members) {
@@ -158,7 +159,7 @@ public final class Gossip {
         if (nowMillis >= repair.dueMillis()) {
             repair.tick(nowMillis);
         }
-        // Each topic goes first equally often, so the bandwidth ceiling starves none of them.
+        // Start with a random topic, so that the bandwidth limit starves none of them.
         int first = context.random().nextInt(topics.size());
         for (int i = 0; i < topics.size(); i++) {
             Topic topic = topics.get((first + i) % topics.size());
@@ -200,8 +201,9 @@ public final class Gossip {
         Member known = table.get(id);
         Member self = table.self();
         if (known != null && known.generation() > generation) {
-            // The sender has restarted with a lower generation, because its clock was set back. Send it the known
-            // record, so that it raises its generation.
+            // The sender's generation is lower than the known one: either this is a replay, or the sender has restarted
+            // after its clock was set back. If it is trying to join, send it the known record, so that it raises its
+            // generation.
             if (receiver == Peer.ANY) {
                 outbox.send(peer, known.frame(FrameType.REPAIRED_MEMBER));
             }

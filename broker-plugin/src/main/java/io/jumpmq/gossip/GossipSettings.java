@@ -3,11 +3,12 @@ package io.jumpmq.gossip;
 /**
  * The timing of the protocol. Transmission counts and the suspicion timeout adapt to the cluster's size automatically.
  *
- * @param probeMillis the shortest probe period; it grows until an indirect probe fits the measured round trips
+ * @param probeMillis the shortest probe period. The actual period is longer if the measured round trips leave too
+ *     little time for a probe through a relay
  * @param roundTripMillis the round-trip time that is assumed until one is measured
  * @param relays how many members are asked to probe a member that does not answer
- * @param gossipMillis the interval between two transmissions of a backlog
- * @param repairMillis the interval between two checksum comparisons while a topic changes
+ * @param gossipMillis the interval between two transmissions of the waiting updates
+ * @param repairMillis the interval between two checksum comparisons (see {@link Repair}) while a topic changes
  * @param bytesPerSecond the bandwidth ceiling; probes count against it, but are never held back
  */
 public record GossipSettings(
@@ -21,7 +22,7 @@ public record GossipSettings(
     /** For regions with round trips of up to 300 ms. */
     public static final GossipSettings WAN = new GossipSettings(1_000, 300, 3, 100, 200, 500_000);
 
-    /** The lowest bandwidth ceiling, which allows one round of pushes. */
+    /** The lowest bandwidth ceiling, which still allows one datagram to each receiver of a broadcast. */
     private static final int MIN_BYTES_PER_SECOND = 10_000;
 
     private static final int SUSPICION_PERIODS = 4;
@@ -48,8 +49,8 @@ public record GossipSettings(
     }
 
     /**
-     * How many times each member sends a member state or a {@link LatestTopic} item. The logarithm is rounded up;
-     * rounded down, some updates would be lost at 14 members.
+     * How many times each member sends a member state or a {@link LatestTopic} item. The count grows with the logarithm
+     * of the cluster's size, rounded up; if it were rounded down, a cluster of 14 members would lose some updates.
      */
     static int transmissions(int members) {
         return 4 * (int) Math.ceil(Math.log10(members + 1.0));

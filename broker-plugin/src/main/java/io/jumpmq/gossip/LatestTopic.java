@@ -9,8 +9,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broadcast topic in which only the newest item matters, such as a member's load. Each member has its own keys, and a
- * newer item replaces the older one everywhere, also in the backlogs. A member's items are kept while it is up.
+ * A gossip broadcast channel (a {@link Topic}) in which only the newest item matters, such as a member's load. Each
+ * member publishes under its own keys. A newer item replaces the older one with that key everywhere, even where the
+ * older one still waits to be sent. A member's items are kept while it is up.
  */
 public final class LatestTopic extends Topic {
     public static final int MAX_KEY = 255;
@@ -18,8 +19,8 @@ public final class LatestTopic extends Topic {
     /** Receives the items of other members. */
     public interface Handler {
         /**
-         * Delivers an item that is newer than the last one with this origin and key. It is delivered again if its
-         * origin was down meanwhile.
+         * Delivers an item that is newer than the last one with the same publisher ({@code origin}) and key. The same
+         * item is delivered again if its publisher was down meanwhile.
          */
         void onItem(Member origin, int key, byte[] payload);
     }
@@ -107,7 +108,7 @@ public final class LatestTopic extends Topic {
                 .filter(one -> one.key.origin == member.id())
                 .toList()) {
             if (member.id() == context.table().self().id()) {
-                publish(item.key.key, item.payload, nowMillis); // Republish under the new generation.
+                publish(item.key.key, item.payload, nowMillis); // This member's generation has changed.
             } else {
                 items.remove(item.key);
                 backlog.remove(item.key);

@@ -1,12 +1,13 @@
 package io.jumpmq.gossip;
 
 /**
- * The known state of one member. When two records of a member conflict, the later generation wins, then the higher
- * incarnation, then the later {@link State}.
+ * The known state of one gossip member, which is a node or a router. When two records of a member conflict, the later
+ * generation wins, then the higher incarnation, then the later {@link State}.
  *
  * @param id the same after a restart, and unique in the cluster
  * @param generation grows with each start of the member: a boot counter, or the time of the start
- * @param incarnation raised by the member itself to refute a suspicion
+ * @param incarnation SWIM's incarnation number, which the member itself raises to refute a suspicion. It does not count
+ *     restarts
  * @param region members of one region are close to each other; at most {@value #MAX_REGION_BYTES} bytes
  * @param metadata defined by the caller, and constant within a generation; at most {@value #MAX_METADATA_BYTES} bytes
  */

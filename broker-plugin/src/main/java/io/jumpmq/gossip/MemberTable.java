@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * that several tables in one process can share them.
  */
 final class MemberTable {
-    /** The number of random draws for each wanted member, after which the table is scanned instead. */
+    /**
+     * The number of random draws for each member to pick. If they find too few eligible members, the table is scanned
+     * instead.
+     */
     private static final int DRAWS = 4;
 
     private final RandomGenerator random;
@@ -23,7 +26,7 @@ final class MemberTable {
     private Member self;
     private int up;
 
-    /** The table positions of the members in this member's region; null after a change that moves them. */
+    /** The table positions of the members in this member's region; null if they must be computed again. */
     private int @Nullable [] near;
 
     MemberTable(Member self, RandomGenerator random) {
@@ -125,9 +128,9 @@ final class MemberTable {
     }
 
     /**
-     * Picks the receivers of a push: the next member of this region in the order of ids, a random one of this region,
-     * and others from anywhere. Purely random choices would miss 2 % of the members; always including the next one
-     * ensures that every member has a sender.
+     * Picks the members to which an update is forwarded: the next member of this region in the order of ids, a random
+     * one of this region, and others from anywhere. With purely random choices an update would miss 2 % of the members;
+     * always including the next one ensures that some member sends to each.
      */
     List<Member> pickForPush(int count, Predicate<Member> eligible) {
         List<Member> picked = new ArrayList<>(count);

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SWIM's rules for the states of members.
+ * SWIM's rules for the states of members. See {@link Member} for the terms <i>incarnation</i> and <i>generation</i>.
  *
  * <pre>
  * ALIVE   → SUSPECT  a probe fails, here or elsewhere
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * any     → LEFT     the member announces that it stops
  * </pre>
  *
- * <p>Unlike in the paper, DOWN is never passed on: each member times a suspicion by itself. So the two sides of a
- * healed partition cannot declare each other's members down, and DOWN states do not fill the backlog.
+ * <p>Unlike in the SWIM paper, DOWN is never passed on: each member times a suspicion by itself. So the two sides of a
+ * healed partition cannot declare each other's members down, and DOWN states do not crowd out other updates.
  */
 final class Membership extends Topic {
     /** How long a member stays in the table after it went down or left. */
@@ -42,7 +42,10 @@ final class Membership extends Topic {
     /** Since when each member is down or has left, the oldest first. */
     private final Map<Long, Long> absent = new LinkedHashMap<>();
 
-    /** A member that is up in this member's view and down in a peer's, or the other way round. */
+    /**
+     * A member that is up in this member's view and down in a peer's, or the other way round. The failure detector
+     * contacts it in its next period.
+     */
     private @Nullable Member disputed;
 
     Membership(Context context, Listener listener) {
@@ -93,8 +96,8 @@ final class Membership extends Topic {
         context.counters().count(Counter.REFUTATIONS);
         Member renewed = heard.generation() == self.generation()
                 ? self.with(heard.incarnation() + 1, State.ALIVE)
-                // A peer knows a later generation of this member, so the clock from which generations are derived was
-                // set back.
+                // A peer knows a later generation of this member, so this member's clock was set back before it
+                // restarted. Take a generation above that one.
                 : Member.starting(self.id(), heard.generation() + 1, self.address(), self.region(), self.metadata());
         table.put(renewed);
         passOn(self, renewed, nowMillis);
@@ -139,8 +142,8 @@ final class Membership extends Topic {
     }
 
     /**
-     * Queues a change for gossip. The short state frame is used only if the whole record of this generation has been
-     * passed on.
+     * Queues a change for gossip. It sends the member's whole record unless that was already passed on in this
+     * generation; then a short frame with only the state is enough.
      */
     private void passOn(@Nullable Member before, Member after, long nowMillis) {
         byte[] waiting = backlog.get(after.id());
@@ -166,7 +169,7 @@ final class Membership extends Topic {
         }
     }
 
-    /** Returns and clears the disputed member. */
+    /** Returns and clears {@link #disputed}. */
     @Nullable Member takeDisputed() {
         Member member = disputed;
         disputed = null;

@@ -4,10 +4,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs consecutive frames for one peer into datagrams, and keeps the token bucket of the bandwidth ceiling.
+ * Packs consecutive frames for one peer into datagrams, and limits the bandwidth with a token bucket.
  *
- * <p>The content of a datagram begins with the sender's id, generation and incarnation, the datagram's serial number
- * and the receiver's {@linkplain Peer#tag tag}.
+ * <p>The content of a datagram begins with the sender's id, generation and incarnation (see {@link Member}), the
+ * datagram's serial number and the receiver's {@linkplain Peer#tag tag}.
  */
 final class Outbox {
     private static final int CONTENT_BYTES = Gossip.MAX_DATAGRAM_BYTES - Seal.OVERHEAD_BYTES;
@@ -46,7 +46,10 @@ final class Outbox {
         return 1_000L * bytesPerSecond / BURSTS_PER_SECOND;
     }
 
-    /** How many bytes the ceiling allows now. All senders except probes and joins check this first. */
+    /**
+     * How many bytes the bandwidth limit allows now. Broadcasts and repairs check this before they send; probes and
+     * joins do not.
+     */
     long allowance(long nowMillis) {
         long elapsed = Math.min(Math.max(nowMillis - refilledMillis, 0), 60_000);
         refilledMillis = nowMillis;

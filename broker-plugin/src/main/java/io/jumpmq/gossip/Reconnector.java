@@ -4,12 +4,13 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Joins a cluster and heals partitions. It announces this member to seeds that are not in the table and to members that
- * are down. The announcements are random, so that each such target gets about two per period from the whole cluster.
- * When a down member answers, this class pings all other down and suspect members, which are probably back too.
+ * Joins a cluster and heals partitions. It announces this member to the seeds (the addresses given to {@link
+ * Gossip#join}) that are not up, and to members that are down. Each member does so only at random, so that every such
+ * target gets about two announcements per probe period from the whole cluster. When a down member answers, this class
+ * pings all other down and suspect members, which are probably back too.
  */
 final class Reconnector {
-    /** The down members are pinged in this many rounds after one has returned. */
+    /** After a down member has returned, the other down members are pinged this many times. */
     private static final int SWEEPS = 3;
 
     private final Context context;
@@ -83,8 +84,8 @@ final class Reconnector {
     }
 
     /**
-     * Announces this member to one that is down, and tells that member that it is regarded as down, so that it raises
-     * its incarnation.
+     * Announces this member to one that is down. It also tells that member that it is regarded as down, so that it
+     * refutes this by raising its SWIM incarnation number.
      */
     static void announce(Context context, Member down) {
         context.outbox().send(new Peer(down.address(), Peer.ANY), down.stateFrame());

@@ -4,11 +4,12 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Finds and pulls the entries that pushes have missed, in the same way for all topics.
+ * Anti-entropy: finds and fetches the entries that a member has missed when they were broadcast, in the same way for
+ * every {@link Topic}.
  *
- * <p>When nothing changes, one probe per period carries each topic's checksum. While a topic is active, after a change
- * or a difference, this member sends its bucket checksums to two peers in each interval, one from its region and one
- * from anywhere. A peer answers with the entries of the buckets that differ.
+ * <p>While nothing changes, one probe per period carries a single checksum of each topic. For a while after a topic has
+ * changed or was found to differ, this member regularly sends its detailed {@link Checksums} to two peers, one from its
+ * region and one from anywhere. A peer answers with its entries in the groups whose checksums differ.
  */
 final class Repair {
     /**
@@ -67,8 +68,8 @@ final class Repair {
     }
 
     /**
-     * Starts a bucket comparison if the sender's checksum differs. It asks that sender at once, which may be the only
-     * member with the differing entries.
+     * Handles a peer's checksum of a whole topic. If it differs, this member sends its detailed checksums to that same
+     * peer at once, because the peer may be the only member with the differing entries.
      */
     void onDigest(Topic topic, FrameReader in, Member sender, long nowMillis) {
         if (in.int32() != topic.checksums().total()) {

@@ -18,7 +18,7 @@ public interface Seal {
         return new AesGcmSeal(key, cluster, random);
     }
 
-    /** Seals the first {@code length} bytes into a datagram. */
+    /** Encrypts the first {@code length} bytes, and returns the datagram to send. */
     byte[] seal(byte[] plain, int length);
 
     /**

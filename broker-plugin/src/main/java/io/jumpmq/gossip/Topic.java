@@ -5,9 +5,15 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A set of entries that spreads by push and that {@link Repair} compares. The member table is topic 0. */
+/**
+ * A set of entries that gossip spreads to the members; it is unrelated to topic exchanges. New entries are forwarded
+ * (<i>pushed</i>) to a few peers, and {@link Repair} finds those that a member has missed. The member table is topic 0.
+ */
 abstract sealed class Topic permits Membership, LatestTopic, EveryTopic {
-    /** How long a topic is compared at the short interval after a change or a difference. */
+    /**
+     * For this long after a topic has changed or was found to differ from a peer's, {@link Repair} compares it
+     * frequently.
+     */
     private static final int ACTIVE_MILLIS = 1_000;
 
     final Context context;
@@ -26,10 +32,10 @@ abstract sealed class Topic permits Membership, LatestTopic, EveryTopic {
 
     abstract Checksums checksums();
 
-    /** The frames that describe the entries of some buckets. */
+    /** The frames that describe the entries in the selected groups of {@link Checksums}. */
     abstract List<Supplier<byte[]>> entries(int bucketMask);
 
-    /** Handles a frame of this topic, other than those of repair. */
+    /** Handles a frame of this topic, other than the checksum frames that {@link Repair} handles. */
     abstract void receive(FrameType type, FrameReader in, @Nullable Member sender, long nowMillis);
 
     /** Sends the waiting entries. */

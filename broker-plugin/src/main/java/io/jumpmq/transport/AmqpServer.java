@@ -39,7 +39,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
     private static final Logger LOG = LoggerFactory.getLogger(AmqpServer.class);
 
     /**
-     * How often one socket is read each time the loop polls its sockets; a read takes up to 64 kB. With more,
+     * How often one socket is read each time the loop polls its sockets; a read takes up to 64 kB. With more reads,
      * publishers would outrun consumers.
      */
     private static final int READS_PER_TURN = 2;

@@ -22,9 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Verifies certificate paths against the certificates of a CA file. Java would trust each certificate in the file
- * without further checks. Here a path ends only at a root, so intermediates in the file count towards the depth limit,
- * and the dates of all certificates are checked.
+ * Verifies a peer's certificate chain against the certificates that are listed in a CA file. Java alone would trust
+ * each listed certificate without further checks. Here a chain must end at a root, so listed intermediates count
+ * towards the depth limit, and the dates of all certificates are checked.
  */
 final class Authorities {
     private final List<X509Certificate> listed;
@@ -181,7 +181,7 @@ final class Authorities {
             certificate.verify(issuer.getPublicKey());
             return true;
         } catch (GeneralSecurityException e) {
-            return false; // The issuer is another CA with the same name.
+            return false; // The candidate is a different CA that has the same name.
         }
     }
 

@@ -19,8 +19,8 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Creates BoringSSL contexts for listeners whose settings BoringSSL can honour exactly as Java's TLS would. Only this
- * class loads the native library.
+ * Creates BoringSSL contexts for TLS listeners. It refuses a listener's settings unless BoringSSL can honour them
+ * exactly as Java's TLS would. Only this class loads the native library.
  */
 final class BoringSsl {
     /** The TLS 1.3 cipher suites, all of which BoringSSL always offers. */
@@ -39,8 +39,8 @@ final class BoringSsl {
             throws SSLException {
         requireSupported(settings, permitted);
         X509Certificate[] chain = (X509Certificate[]) identity.getCertificateChain();
-        // The trust manager is never used. It is given the server's own chain, because by default Netty would copy all
-        // of Java's CAs.
+        // The trust manager is never used, because no client certificate is requested. It is given the server's own
+        // chain, because by default Netty would copy all of Java's CAs.
         SslContext server = SslContextBuilder.forServer(identity.getPrivateKey(), chain)
                 .sslProvider(SslProvider.OPENSSL_REFCNT)
                 .protocols(settings.suites().versions())
@@ -78,8 +78,8 @@ final class BoringSsl {
     }
 
     /**
-     * Tests the context with a handshake in memory. BoringSSL loads any key, and reports an unusable one only to a
-     * client.
+     * Tests the context with a handshake in memory. BoringSSL loads any key, and an unusable one would otherwise show
+     * only when a client connects.
      */
     private static void tryHandshake(SslContext serverContext) throws SSLException {
         SslContext clientContext = SslContextBuilder.forClient()

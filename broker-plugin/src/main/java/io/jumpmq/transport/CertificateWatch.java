@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reloads certificates when their files change. It compares the files' content once a second: file system events miss
- * network mounts, and the symbolic link that Kubernetes swaps further up the path. Without TLS it starts no thread.
+ * Reloads certificates when their files change. It compares the files' content once a second, because file system
+ * events are not reported for network mounts, nor when Kubernetes replaces a symbolic link to a parent directory.
+ * Without TLS it starts no thread.
  */
 public final class CertificateWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
@@ -57,7 +58,7 @@ public final class CertificateWatch implements AutoCloseable {
         /** The contents of the files at the previous poll; empty if one was unreadable. */
         private List<PemFile> seen;
 
-        /** The files that were last loaded or rejected. */
+        /** The file contents of the last attempt to reload, whether or not it succeeded. */
         private List<PemFile> tried;
 
         Watched(Tls tls) {

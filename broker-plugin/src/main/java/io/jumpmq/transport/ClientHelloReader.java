@@ -8,12 +8,12 @@ import io.netty.util.concurrent.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Waits for a client's hello, and then replaces itself with the TLS handlers for that client. */
+/** Waits for a client's TLS ClientHello, and then replaces itself with the TLS handlers that suit that client. */
 final class ClientHelloReader extends SslClientHelloHandler<Boolean> {
     /** The default limit of Java's TLS for a handshake message. */
     private static final int MAX_HELLO_BYTES = 32 << 10;
 
-    /** The legacy version and the random bytes precede the session id. */
+    /** The offset of the session id in a ClientHello, after the legacy version and the random bytes. */
     private static final int SESSION_ID_AT = 2 + 32;
 
     /** The first byte of every TLS 1.3 cipher suite (RFC 8446, B.4). */

@@ -46,7 +46,10 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     /** The largest write buffer, unless a single message needs more. */
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** The read-ahead limit while the connection waits for an answer from another loop. */
+    /**
+     * How many bytes are read from the socket, without being decoded, while the connection waits for an answer from
+     * another loop.
+     */
     private static final int MAX_UNREAD_BYTES = 256 << 10;
 
     private static final int SMALL_BUFFER_BYTES = 1 << 10;
@@ -217,8 +220,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     }
 
     /**
-     * Passes bytes to the current connection. The field is read on each call, because the protocol header replaces the
-     * connection with that of the chosen protocol.
+     * Passes bytes to the current {@link Connection}. It reads the field on each call, because the object is replaced
+     * once the client's protocol header has selected a protocol.
      */
     private void offer(ByteBuf in) {
         if (connection != null) {
@@ -332,8 +335,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     }
 
     /**
-     * Closes the connection from any thread. The request is queued with the loop's other messages, so that a later
-     * cancellation of one of its consumers cannot overtake it.
+     * Closes the connection from any thread. The request is queued in order with the loop's other messages, so that the
+     * client sees the close before any later cancellation of one of its consumers.
      */
     @Override
     public void shutDown(String reason) {

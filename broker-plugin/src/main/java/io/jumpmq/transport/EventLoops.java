@@ -56,15 +56,16 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /**
-     * Creates the loops with a given rule for when they all run on one thread.
+     * Creates the loops, with a custom rule for when they all share one thread (see {@link HostLoop}).
      *
-     * @param sharing creates that rule for the {@link HostLoop}, given a supplier of the CPU time of all loop threads
+     * @param sharing creates that rule, given a supplier of the CPU time of all loop threads
      */
     EventLoops(
             int count, SteadyClock clock, Consumer<Throwable> onDefect, Function<LongSupplier, LongPredicate> sharing) {
         IoHandlerFactory sockets = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-        // Sharing a thread needs epoll. The JDK's selectors deregister a socket only at their next poll, which never
-        // comes while the loop's own thread is parked.
+        // Running several loops on one thread needs epoll, because their sockets must move between selectors. The JDK's
+        // selectors deregister a socket only at their next poll, which never comes while the loop's own thread is
+        // parked.
         boolean mayShare = count > 1 && Epoll.isAvailable() && SocketLoop.isTimed();
         LongPredicate isShared = mayShare ? sharing.apply(this::busyNanos) : now -> false;
         group = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("jumpmq-loop"), sockets) {
@@ -165,8 +166,8 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /**
-     * Waits until all loops have processed their pending messages, and the messages that those cause, for the given
-     * number of hops. Must not be called on a loop.
+     * Waits until all loops have processed their pending messages. It does so {@code hops} times, so that the messages
+     * that those cause are processed too. Must not be called on a loop.
      *
      * @return false if the timeout passed first
      */

@@ -8,8 +8,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event loop that polls its sockets after each batch of tasks. A batch takes only the tasks that are waiting when it
- * begins, and a few dozen at most. Netty's own batch lasts a second or more while another thread keeps adding tasks.
+ * An event loop that polls its sockets after each short batch of tasks. A batch takes only the tasks that are waiting
+ * when it begins, and a few dozen at most. A plain Netty loop can neglect its sockets for a second or more while
+ * another thread keeps adding tasks.
  */
 class FairLoop extends SingleThreadIoEventLoop {
     private static final int UNCOUNTED = -1;

@@ -68,7 +68,10 @@ final class GuestLoop extends SocketLoop {
         homecoming.release();
     }
 
-    /** When the next task is due, on the zero-based {@link #ticker}; {@link Long#MAX_VALUE} if there is none. */
+    /**
+     * When the next task is due, in the time of Netty's {@link #ticker}; 0 if one is waiting now, and {@link
+     * Long#MAX_VALUE} if there is none.
+     */
     long dueNanos() {
         if (hasTasks()) {
             return 0;

@@ -37,7 +37,8 @@ final class HostLoop extends SocketLoop {
     GuestLoop newGuest(Parts parts) {
         GuestLoop other = new GuestLoop(parts, this);
         others.add(other);
-        // Netty may drop a task that is submitted while the loop terminates, which would leave a guest parked for ever.
+        // Wake the other loop's thread when this loop ends. Netty may drop a task that is submitted meanwhile, such as
+        // the request to take over that loop, whose thread would then stay parked for ever.
         terminationFuture().addListener(ended -> other.sendHome());
         return other;
     }
@@ -109,7 +110,9 @@ final class HostLoop extends SocketLoop {
         guests.clear();
     }
 
-    /** Tells the selector when this loop or one of its guests has its next task. */
+    /**
+     * Tells the selector how long it may block: until the next task of this loop, or of a loop that shares its thread.
+     */
     private final class Agenda implements IoHandlerContext {
         @Override
         public boolean canBlock() {

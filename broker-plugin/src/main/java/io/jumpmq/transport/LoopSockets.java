@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls an event loop's sockets. When polls find little input, {@link Coalescing} may have it pause briefly so that a
- * batch can form. While another loop's thread runs this loop, the sockets are registered with that loop's selector.
- * Only the thread that runs the loop may use it.
+ * batch can form. While this loop shares another loop's thread (see {@link HostLoop}), its sockets are registered with
+ * that loop's selector. Only the thread that runs the loop may use it.
  */
 final class LoopSockets implements IoHandler {
     private static final Logger LOG = LoggerFactory.getLogger(LoopSockets.class);

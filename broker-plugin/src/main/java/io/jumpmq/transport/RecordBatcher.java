@@ -7,9 +7,9 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins the TLS records of a socket read into one buffer. Java's TLS passes each record on separately, and many clients
- * send one record per message. Each message would then cost a turn of the loop, with its own writes for the delivery
- * and the confirm.
+ * Joins the decrypted TLS records of one socket read into one buffer. Java's TLS passes each record on separately, and
+ * many clients send one record per message. Without this class, each message would cost a turn of the loop, with its
+ * own writes for the delivery and the confirm.
  */
 public final class RecordBatcher extends ChannelInboundHandlerAdapter {
     /** A batch is passed on once it has the size of a full read from a plain socket. */

@@ -3,9 +3,9 @@ package io.jumpmq.transport;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A round: consecutive polls of a thread's sockets whose output to other nodes is sent as one batch. A round ends with
- * the first poll that finds no input, so only a busy thread delays its output. It also ends after a few polls or a time
- * limit. Not thread-safe; the caller passes the time.
+ * A <i>round</i>: consecutive polls of a thread's sockets. The output to other nodes that these polls produce is sent
+ * as one batch. A round ends with the first poll that finds no input, so only a busy thread delays its output. It also
+ * ends after a few polls or a time limit. Not thread-safe; the caller passes the time.
  */
 final class Round {
     static final int MAX_POLLS = 4;

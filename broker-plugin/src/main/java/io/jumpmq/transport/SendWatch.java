@@ -22,8 +22,8 @@ final class SendWatch {
     }
 
     /**
-     * How many bytes must be sent before the channel is writable again. Returns 0 after the output is shut down, when
-     * the channel itself reports 2⁶³ − 1.
+     * How many bytes must be sent before the channel is writable again. Returns 0 after the output is shut down,
+     * although Netty then reports {@link Long#MAX_VALUE}.
      */
     static long excessBytes(Channel channel) {
         ChannelOutboundBuffer output = channel.unsafe().outboundBuffer();

@@ -51,7 +51,7 @@ final class Ticks {
             }
         }
 
-        /** Removes a tick if it is present. Must not be called from another member's tick. */
+        /** Removes a tick if it is present. A running tick may remove itself, but no other tick of its group. */
         void remove(Runnable tick) {
             if (!members.remove(tick)) {
                 return;

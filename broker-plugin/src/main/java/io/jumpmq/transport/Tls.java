@@ -45,7 +45,7 @@ public final class Tls {
     @PublicApi
     public record Chain(Path file, List<X509Certificate> certificates) {}
 
-    /** One consistent state of the files. */
+    /** The parsed contents of all the files, from one load. */
     private record Loaded(
             List<PemFile> files,
             Chain own,

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds TLS to the connections of an AMQP listener: BoringSSL where possible, otherwise Java's. A native context is
- * freed when the certificate has been replaced, or the listener closed, and its last connection has ended. Thread-safe.
+ * Adds TLS to the connections of an AMQP listener: BoringSSL where possible, otherwise Java's. A BoringSSL context
+ * holds native memory. It is freed once its certificate has been replaced or the listener has closed, and the last
+ * connection that uses it has ended. Thread-safe.
  */
 final class TlsAcceptor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
@@ -65,7 +66,8 @@ final class TlsAcceptor implements AutoCloseable {
             chooseProvider();
         }
         if (boringSsl != null && offersTls13) {
-            return List.of(withoutTimeout(boringSsl.newHandler(ctx.alloc()))); // Decrypts a whole read at once.
+            // No RecordBatcher is needed, because this handler decrypts a whole read at once.
+            return List.of(withoutTimeout(boringSsl.newHandler(ctx.alloc())));
         }
         SSLEngine engine = tls.context().createSSLEngine();
         engine.setUseClientMode(false);

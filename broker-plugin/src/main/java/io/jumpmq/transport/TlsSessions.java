@@ -6,9 +6,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
 /**
- * The sessions that peers can resume. Java checks no certificate when it resumes a session, and cannot revoke a single
- * ticket. So when any verified certificate expires, a new context replaces all sessions and ticket keys, and each peer
- * makes a full handshake on its next connection. Thread-safe.
+ * Keeps peers from resuming a TLS session after its certificate has expired. Java checks no certificate when it resumes
+ * a session, and cannot revoke a single session ticket. So when any verified certificate expires, a new context
+ * replaces all sessions and ticket keys, and each peer makes a full handshake on its next connection. Thread-safe.
  */
 final class TlsSessions {
     private final KeyManager[] keys;

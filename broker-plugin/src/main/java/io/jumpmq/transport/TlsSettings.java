@@ -29,7 +29,10 @@ public record TlsSettings(
     /** The default limit of intermediate certificates, as in RabbitMQ. */
     static final int DEFAULT_DEPTH = 10;
 
-    /** Creates settings that trust the listed authorities without their root CA, as Java usually does. */
+    /**
+     * Creates settings with {@code partialChain} on: a listed CA is trusted even if its root CA is not listed, as is
+     * usual in Java.
+     */
     public TlsSettings(
             Path certificates,
             Path key,

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnreadBytes {
     /**
-     * How many bytes of a new read are copied behind a partial frame, in the hope of completing it. If that is not
+     * How many bytes of a new read are appended to a partial frame, in the hope of completing it. If that is not
      * enough, the whole read is copied.
      */
     static final int BRIDGE_BYTES = 4 << 10;
@@ -21,7 +21,7 @@ final class UnreadBytes {
     /** The bytes that follow those of {@link #first}; null if there are none. */
     private @Nullable ByteBuf second;
 
-    /** Appends a read, and releases it later. */
+    /** Appends the bytes of a socket read. This object takes over the buffer, and releases it later. */
     void add(ByteBuf read) {
         if (first == null) {
             first = read;

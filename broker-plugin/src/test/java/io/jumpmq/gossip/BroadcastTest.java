@@ -66,7 +66,7 @@ class BroadcastTest {
     }
 
     @Test
-    void aPushGoesToTwoMembersOfTheSameRegion() {
+    void anItemIsSentToFourMembersOfWhichAtLeastTwoAreInTheSendersRegion() {
         form(20, member -> true);
         for (int sequence = 1; sequence <= 20; sequence++) {
             publish(1, sequence, 10);
@@ -81,7 +81,7 @@ class BroadcastTest {
     }
 
     @Test
-    void aNewerLatestItemReplacesTheOlderInTheBacklog() {
+    void inALatestTopicANewerItemReplacesAnOlderOneThatIsNotSentYet() {
         form(6, member -> true);
         publishLatest(1, "old");
         publishLatest(1, "new");
@@ -94,7 +94,7 @@ class BroadcastTest {
     }
 
     @Test
-    void aLateOlderItemIsIgnored() {
+    void inALatestTopicAnOlderItemThatArrivesAfterANewerOneIsIgnored() {
         form(2, member -> true);
         publishLatest(1, "old");
         byte[] older = cluster.sentBy(() -> cluster.get(1).broadcast(cluster.now))
@@ -112,7 +112,7 @@ class BroadcastTest {
     }
 
     @Test
-    void aMemberThatMissedAllPushesPullsTheItemsOfBothTopicKinds() {
+    void aMemberThatWasCutOffFetchesTheItemsThatItMissedInBothKindsOfTopic() {
         form(6, member -> true);
         cluster.isCut = (from, to) -> to == 6;
         publish(1, 1, 10);
@@ -127,7 +127,7 @@ class BroadcastTest {
     }
 
     @Test
-    void theReceiverFilterAppliesToPushesAndToRepair() {
+    void ineligibleMembersGetItemsNeitherByBroadcastNorByRepair() {
         form(8, member -> member.id() % 2 == 1);
         publish(1, 1, 10);
         publishLatest(1, "load");
@@ -168,7 +168,7 @@ class BroadcastTest {
     }
 
     @Test
-    void aMemberThatNeedsEvictedItemsIsToldOfTheGap() {
+    void aMemberIsToldOfAGapIfItsPeerDoesNotHaveTheMissingItems() {
         form(2, member -> true);
         every.get(1).skipTo(STREAM, 500, cluster.now);
         publish(1, 501, 10);
@@ -180,7 +180,7 @@ class BroadcastTest {
     }
 
     @Test
-    void theBandwidthCeilingHoldsAndNoItemStarves() {
+    void aMemberStaysWithinItsBandwidthLimitAndStillDeliversEveryItem() {
         cluster.settings = GossipSettings.LAN.withCeiling(20_000);
         form(6, member -> true);
         long before = cluster.get(1).count(Counter.BYTES_SENT);

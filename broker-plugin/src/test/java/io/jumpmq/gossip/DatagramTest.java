@@ -38,7 +38,7 @@ class DatagramTest {
         receiver.receive(TestCluster.address(1), datagram, cluster.now);
     }
 
-    /** An authentic datagram from member 3 that contains these frames. */
+    /** A correctly encrypted datagram from member 3 that contains these frames. */
     private byte[] sealed(byte[] frames) {
         byte[] content = new byte[32 + frames.length];
         int at = FrameWriter.putFixed(content, 0, 3, Long.BYTES);
@@ -88,7 +88,7 @@ class DatagramTest {
     }
 
     @Test
-    void aReplayIsDroppedAtOnceAndMuchLater() {
+    void aReplayIsDroppedWhetherItArrivesAtOnceOrMuchLater() {
         byte[] datagram = itemFor(2);
         receive(datagram);
         receive(datagram);
@@ -118,7 +118,7 @@ class DatagramTest {
     }
 
     @Test
-    void anUnknownOddFrameIsIgnoredAndAnEvenOneIsAnswered() {
+    void anUnknownFrameTypeIsIgnoredIfOddAndReportedAsUnsupportedIfEven() {
         assertThat(cluster.sentBy(() -> receive(sealed(new byte[] {101, 1, 0}))))
                 .isEmpty();
         byte[] answer = cluster.sentBy(() -> receive(sealed(new byte[] {100, 1, 0})))
@@ -131,7 +131,8 @@ class DatagramTest {
     }
 
     /**
-     * The input is sealed, so it reaches the parser: real frames of most types, mutated, spliced and given other types.
+     * Takes real frames of most types, and mutates them, splices them and changes their types. The result is correctly
+     * encrypted, so that it reaches the parser.
      */
     @Test
     void fuzzedFramesCauseNoExceptionAndNoOversizedAnswer() {
@@ -159,7 +160,10 @@ class DatagramTest {
         assertThat(cluster.sent).allMatch(datagram -> datagram.bytes().length <= Gossip.MAX_DATAGRAM_BYTES);
     }
 
-    /** Strips the header. In a new cluster, each of its numbers is below 128 and takes one byte. */
+    /**
+     * Strips the header from a datagram's content. In a new cluster, each variable-length number in the header is below
+     * 128, and so takes one byte.
+     */
     private static byte[] frames(byte[] content) {
         return Arrays.copyOfRange(content, Long.BYTES + 3 + Integer.BYTES, content.length);
     }

@@ -58,7 +58,7 @@ class MembershipTest {
     }
 
     @Test
-    void aSuspectRefutesWithAHigherIncarnation() {
+    void aSuspectedMemberRefutesTheSuspicionByRaisingItsIncarnationNumber() {
         cluster.isCut = (from, to) -> to == 3;
         cluster.run(2_500);
         assertThat(cluster.viewsOf(3)).contains(SUSPECT);
@@ -100,7 +100,7 @@ class MembershipTest {
     }
 
     @Test
-    void aRestartAfterTheClockWasSetBackTakesALaterGeneration() {
+    void aMemberThatRestartsWithItsClockSetBackStillSupersedesItsEarlierRun() {
         cluster.start(3, 0, "odd").join(List.of(TestCluster.address(2)), cluster.now);
         cluster.run(2_000);
 
@@ -120,7 +120,7 @@ class MembershipTest {
     }
 
     @Test
-    void theTransmissionCountGrowsWithTheClusterSize() {
+    void anUpdateIsSentMoreOftenInALargerCluster() {
         assertThat(IntStream.of(6, 14, 100, 1_000).map(GossipSettings::transmissions))
                 .containsExactly(4, 8, 12, 16);
     }

@@ -9,7 +9,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
-/** A few members with real encryption, on a network that delivers each datagram in the next step of 5 ms. */
+/**
+ * A simulated cluster of a few gossip members with real encryption. Time advances in steps of 5 ms, and each datagram
+ * arrives in the step after it was sent.
+ */
 final class TestCluster {
     static final byte[] KEY = new byte[32];
     static final int CLUSTER = 7;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Tests the reloading of certificate files. The tests call each poll themselves. */
+/** Tests the reloading of certificate files. No timer runs; the tests trigger each check of the files themselves. */
 class CertificateWatchTest {
     private final Logger logger = (Logger) LoggerFactory.getLogger("jumpmq.server");
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
@@ -77,7 +77,7 @@ class CertificateWatchTest {
     }
 
     @Test
-    void eachBadFileIsLoggedOnceAndKeepsTheOldCertificate() throws Exception {
+    void eachBadFileIsLoggedOnceAndTheOldCertificateStaysInUse() throws Exception {
         Files.writeString(openssl.file("live.crt"), "");
         assertThat(afterPolls(4)).isEqualTo("CN=old");
         Files.delete(openssl.file("live.crt"));

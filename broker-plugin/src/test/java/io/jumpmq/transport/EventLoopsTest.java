@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 
 class EventLoopsTest {
     /**
-     * A late notification from the store must not throw. The store would treat that as its own failure, and
-     * acknowledged messages would be redelivered after the restart.
+     * During a shutdown, the store may still send a notification to a loop that has stopped. If that threw, the store
+     * would treat it as its own failure, and acknowledged messages would be redelivered after the restart.
      */
     @Test
     void aStoppedLoopDropsMessagesWithoutThrowing() {

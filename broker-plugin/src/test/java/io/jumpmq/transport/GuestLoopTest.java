@@ -99,7 +99,7 @@ class GuestLoopTest {
     }
 
     @Test
-    void onASharedThreadOtherLoopsAnswerBeforeActionsDeferredUntilIdleRun() throws Exception {
+    void onASharedThreadARoundEndsOnlyAfterTheOtherLoopsHaveAnswered() throws Exception {
         share(true);
         Loop host = loops.loops().get(0);
         List<String> answers = new ArrayList<>();
@@ -151,9 +151,9 @@ class GuestLoopTest {
         assertThat(received).hasSize(count).isSorted();
     }
 
-    /** The host gets a distant timer of its own, because without one it would wake every second anyway. */
+    /** The host loop gets a timer far in the future, because without any timer it would wake every second anyway. */
     @Test
-    void aGuestsTimerWakesItsHost() throws Exception {
+    void aGuestLoopsTimerWakesTheSharedThread() throws Exception {
         Loop host = loops.loops().get(0);
         host.submit((Long millis) -> host.schedule(() -> {}, millis), 3_600_000L);
         share(true);
@@ -165,7 +165,7 @@ class GuestLoopTest {
     }
 
     @Test
-    void aStopClosesTheSocketsOfGuests() throws Exception {
+    void stoppingTheLoopsClosesTheSocketsOfGuestLoopsOnTheSharedThread() throws Exception {
         try (Socket socket = connect()) {
             accepted.get();
             share(true);

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Loading signs with the key and verifies with the certificate, so a key that loads was decoded correctly. */
+/**
+ * Tests the private key formats that a TLS listener reads. Loading a key checks it against its certificate with a test
+ * signature, so a key that loads was decoded correctly.
+ */
 class KeyFormatsTest {
     private static final String PASSWORD = "pässword";
 

@@ -12,7 +12,7 @@ import java.net.Socket;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
-/** A server for one connection, which ends with its event loop. */
+/** A test server on the loopback address for one connection. It is closed when its event loop stops. */
 final class LoopbackServer {
     private LoopbackServer() {}
 

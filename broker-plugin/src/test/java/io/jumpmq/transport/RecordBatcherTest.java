@@ -47,7 +47,7 @@ class RecordBatcherTest {
     }
 
     @Test
-    void aFullBatchDoesNotWaitForTheEndOfTheRead() {
+    void tlsRecordsThatFillABatchArePassedOnBeforeTheSocketReadEnds() {
         String half = "x".repeat(RecordBatcher.FULL_BYTES / 2);
         record(half);
         record(half);
@@ -59,7 +59,7 @@ class RecordBatcherTest {
     }
 
     @Test
-    void noEventOvertakesTheDataBeforeIt() {
+    void bufferedDataIsPassedOnBeforeACloseNotifyAnErrorOrTheEndOfTheSocket() {
         record("a").fireUserEventTriggered("close_notify");
         record("b").fireExceptionCaught(new IOException("bad record"));
         record("c").fireChannelInactive();

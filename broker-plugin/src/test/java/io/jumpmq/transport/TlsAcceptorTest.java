@@ -175,7 +175,7 @@ class TlsAcceptorTest {
 
     @ParameterizedTest
     @EnumSource(names = {"NOT_REQUESTED", "REQUIRED"})
-    void theRecordsOfOneReadArriveTogether(ClientCertificate clients) throws Exception {
+    void theTlsRecordsOfOneReadArriveInOneBuffer(ClientCertificate clients) throws Exception {
         try (TlsAcceptor acceptor = new TlsAcceptor(tls("rsa", clients));
                 Pair pair = Pair.connect(acceptor, "rsa", "TLSv1.3")) {
             assertThat(pair.send("one ", "two ", "three")).isEqualTo("one two three");

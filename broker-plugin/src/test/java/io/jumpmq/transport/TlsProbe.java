@@ -9,7 +9,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 
-/** Tries a local TLS listener with an HTTP request, which an AMQP listener answers with its protocol header. */
+/**
+ * Checks whether a local TLS listener accepts a client. It sends an HTTP request, which works for both kinds of
+ * listener: an AMQP listener answers it with its protocol header.
+ */
 public final class TlsProbe {
     private TlsProbe() {}
 

@@ -50,7 +50,7 @@ class TlsSessionsTest {
             for (int port : List.of(broker.port(), broker.managementPort())) {
                 daysAhead = 0;
                 assertThat(TlsProbe.connect(expiring, port, version)).isPresent();
-                daysAhead = -9; // No certificate is valid yet, so only resumption can succeed.
+                daysAhead = -9; // No certificate is valid yet, so only a resumed TLS session can succeed.
                 assertThat(TlsProbe.connect(expiring, port, version)).isPresent();
 
                 daysAhead = 2;

@@ -37,7 +37,7 @@ class UnreadBytesTest {
             while (wire.isReadable() || unread.size() > 0) {
                 int length = Math.min(wire.readableBytes(), size(random));
                 unread.add(allocator.heapBuffer(length).writeBytes(wire, length));
-                if (random.nextInt(5) > 0) { // A busy connection skips a read, and a suspended one stops early.
+                if (random.nextInt(5) > 0) { // Like a connection, sometimes skip decoding, and sometimes stop early.
                     unread.decode(in -> {
                         while (random.nextInt(10) > 0 && (reader.next(in) || reader.nextPart(in))) {
                             received.writeBytes(in, reader.payloadIndex(), reader.payloadLength());

@@ -2,7 +2,10 @@ package io.jumpmq.cluster.link;
 
 import java.util.random.RandomGenerator;
 
-/** The pause before the next attempt after failures: none at first, and then doubling. It belongs to one loop. */
+/**
+ * The pause before the next attempt to connect to a peer. There is none until an attempt fails, and it doubles with
+ * each further failure. It belongs to one loop.
+ */
 final class Backoff {
     private static final int MIN_PAUSE_MILLIS = 50;
 
@@ -35,10 +38,11 @@ final class Backoff {
     }
 
     /**
-     * Ends the pause if the peer was unreachable, because another link to it has opened. Any other pause continues:
-     * otherwise two links that fail as soon as they are open would keep restarting each other without a pause.
+     * Notes that another link to the peer has opened, and ends the pause if the peer had been unreachable. A pause for
+     * any other failure continues: otherwise two links that fail as soon as they are open would keep restarting each
+     * other without a pause.
      *
-     * @return whether the peer was unreachable
+     * @return whether the peer had been unreachable
      */
     boolean peerLinked() {
         boolean hasReturned = wasUnreachable;

@@ -39,7 +39,7 @@ public class BatchWriter {
     private boolean isClosed;
     private long batches;
 
-    /** The initial size of the next batch. Batches are of similar size, and growing one copies it. */
+    /** The initial buffer size of the next batch, estimated from the last ones, because growing a buffer copies it. */
     private int expectedBytes;
 
     /** A writer of batches without checksums. */
@@ -72,7 +72,7 @@ public class BatchWriter {
         return beginDeferred();
     }
 
-    /** As {@link #begin}, for a record that waits for a full batch or the next {@link #wake}. */
+    /** As {@link #begin}, but the record is not sent until its batch is full or {@link #wake} is called. */
     public ByteBuf beginDeferred() {
         unfinished++;
         if (isClosed) {

@@ -35,8 +35,8 @@ final class Called {
     }
 
     /**
-     * The socket is moving to another loop. The connecting node sends nothing meanwhile, except a goodbye if this node
-     * stalls for too long.
+     * The stage in which the socket is moving to the loop that the opening frame has selected. The connecting node
+     * sends nothing meanwhile, except a goodbye if this node stalls for too long.
      */
     record Moving(Handshake handshake, Service service) implements Stage {
         @Override

@@ -26,16 +26,19 @@ public final class ClusterSecret {
 
     private static final String BYTE_ORDER_MARK = "\uFEFF";
 
-    /** The key for this node's own proofs. */
+    /** The HMAC key with which this node proves that it knows the secret. */
     private final SecretKeySpec key;
 
     /**
-     * The keys that other nodes' proofs may use, since their copy of the file may have been saved with or without a
-     * byte order mark.
+     * The HMAC keys that other nodes may use. There are several, because their copy of the secret's file may have been
+     * saved with or without a byte order mark.
      */
     private final List<SecretKeySpec> accepted;
 
-    /** The key from which other keys are derived. It is the same for all copies of the file. */
+    /**
+     * The secret without a byte order mark, from which {@link #derive} derives other keys. It is thus the same on all
+     * nodes.
+     */
     private final SecretKeySpec plain;
 
     private final int length;
@@ -43,8 +46,8 @@ public final class ClusterSecret {
     /**
      * Creates a secret.
      *
-     * @param verbatim the text as its file has it. Earlier releases took a byte order mark for a part of the secret,
-     *     and accept only proofs that include it
+     * @param verbatim the secret as it is in its file, including any byte order mark. Earlier releases treat that mark
+     *     as part of the secret, so they accept this node only if its HMAC key includes the mark
      */
     private ClusterSecret(String secret, String verbatim) {
         if (secret.isEmpty()) {

@@ -3,8 +3,9 @@ package io.jumpmq.cluster.link;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Detects that this process runs on a copy of a live node's data directory. The sign is that other nodes refuse it for
- * longer than they take to notice a dead process, and none admits it. Thread-safe.
+ * Detects that this process runs on a copy of a live node's data directory. It concludes so if no node admits this
+ * process, and nodes keep refusing it as a duplicate for longer than they would need to notice that the other process
+ * has died. Thread-safe.
  */
 final class CopySuspicion {
     static final int PROOF_MILLIS = 3 * Links.SILENCE_MILLIS;

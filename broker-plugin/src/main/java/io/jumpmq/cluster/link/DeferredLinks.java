@@ -5,9 +5,9 @@ import io.jumpmq.broker.node.NodeId;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Links that open no connection until their node knows the addresses of its members. Otherwise the members would count
- * as unreachable during startup, and messages that expired while the node was down would be dead-lettered to
- * unreachable queues and dropped.
+ * {@link Links} that open no connection until this node knows the addresses of the other members. Otherwise the members
+ * would count as unreachable during startup, and messages that expired while the node was down would be dead-lettered
+ * to unreachable queues and dropped.
  */
 public record DeferredLinks(Links links, CompletionStage<?> begun) implements Links {
     @Override

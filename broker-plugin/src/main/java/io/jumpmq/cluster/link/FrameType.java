@@ -7,26 +7,29 @@ import org.jspecify.annotations.Nullable;
  * Types from {@link #MIN_OPTIONAL} on are for later versions, and a node that does not know them ignores them.
  */
 enum FrameType {
-    /** From the caller, and never encrypted: {@link Opening}. */
+    /** The connecting node's first frame, which is never encrypted: see {@link Opening}. */
     OPENING(0),
     /** The agreed protocol version. TLS, if it is used, starts after this frame. */
     ACCEPTED(1),
-    /** From the caller: its identity, the node that it expects, and a nonce. */
+    /** From the connecting node: its identity, the node that it expects, and a nonce. */
     HELLO(2),
-    /** From the called node: its identity and a nonce. */
+    /** From the accepting node: its identity and a nonce. */
     CHALLENGE(3),
-    /** From the caller: the proof that it knows the secret. */
+    /** From the connecting node: the proof that it knows the cluster secret. */
     PROOF(4),
-    /** From the called node: the proof that it knows the secret. */
+    /** From the accepting node: the proof that it knows the cluster secret. */
     WELCOME(5),
     /** Closes the connection, during or after the handshake. It contains a code and a reason. */
     GOODBYE(6),
     HEARTBEAT(7),
-    // This type and the following ones begin with a lane number of 4 bytes.
+    // Opens a lane. The content of this frame type and of all later ones begins with a lane number of 4 bytes.
     OPEN_LANE(8),
     LANE_OPENED(9),
     MESSAGE(10),
-    /** Contains the extension's number (2 bytes) and its content. */
+    /**
+     * An {@linkplain Lane#extend optional message} on a lane. It contains the extension's number (2 bytes) and its
+     * content.
+     */
     EXTENSION(11),
     /** Contains the number of an extension that the sender does not know. */
     UNKNOWN_EXTENSION(12),

@@ -3,7 +3,10 @@ package io.jumpmq.cluster.link;
 import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 
-/** Writes frames. */
+/**
+ * Writes the frames of the protocol between nodes, and finds the end of a partly received one. See {@link FrameType}
+ * for the layout.
+ */
 final class Frames {
     static final int LENGTH_BYTES = 4;
 

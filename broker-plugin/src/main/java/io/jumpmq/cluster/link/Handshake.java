@@ -13,10 +13,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a link's handshake: both identities, and all frames so far. With a secret, each end proves that it knows
- * it by an HMAC over its role and the earlier frames, which contain both nonces, both nodes, their cluster and the
- * version. So a proof cannot be replayed in another handshake, or reflected to its sender. The caller proves first, so
- * that a listening node gives strangers nothing from which to guess the secret.
+ * The state of a link's handshake: this node's identity, and a digest of all frames so far.
+ *
+ * <p>If the cluster has a secret, each end proves that it knows the secret by sending an HMAC of its role and the
+ * earlier frames. Those frames contain both nonces, both nodes' identities, their cluster and the version, so a proof
+ * cannot be replayed in another handshake, or reflected to its sender. The connecting node proves first, so that a
+ * listening node gives strangers nothing from which to guess the secret.
  */
 final class Handshake {
     static final int MAX_FRAME_BYTES = 4 << 10;
@@ -28,7 +30,7 @@ final class Handshake {
      */
     private static final String SNAPSHOT = "0.1.0-SNAPSHOT";
 
-    /** The role of the node that gives a proof. */
+    /** The role of the node that proves that it knows the secret: the connecting or the accepting node. */
     enum Part {
         CALLER,
         CALLED
@@ -84,7 +86,7 @@ final class Handshake {
         said.update(ByteBufUtil.getBytes(content));
     }
 
-    /** The input of a proof: the digest of the frames so far, and the prover's role. */
+    /** The bytes of which a proof is the HMAC: the digest of the frames so far, and the prover's role. */
     private byte[] saidTo(Part part) {
         if (digest.length == 0) {
             digest = said.digest(); // The digest is fixed at the first proof, and later frames are not added.

@@ -20,16 +20,17 @@ public interface Lane {
     Incarnation peer();
 
     /**
-     * Sends a message and releases it. It leaves when the loop's turn ends, with all others of that turn. If the
-     * connection loses a message, the lane closes. A message on a closed lane is dropped.
+     * Sends a message, and releases its buffer. It is written to the socket when the loop's turn ends, with all others
+     * of that turn. If the connection loses a message, the lane closes. A message on a closed lane is dropped.
      *
      * @throws IllegalArgumentException if it is larger than {@link #MAX_MESSAGE_BYTES}
      */
     void send(ByteBuf message);
 
     /**
-     * Sends an optional extension, in order with the messages. A peer that does not know it skips it, so nothing may
-     * depend on it. Once the peer has reported that, no more of this kind are sent.
+     * Sends an <i>extension</i>: an optional message, in order with the others. A peer that does not know its number
+     * skips it, so nothing may depend on it. Once the peer has reported that it does not know the number, no more
+     * extensions with that number are sent.
      *
      * @param extension its number, from 0 to 65,535, which is the same in all versions
      * @param content it is released, like a message

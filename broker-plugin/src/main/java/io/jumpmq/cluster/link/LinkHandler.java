@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Netty handler of one socket between nodes. It passes bytes and ticks to the socket's {@link LinkMachine}, and
- * writes its output. It runs on one loop, except for the first frame on the accepting side.
+ * The Netty handler of one socket between nodes. It passes received bytes and timer ticks to the socket's {@link
+ * LinkMachine}, and writes the machine's output. It runs on one loop. An accepted socket starts on the first loop, and
+ * moves to the loop that its first frame selects.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure shows as the closing of the channel.
 final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutput {
@@ -150,7 +151,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
             return;
         }
         if (isFlushingEarly) {
-            defer(its::onWritable); // Calling it now would start a new turn inside the current one.
+            defer(its::onWritable); // A direct call would start a new turn inside the current one.
         } else {
             tell(LinkMachine::onWritable);
         }
@@ -239,7 +240,8 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
     }
 
     /**
-     * Passes the output buffer to the socket. The next buffer starts at this one's size, but shrinks by at most half.
+     * Passes the output buffer to the socket. The next buffer is allocated with this one's size, but with no less than
+     * half of the previous estimate.
      */
     private void handOver() {
         ByteBuf full = written;
@@ -370,7 +372,9 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         LOG.warn("Closed a lane to node {}: cannot process a message from it", peer, failure);
     }
 
-    /** Whether a refusal is worth a warning. Nodes that start or stop, and port probes, are normal. */
+    /**
+     * Whether the reason for a failed handshake deserves a warning. Nodes that start or stop, and port scans, do not.
+     */
     private boolean isTrouble(Refusal refusal) {
         return switch (refusal) {
             case GOODBYE, NOT_SERVED -> false;

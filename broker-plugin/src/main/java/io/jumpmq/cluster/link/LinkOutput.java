@@ -11,7 +11,7 @@ interface LinkOutput {
     /** Returns a buffer with space for at least this many bytes, which are sent when the loop's turn ends. */
     ByteBuf reserve(int bytes);
 
-    /** Sends a large buffer behind all that was written, without a copy. It is released. */
+    /** Sends a large buffer after all earlier output, without copying it, and then releases it. */
     void write(ByteBuf buffer);
 
     boolean isWritable();
@@ -34,8 +34,8 @@ interface LinkOutput {
     LaneHandler accept(NodeIdentity peer);
 
     /**
-     * Reports that a lane that this end opened has closed. Unless it succeeded, the next attempt to open one is
-     * delayed.
+     * Reports that a lane that this end opened has closed. Unless {@code hasSucceeded} is set, the next attempt to open
+     * one is delayed: see {@link Backoff}.
      */
     void laneOver(boolean hasSucceeded);
 

@@ -20,7 +20,10 @@ public interface LinkSockets {
     /** The Netty event loop that runs a loop, which may be the catalog's. */
     EventLoop eventLoop(Loop loop);
 
-    /** The {@link Coalescing} that receives the size of each read on a loop; null if there is none. */
+    /**
+     * The {@link Coalescing} that decides whether a loop pauses to let input accumulate, and that must be told the size
+     * of each read; null if the loop never pauses.
+     */
     @Nullable Coalescing coalescing(Loop loop);
 
     /** A handler that joins the decrypted records of a socket read into one buffer. */

@@ -5,12 +5,14 @@ import io.jumpmq.broker.node.NodeId;
 
 /**
  * The connections to other nodes. A lane is an ordered stream of messages between a loop here and a loop there. When
- * its connection is lost, the lane is closed, and nothing is sent again. The owner may open a new one, even from {@link
- * LaneHandler#closed}. Consecutive failed attempts are delayed by growing pauses, up to {@value #MAX_PAUSE_MILLIS} ms.
- * A lane that is lost, or closed by the other end, soon after it was opened also counts as failed. Attempts to an
- * unreachable peer stop pausing once any link to it has opened: see {@link LaneHandler#expected}.
+ * its connection is lost, the lane is closed, and nothing is resent. The lane's user may open a new one, even from
+ * {@link LaneHandler#closed}.
  *
- * <p>Any thread may call it. No method blocks, or calls a handler within the call.
+ * <p>After failed attempts, the next is delayed by a growing pause of up to {@value #MAX_PAUSE_MILLIS} ms. An attempt
+ * also counts as failed if its lane is lost, or closed by the other end, soon after it opened. If the peer was
+ * unreachable, the pause ends as soon as any link to it opens: see {@link LaneHandler#expected}.
+ *
+ * <p>Thread-safe. No method blocks, or calls a handler within the call.
  */
 public interface Links {
     /** The longest pause after a failed attempt. */
@@ -48,7 +50,10 @@ public interface Links {
     /** How many received frames and extensions were ignored because only later versions know them. */
     long ignored();
 
-    /** The purposes of lanes. Each has connections of its own, so that none delays another. */
+    /**
+     * The purposes of lanes. Each purpose has connections of its own, so that its traffic does not delay that of the
+     * others.
+     */
     enum Service {
         /** Raft messages and catalog proposals, on one connection. */
         CONSENSUS,

@@ -6,8 +6,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * The processes at the other ends of open links. While one is alive, no other process may use its identity.
- * Thread-safe.
+ * Tracks which process is at the other end of each node's open links. While a process has an open link, no other
+ * process is admitted with the same node id. Thread-safe.
  */
 final class LivePeers {
     private record Live(NodeIdentity peer, int links) {}

@@ -21,9 +21,9 @@ public final class MessageWriter {
     static final int KEPT_BODY = -1;
 
     /**
-     * A message that is routed to many queues is written once for each. When those copies of its body exceed this size,
-     * the writer asks the reader to keep the body, and omits it from later copies. It repeats smaller amounts, because
-     * a kept body takes memory until the next message arrives.
+     * A message that is routed to many queues is written once for each. When those copies of its body add up to this
+     * size, the writer asks the reader to keep the body, and omits it from later copies. Below this size the body is
+     * simply repeated, because a kept body takes memory until the next message arrives.
      */
     private static final int MAX_COPIES_BYTES = 1 << 20;
 

@@ -71,8 +71,8 @@ public final class NettyLinks implements Links, AutoCloseable {
      *
      * @param members finds a member's address, or null if it is unknown. Any thread may call it
      * @param secret null if only certificates prove that a node belongs to the cluster
-     * @param tls this node's certificate, and only the CAs of node certificates; both ends present theirs. Null for no
-     *     encryption
+     * @param tls null for no encryption. Otherwise it must have this node's certificate, and trust only the CAs that
+     *     issue node certificates. Both ends of a link present a certificate
      * @throws IllegalArgumentException if there is neither a secret nor TLS
      */
     public NettyLinks(
@@ -190,8 +190,8 @@ public final class NettyLinks implements Links, AutoCloseable {
     }
 
     /**
-     * Returns the route's outgoing connection, and creates it if needed. Call it on the route's loop, which is the only
-     * one that adds and removes this entry.
+     * Returns the {@link Outgoing} for a combination of local loop, peer, service and remote loop, and creates it if
+     * needed. Call it on that local loop, which is the only one that adds and removes this entry.
      */
     private Outgoing caller(Route route, Outgoing.Dialer dialer) {
         return outgoing.computeIfAbsent(
@@ -254,8 +254,8 @@ public final class NettyLinks implements Links, AutoCloseable {
     }
 
     /**
-     * Whether other nodes currently refuse this process because another one has its identity. The other process may
-     * have died without their noticing.
+     * Whether other nodes currently refuse this process because another one has its identity. That does not prove a
+     * copied data directory: the other process may have died without their noticing yet.
      */
     public boolean isTakenForCopy() {
         return suspicion.isOpenAt(sockets.loops().get(0).nowMillis());

@@ -12,7 +12,9 @@ import java.util.List;
 final class OpenLink implements Stage {
     private static final int MAX_LANES = 10_000;
 
-    /** The connecting side closes a connection that has had no lane for this long. */
+    /**
+     * The connecting side closes a connection that has had no lane for this many {@linkplain LinkMachine#onTick ticks}.
+     */
     private static final int MAX_IDLE_TICKS = 30;
 
     private final LinkOutput out;

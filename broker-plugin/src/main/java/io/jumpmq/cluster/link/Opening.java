@@ -5,12 +5,12 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 
 /**
- * A caller's first frame, which selects the loop, the protocol version and TLS for the rest. Its layout is the same in
- * all versions, and later ones may append to it.
+ * The connecting node's first frame. It selects the accepting node's loop, the protocol version, and whether the rest
+ * of the connection uses TLS. Its layout is the same in all versions, and later ones may append to it.
  *
- * @param oldest the oldest version that the caller speaks
+ * @param oldest the oldest protocol version that the connecting node speaks
  * @param newest the newest version that it speaks
- * @param loop the index of the called node's loop, modulo its number of loops
+ * @param loop the index of the accepting node's loop, modulo its number of loops
  */
 record Opening(int oldest, int newest, Service service, int loop, boolean isTls) {
     /** The only version of the link protocol so far. */

@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection, if there is one, that carries the lanes from one loop to a loop of another node, and the lanes that
- * wait for it. It runs on the local loop.
+ * Manages the outgoing connection from one local loop to one loop of another node. It connects when a lane is
+ * requested, and holds the requested lanes until the connection is open. It runs on the local loop.
  */
 final class Outgoing {
     /** Opens a connection, and reports its end or failure to the {@link Outgoing} that asked. */
@@ -31,7 +31,10 @@ final class Outgoing {
     private @Nullable OpenLink link;
     private boolean isDialing;
 
-    /** Whether the attempt in flight began before the peer returned, so that its failure does not count. */
+    /**
+     * Whether the connection attempt in flight began while the peer was still unreachable. If that attempt fails, it is
+     * repeated at once, and the waiting lanes do not fail.
+     */
     private boolean isDialOutdated;
 
     Outgoing(Loop loop, Dialer dialer, Backoff backoff, Runnable forget) {
@@ -67,7 +70,10 @@ final class Outgoing {
         return all;
     }
 
-    /** Dials at once if the peer was unreachable, because another link to it has opened, in either direction. */
+    /**
+     * Notes that another link to the peer has opened, in either direction. If the peer had been unreachable, this
+     * connects at once.
+     */
     void peerLinked() {
         if (backoff.peerLinked() && link == null) {
             isDialOutdated = isDialing;

@@ -15,14 +15,14 @@ public final class PendingRequests {
     private record Pending<R>(Function<ByteBuf, R> decoder, Consumer<R> onResponse, Consumer<String> onFailure) {}
 
     /**
-     * The requests by id. It is not one of Netty's primitive maps, because each removal from those scans all
-     * consecutive keys after it.
+     * The requests by id. It is not one of Netty's primitive maps, because ids are consecutive, and each removal from
+     * such a map would scan all the later ones.
      */
     private final Map<Long, Pending<?>> pending = new HashMap<>();
 
     private long lastId;
 
-    /** Registers a request, and returns the id of its response. */
+    /** Registers a request, and returns the id that its response must carry. */
     public <R> long add(Function<ByteBuf, R> decoder, Consumer<R> onResponse, Consumer<String> onFailure) {
         pending.put(++lastId, new Pending<>(decoder, onResponse, onFailure));
         return lastId;

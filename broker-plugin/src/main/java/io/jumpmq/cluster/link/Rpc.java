@@ -15,14 +15,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Occasional requests between nodes. Each has a lane of its own, which the client closes after the response or the
- * timeout. Nothing is retried. Any thread may call; lanes and handlers run on one loop.
+ * Sends and answers occasional requests between nodes. Each request has a lane of its own, which the sender closes
+ * after the response or the timeout. Nothing is retried. Thread-safe; the lanes and handlers run on one loop.
  */
 public final class Rpc {
     private static final int MAX_BYTES = 32 << 20;
     private static final long TIMEOUT_MILLIS = 5_000;
 
-    /** The first byte of a request, which selects its handler. */
+    /** The kind of a request. It is sent as the first byte, and selects the handler. */
     public enum Subject {
         MEMBERSHIP(1),
         OPERATIONS(2),
@@ -47,7 +47,7 @@ public final class Rpc {
         links.serve(Links.Service.MEMBERS, new LaneAcceptor(List.of(loop), (peer, on) -> new Server()));
     }
 
-    /** Sets the handler of a subject. */
+    /** Sets the handler for one kind of request. */
     public void serve(Subject subject, Respondent handler) {
         handlers.put(subject.code, handler);
     }

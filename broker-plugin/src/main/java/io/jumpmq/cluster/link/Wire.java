@@ -17,7 +17,7 @@ import java.util.function.Function;
 public final class Wire {
     private Wire() {}
 
-    /** Rejects the input unless the condition holds. */
+    /** Throws an {@link IllegalArgumentException} with the given text unless the condition holds. */
     public static void require(boolean condition, String otherwise) {
         if (!condition) {
             throw new IllegalArgumentException(otherwise);

@@ -25,8 +25,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shovel's source or destination in a broker that is reached over an AMQP connection. It belongs to its worker's
- * loop, which never waits for the network.
+ * A shovel's source or destination in a broker that is reached over an AMQP connection. It runs on the event loop of
+ * the shovel's worker; all blocking calls run on the threads of its {@link OutgoingConnection}.
  */
 public final class RemoteEndpoint implements Endpoint {
     private final Request request;
@@ -101,8 +101,9 @@ public final class RemoteEndpoint implements Endpoint {
     }
 
     /**
-     * Looks up this end's queue, and declares it if it is missing. A source that is an exchange gets a temporary bound
-     * queue. Returns null if there is no queue to declare, and no message count is needed.
+     * Looks up this endpoint's queue, and declares it if it is missing. If the endpoint is a source and names an
+     * exchange, it declares a temporary queue and binds it to that exchange. Returns null without asking the broker if
+     * the endpoint is a destination exchange, or a predeclared queue whose message count is not needed.
      */
     private AMQP.Queue.@Nullable DeclareOk declare(Connection client) throws IOException, TimeoutException {
         ShovelSettings.End end = request.end();
