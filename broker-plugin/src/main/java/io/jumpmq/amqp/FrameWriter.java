@@ -82,9 +82,9 @@ public final class FrameWriter {
     }
 
     /**
-     * Advances a buffer's writer index, and returns the skipped octets as a {@link ByteBuffer}; the caller must fill
-     * all of them. Messages are written this way because calls on Netty's buffers get slower once the JVM has seen
-     * several of their classes.
+     * Reserves space in a buffer by advancing its writer index, and returns that space as a {@link ByteBuffer}; the
+     * caller must fill all of it. Messages are written this way for speed: once several {@link ByteBuf} implementations
+     * are in use, the JIT can no longer inline calls to them.
      */
     public static ByteBuffer claim(ByteBuf out, int length) {
         int start = out.ensureWritable(length).writerIndex();

@@ -11,8 +11,9 @@ import java.util.Locale;
  * The methods of AMQP 0-9-1 and RabbitMQ's extensions. Each record has the specification's arguments in order, without
  * the reserved ones. {@link MethodTable} has their wire types.
  *
- * <p>The per-message path avoids the table's reflection: acks, nacks and rejects have their own code here, and the
- * session reads publishes and writes deliveries without a record.
+ * <p>Most methods are encoded by reflection, which is too slow for those sent with every message. So acks, nacks and
+ * rejects have their own code here, and a channel reads basic.publish and writes basic.deliver without creating a
+ * record.
  */
 @SuppressWarnings("ArrayRecordComponent") // Methods with binary arguments are never compared.
 public sealed interface Method {
@@ -70,7 +71,7 @@ public sealed interface Method {
 
     /** The error for truncated arguments or trailing bytes. */
     static AmqpException cannotDecode(ByteBuf arguments) {
-        // The reply text is a short string, so it cannot show more bytes.
+        // No more than this can fit into the reply text, which is a short string.
         int count = Math.min(arguments.readableBytes(), ShortString.MAX_BYTES / 2);
         return new AmqpException(
                 ReplyCode.FRAME_ERROR, "cannot decode " + OctetText.numbers(arguments, arguments.readerIndex(), count));

@@ -21,19 +21,22 @@ import org.jspecify.annotations.Nullable;
  * written.
  *
  * <p>An acknowledgement or rejection that follows a publish in flight is {@linkplain Settlement#DEFER deferred}: the
- * consumer gets its next message at once, and the queue deletes the old one when the target queues have answered those
- * publishes. If the link to a target queue's node broke instead, the old message is requeued. Only a publish that is
- * made while the connection holds a delivery from a durable queue can be such a copy, so other publishes are not
+ * consumer gets its next message at once, but the queue deletes the original only when the target queues have confirmed
+ * or refused those publishes. If the link to a target queue's node breaks first, the original is requeued. A publish
+ * can be such a copy only if the connection has an unsettled delivery from a durable queue, so other publishes are not
  * tracked.
  *
- * <p>During an alarm the {@link PublishGate} parks publishes, that is, holds them back. A parked publish defers only
- * the acknowledgements of messages that were delivered before it. Later deliveries are acknowledged at once, which can
- * end the alarm.
+ * <p>During a memory or disk alarm the {@link PublishGate} parks publishes, that is, holds them back. A parked publish
+ * defers only the acknowledgements of messages that were delivered before it. Acknowledgements of later deliveries take
+ * effect at once, so that they can free resources and end the alarm.
  *
  * <p>Belongs to the connection's loop, and finishes its work after the connection has closed.
  */
 public final class AckBarrier implements Publisher.Watcher {
-    /** Above this many deferred acknowledgements, further ones keep their prefetch slots, which stops deliveries. */
+    /**
+     * Once this many acknowledgements are deferred, further ones still count against the consumer's prefetch limit
+     * until they take effect. That stops deliveries, and so bounds the number that wait.
+     */
     private static final int MAX_DEFERRED = 10_000;
 
     private record Waiting(QueuePort queue, Settlement how, Delivery delivery) {}
@@ -50,7 +53,10 @@ public final class AckBarrier implements Publisher.Watcher {
 
     private int deferred;
 
-    /** Settlements that wait for publishes which an alarm holds back. They join a batch once those are published. */
+    /**
+     * Settlements that wait for parked publishes. They join a {@link Batch} once the alarm ends and those messages are
+     * published.
+     */
     private final List<Waiting> behindParked = new ArrayList<>(0);
 
     private boolean hasParked;
@@ -140,8 +146,8 @@ public final class AckBarrier implements Publisher.Watcher {
     }
 
     /**
-     * Takes over a settlement that must wait for earlier publishes. Returns false if the caller must send it to the
-     * queue now.
+     * Defers a settlement if it must wait for earlier publishes; this class then sends it to the queue later. Returns
+     * false if it need not wait, in which case the caller must send it now.
      */
     public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery) {
         return defers(record, queue, how, delivery, parkedSoFar);

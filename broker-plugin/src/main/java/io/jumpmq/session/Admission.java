@@ -15,8 +15,8 @@ import io.jumpmq.value.ReplyCode;
 import java.util.OptionalInt;
 
 /**
- * A connection's admission to a virtual host: its user, its permissions there, and its share of the connection and
- * channel limits.
+ * The record that a connection was let into a virtual host as a user. It provides that user's permissions, and counts
+ * the connection and its channels against the user's and the virtual host's limits.
  */
 public record Admission(ConnectionContext context, Principal user, VirtualHost vhost) {
     /**

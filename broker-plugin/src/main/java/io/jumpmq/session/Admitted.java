@@ -37,7 +37,10 @@ public abstract class Admitted implements Stage {
         this.gate = new PublishGate(connection, ackBarrier, this::onAlarm);
     }
 
-    /** Receives the reason when an alarm blocks the connection, and an empty text when that ends. */
+    /**
+     * Called with the alarm's description when an alarm blocks the connection, and with an empty string when it is
+     * unblocked.
+     */
     protected void onAlarm(String reason) {}
 
     public final boolean isOpen() {
@@ -51,7 +54,7 @@ public abstract class Admitted implements Stage {
 
     /**
      * Calls {@link #onQueueUnreachable} if a publish did not reach its queue, or may not have. Must be called with the
-     * outcome of each publish for which the client expects an answer.
+     * outcome of each publish that the client expects to be confirmed or committed.
      */
     public final void onPublished(PublishOutcome outcome) {
         if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
@@ -98,9 +101,10 @@ public abstract class Admitted implements Stage {
     }
 
     /**
-     * Returns the callback for the outcome of a new publish, or null if none is needed. While this node has lost its
-     * link to a node that others can still reach, publishes without confirms get a callback too. A failed one then
-     * closes the connection, so that the client reconnects elsewhere.
+     * Returns the callback for the outcome of a new publish, or null if none is needed. The {@link AckBarrier} needs
+     * one if the message may be a copy of an unsettled delivery. Every publish gets one, even without confirms, while
+     * this node cannot reach a node that other nodes can. A publish that does not reach its queue then closes the
+     * connection, so that the client reconnects to another node.
      */
     private Publication.@Nullable Settlement watchPublish() {
         Publication.Settlement barrier = ackBarrier.watch();

@@ -4,8 +4,9 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one client connection, in any protocol. It receives bytes and clock ticks, and calls {@link
- * ConnectionOutput} and {@link ConnectionListener}. Not thread-safe; only its event loop may use it.
+ * The state machine of one client connection, in any protocol. The transport (the code that owns the socket) feeds it
+ * bytes and clock ticks, and it calls {@link ConnectionOutput} and {@link ConnectionListener}. Not thread-safe; only
+ * its event loop may use it.
  */
 public interface Connection {
     /**
@@ -38,8 +39,9 @@ public interface Connection {
     }
 
     /**
-     * Whether the client has sent more than heartbeats in the last second, or is waiting for the broker to have memory
-     * for its input. Such a client may not be reading, because one with a blocking socket cannot read while it sends.
+     * Whether the client has sent more than heartbeats in the last second, or is held up because the broker has no
+     * memory for its input. Such a client has a reason not to read its socket: with blocking I/O it cannot read until
+     * its write has completed.
      */
     default boolean isClientSending() {
         return false;
@@ -58,8 +60,8 @@ public interface Connection {
     void defect(Throwable defect);
 
     /**
-     * Hands over the bytes, possibly none, that were still undecoded when the socket closed. The messages among them
-     * are published later or counted as dropped. {@link #onClosed} follows in the same turn.
+     * Receives the bytes, possibly none, that were still undecoded when the socket closed. The messages among them are
+     * published later or counted as dropped. {@link #onClosed} follows in the same turn.
      */
     default void onLastBytes(ByteBuf in) {}
 

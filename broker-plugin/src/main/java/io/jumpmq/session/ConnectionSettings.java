@@ -59,7 +59,8 @@ public record ConnectionSettings(
     }
 
     /**
-     * Settings with the defaults for both timeouts and for AMQP 1.0 addresses.
+     * Creates settings with the default {@code sendTimeoutMillis}, {@code consumerTimeoutMillis} and {@code
+     * oldAddresses}.
      *
      * @deprecated use the canonical constructor
      */

@@ -9,10 +9,10 @@ import io.jumpmq.value.AmqpException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes why a consumer, link, channel, session or connection ends, and decides from that whether each of its
- * unsettled deliveries counts as failed. Both protocols use it. Everything that closes together is treated as one
- * client application (the worker), and its deliveries are compared with each other. The caller must therefore {@link
- * #include} every delivery before it asks for the first {@link #reason}.
+ * Describes why a consumer, link, channel, session or connection ends, and decides from that which of its unsettled
+ * deliveries count as failed attempts. Both protocols use it. To guess which message crashed a client, it compares the
+ * deliveries of all consumers that end together. The caller must therefore {@link #include} every delivery before it
+ * asks for the first {@link #reason}.
  */
 public final class Departure {
     private enum Cause {
@@ -105,7 +105,7 @@ public final class Departure {
     }
 
     /** The settlement with which a delivery returns to its queue. It tells the queue whether to count a failure. */
-    @SuppressWarnings("ReferenceEquality") // Deliveries from different queues can be equal.
+    @SuppressWarnings("ReferenceEquality") // Two queues' deliveries can be equal, so compare identity.
     public Settlement reason(QueueRecord queue, Delivery delivery, boolean isCancelled) {
         if (cause == Cause.INTERRUPTED) {
             return Settlement.RELEASE;

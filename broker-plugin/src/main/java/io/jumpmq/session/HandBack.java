@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Collects the consumers and deliveries of a channel or link that ends. It cancels the consumers first, so that they do
- * not get the deliveries again, and then returns the deliveries to their queues. See {@link QueuePort#close}.
+ * Collects the consumers and unsettled deliveries of a channel or link that ends, and returns the deliveries to their
+ * queues. It cancels the consumers first, so that they do not get the same messages again. See {@link QueuePort#close}.
  */
 public final class HandBack {
     private record Closing(List<Long> consumers, List<Delivery> failed) {}

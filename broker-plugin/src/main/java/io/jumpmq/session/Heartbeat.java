@@ -1,8 +1,8 @@
 package io.jumpmq.session;
 
 /**
- * Tracks the last read from and the last write to a client, for heartbeats. No timeout applies until one has been
- * negotiated.
+ * Tracks the last read from and the last write to a client, to decide when a heartbeat is due and when the client has
+ * timed out. No timeout applies until one has been negotiated.
  */
 public final class Heartbeat {
     private static final long TICK_MILLIS = 1_000;

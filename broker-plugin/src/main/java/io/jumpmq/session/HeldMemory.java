@@ -7,7 +7,8 @@ import io.jumpmq.value.ReplyCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts one connection's buffered input and output against the memory limits that all connections of the node share.
+ * Counts one connection's buffered input and output against two memory pools, one for each direction, that all
+ * connections of the node share.
  */
 public final class HeldMemory {
     /** The most bytes that one read from the socket can add to the buffered input. */
@@ -27,8 +28,8 @@ public final class HeldMemory {
     private long wantedBytes;
 
     /**
-     * Input memory that was granted after a wait and is not filled yet. It counts as used, so that freeing a little
-     * memory does not resume all waiting connections.
+     * Input memory that the connection waited for and was granted, but has not filled yet. It counts as used, so that
+     * the same free memory is not granted to every waiting connection.
      */
     private long reservedBytes;
 
@@ -74,7 +75,7 @@ public final class HeldMemory {
             reservedBytes = Math.max(0, reservedBytes - bytes);
         }
         if (bytes > READ_BYTES) {
-            input.hold(inputBytes()); // Count it now, before other loops ask for memory.
+            input.hold(inputBytes()); // Report to the pool now, before other loops ask it for memory.
         }
     }
 
@@ -86,7 +87,10 @@ public final class HeldMemory {
         return may;
     }
 
-    /** Whether the socket may be read. Filling a buffer that is already counted needs no permission. */
+    /**
+     * Whether there is enough input memory to read the socket. No more is needed while the connection fills a buffer
+     * that was already granted.
+     */
     boolean mayRead() {
         if (wantedBytes == 0) {
             if (!input.exceedsGrant() || input.mayTake(READ_BYTES)) {
@@ -171,8 +175,9 @@ public final class HeldMemory {
     }
 
     /**
-     * Called every second. If the connection holds memory that others wait for and its client has {@linkplain
-     * BufferPool.Account#stalls stalled}, returns the reason to close it; otherwise null.
+     * Called every second. Returns a reason to close the connection if its client has {@linkplain
+     * BufferPool.Account#stalls stalled}: it has almost stopped sending or reading, while the connection holds memory
+     * that others wait for. Otherwise returns null.
      */
     @Nullable String checkProgress() {
         if (contentBytes == 0) {

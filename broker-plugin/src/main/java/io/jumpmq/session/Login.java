@@ -30,8 +30,8 @@ public final class Login {
     }
 
     /**
-     * Creates a login attempt. {@code step} is the connection's state during the login; once the connection has left
-     * that state, the client is not answered.
+     * Creates a login attempt. {@code step} is the connection's state during the login. If the connection leaves that
+     * state first, for example by closing, {@code answer} is not called.
      */
     public Login(PacedConnection<?> connection, Stage step, Answer answer) {
         this.connection = connection;
@@ -45,8 +45,8 @@ public final class Login {
     }
 
     /**
-     * The largest frame to accept before the login: the protocol's own limit, or a higher one if the frame may carry an
-     * OAuth 2 token.
+     * The largest frame to accept before the login: the protocol's usual limit, plus space for a token if OAuth 2 is
+     * enabled.
      */
     public static int maxFrameBytes(ConnectionContext context, int usual) {
         return context.authenticator().acceptsTokens() ? usual + Token.MAX_BYTES : usual;

@@ -44,8 +44,8 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     private boolean isPaused;
 
     /**
-     * The bytes of unwritten output up to the end of the last delivery, or an overestimate. They do not count towards
-     * the limit that stops decoding.
+     * How many bytes of the unwritten output lie before the end of the last delivery; it may be an overestimate. They
+     * are subtracted to tell whether the client has too many unread replies; see {@link #MAX_UNWRITTEN}.
      */
     private long deliveryBytes;
 
@@ -97,7 +97,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     public final void become(S next) {
         state = next;
         if (isPaused) {
-            context.output().resume(); // A closing connection must read its client's reply.
+            context.output().resume(); // Resume reading, to get the client's reply to the close.
         }
     }
 
@@ -107,7 +107,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     /**
      * Handles an operation that failed because a queue is unreachable. If another node may be able to reach the queue,
-     * the connection closes in the next turn, so that the client reconnects.
+     * the connection closes in the next turn, so that the client can reconnect to another node.
      *
      * @return whether the connection will close
      */
@@ -250,7 +250,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     @Override
     public final void onWritable() {
-        tellMemory(); // Report before writing more, so that the client's progress is visible.
+        tellMemory(); // Report first: new output would hide how much the client has read.
         writeWaiting();
     }
 
@@ -260,7 +260,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
      */
     public final boolean mayDeliver(int bytes) {
         if (isFull()) {
-            return false; // onWritable will follow.
+            return false; // onWritable retries when the socket accepts output again.
         } else if (!memory.mayWrite(bytes)) {
             refusedBytes = Math.min(refusedBytes, bytes);
             memoryWatch.start();
@@ -342,7 +342,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         boolean reads = !isFull();
         fail(new AmqpException(ReplyCode.RESOURCE_ERROR, why));
         if (!reads) {
-            close(); // The client would not read a close frame either.
+            close(); // The client is not reading, so do not wait for it to take the close frame.
         }
         memory.release();
     }

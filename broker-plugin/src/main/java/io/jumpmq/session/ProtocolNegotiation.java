@@ -6,7 +6,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that awaits the client's protocol header, and then hands over to that protocol's connection. */
+/**
+ * The first stage of every connection: it reads the client's protocol header, and then replaces itself with a {@link
+ * Connection} for that protocol.
+ */
 public final class ProtocolNegotiation implements Connection {
     private final List<Protocol> protocols;
     private final ConnectionContext context;

@@ -67,8 +67,8 @@ public final class PublishGate {
     private long parkedBytes;
 
     /**
-     * The memory of the undecoded input that is buffered while an alarm stops decoding, without the latest read. It
-     * counts against the same limit as parked messages.
+     * The memory taken by input that was read from the socket but not decoded because of an alarm; the latest read is
+     * not included yet. It counts against the same limit as parked messages.
      */
     private long readAheadBytes;
 
@@ -80,10 +80,13 @@ public final class PublishGate {
     /** This node's alarm state at the last {@link #readAlarms}. */
     private Congestion node = Congestion.NONE;
 
-    /** The reason for the alarm that blocks every message, whatever its route; empty if there is none. */
+    /**
+     * The description of an alarm that blocks every message, whatever its route; empty if there is none. On a
+     * standalone node that is any alarm. In a cluster it is a lack of memory for more parked messages.
+     */
     private String generalAlarm = "";
 
-    /** Whether a message began to arrive during the {@link #generalAlarm}. The rest of it then stays unread. */
+    /** Whether decoding has stopped at the start of a message because of the {@link #generalAlarm}. */
     private boolean isMidMessage;
 
     /**
@@ -98,7 +101,8 @@ public final class PublishGate {
     /**
      * Creates the gate of one connection.
      *
-     * @param onBlocked receives the reason when an alarm blocks the connection, and an empty text when that ends
+     * @param onBlocked receives the alarm's description when an alarm blocks the connection, and an empty string when
+     *     it is unblocked
      */
     PublishGate(PacedConnection<?> connection, AckBarrier barrier, Consumer<String> onBlocked) {
         this.context = connection.context();
@@ -109,7 +113,7 @@ public final class PublishGate {
         this.credit =
                 new CreditAccount(backpressure.credits(context.loop()), MAX_OVERDRAFT_BYTES, context.output()::resume);
         this.alarmWatch = backpressure.alarmChanges().watch(context.loop(), () -> connection.isolate(this::retry));
-        readAlarms(); // The first message may be in the read that opened the connection.
+        readAlarms(); // A publish may arrive in the same socket read that opened the connection.
     }
 
     /** Runs a listener whenever {@link #isClosed} may have changed, also while the connection is idle. */
@@ -119,9 +123,9 @@ public final class PublishGate {
     }
 
     /**
-     * Called when the connection has ended. Moves its parked messages, and any that it still decodes, to {@link
-     * OrphanedPublishes}. Deliveries whose acknowledgements were deferred behind those messages are requeued, because
-     * keeping them unsettled might prolong the alarm. May be called more than once.
+     * Called when the connection has ended. Moves its parked messages, and any that are decoded later, to {@link
+     * OrphanedPublishes}. If the {@link AckBarrier} has made acknowledgements wait for those messages, the acknowledged
+     * deliveries are requeued, because keeping them unsettled might prolong the alarm. May be called more than once.
      */
     public void stop(Admission admission) {
         ended = admission;
@@ -164,7 +168,10 @@ public final class PublishGate {
 
     // Credit.
 
-    /** Charges a message that is being published to the connection's flow-control credit with each receiver. */
+    /**
+     * Deducts a published message's size from the flow-control credit that the connection has with each receiver, such
+     * as a target queue.
+     */
     public void spend(Message message, CreditSource... receivers) {
         for (CreditSource receiver : receivers) {
             credit.spend(receiver, message.footprint());
@@ -183,8 +190,9 @@ public final class PublishGate {
     }
 
     /**
-     * Whether the connection must wait for credit from a queue. A queue under an alarm is ignored although it grants no
-     * credit: the alarm blocks the next message to that queue, but must not block the acknowledgements before it.
+     * Whether the connection must wait for flow-control credit from a queue. Queues under an alarm are ignored here,
+     * although they grant no credit. The next message to such a queue is parked anyway, and the connection's
+     * acknowledgements must still be read.
      */
     private boolean awaitsCredit() {
         if (!credit.isBlockedExcept(hasAlarm)) {
@@ -197,7 +205,10 @@ public final class PublishGate {
 
     // Alarms.
 
-    /** Caches the node's alarm state before each read is decoded, so that it is not fetched for every message. */
+    /**
+     * Caches the node's alarm state. Called once for each socket read, so that the state is not fetched for every
+     * message.
+     */
     void readAlarms() {
         node = context.broker().backpressure().congestion();
         if (isSingleNode()) {
@@ -283,7 +294,7 @@ public final class PublishGate {
 
     /** See {@link Connection#mayReadAhead}. */
     boolean mayReadAhead(int unreadBytes) {
-        // The buffer may be twice the size of its content, because it grows by doubling.
+        // Count double, because a buffer that grows by doubling may be twice the size of its content.
         long bytes = isWaiting() ? 2L * unreadBytes : 0;
         boolean may = isWaiting()
                 && unreadBytes < MAX_READ_AHEAD_BYTES
@@ -326,7 +337,7 @@ public final class PublishGate {
 
     private void publishParked() {
         for (Parked next = parked.peek(); next != null; next = parked.peek()) {
-            parked.remove(); // Remove it first: a failing publish may call stop(), which takes the rest.
+            parked.remove(); // Remove it first, or stop(), which a failing publish may call, would orphan it too.
             int bytes = next.message().footprint();
             if (!next.tryPublish()) {
                 parked.addFirst(next);

@@ -32,7 +32,7 @@ public interface Stage {
     /** See {@link Connection#onLastBytes}. */
     default void onLastBytes(ByteBuf in) {}
 
-    /** Releases the connection's exclusive resources, and then runs {@code then}. */
+    /** Releases what the connection holds in the broker, such as its exclusive queues, and then runs {@code then}. */
     default void release(Runnable then) {
         then.run();
     }

@@ -225,7 +225,7 @@ public final class DiskStore {
         return raft.open(incarnation.node(), serializer, context.journal().step());
     }
 
-    /** Starts to write, beginning with a snapshot of this catalog. */
+    /** Writes a snapshot of this catalog, deletes the messages of deleted queues, and starts the store's threads. */
     public void start(List<Change> catalog) throws IOException {
         begin(catalog);
         messages.startThreads();
@@ -240,7 +240,7 @@ public final class DiskStore {
         recorder.begin(catalog);
         segments.delete(found.deletedQueues(catalog));
         Commit begun = segments.write();
-        if (begun != null) { // Flush before any delivery, or a crash would look like a clean shutdown.
+        if (begun != null) { // Flush before any delivery. Otherwise the log could still end with the last clean shutdown after a crash.
             begun.flush();
             segments.flushed(begun);
         }
@@ -262,7 +262,7 @@ public final class DiskStore {
     /**
      * Flushes all submitted work and records a clean shutdown. No work may be submitted afterwards.
      *
-     * @param seen the last position that each queue has delivered, by id
+     * @param seen by queue id, the position of the last message that the queue has delivered
      */
     public void close(Map<Long, Long> seen) throws IOException {
         messages.shutDown(seen);

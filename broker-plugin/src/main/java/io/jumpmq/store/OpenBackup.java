@@ -20,11 +20,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A backup of the flushed part of a running store, which is what a power loss would leave. Flushed bytes never change,
- * and an open file outlives its deletion, so the store goes on writing and compacting meanwhile.
+ * A backup of the flushed part of a running store, which is what a power loss would leave. It keeps the files open
+ * until they are copied. Flushed bytes never change, and an open file outlives its deletion, so the store can go on
+ * writing and compacting meanwhile.
  *
- * <p>The order matters. The messages are captured first, because the catalog must know their queues. The Raft log is
- * captured last, because it must contain the entries that the catalog has applied.
+ * <p>The order matters. The message files are opened before the catalog's, so that the copied catalog knows the queues
+ * of all copied messages. The Raft log is opened last, because it must contain the entries that the catalog has
+ * applied.
  */
 final class OpenBackup implements Backup {
     private static final int ATTEMPTS = 5;
@@ -61,7 +63,8 @@ final class OpenBackup implements Backup {
     }
 
     private void open() throws IOException {
-        // Read first, because a later snapshot may omit a queue that still has messages in this backup.
+        // Choose the catalog's snapshot and journal before opening the messages, because a later snapshot may omit a
+        // deleted queue that still has messages in this backup.
         Manifest catalog = Manifest.read(disks.catalog());
         openMessages();
         long generation = catalog.last();
@@ -85,7 +88,7 @@ final class OpenBackup implements Backup {
     private void openMessages() throws IOException {
         long first = Manifest.read(disks.messages()).first();
         // Compaction copies live messages to the end of the log before it removes their segment from the manifest.
-        // Reading the watermark after the manifest ensures that the backup includes those copies.
+        // Reading the flushed offset after the manifest ensures that the backup includes those copies.
         Watermark flushed = Watermark.read(disks.messages());
         for (long number = first; number < flushed.number(); number++) {
             add(MESSAGES, Segment.name(number), Long.MAX_VALUE);

@@ -104,8 +104,9 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
     }
 
     /**
-     * Checks messages of a queue that the catalog does not know. If they lie beyond the flush watermark, they reached
-     * the disk before the declaration and were never confirmed. Otherwise the catalog has lost data.
+     * Reports damage if a queue that the catalog does not know has a message in the flushed part of the log, because
+     * the catalog has then lost the queue. Messages beyond that part are harmless: they reached the disk before their
+     * queue's declaration, and were never confirmed.
      */
     private static void explain(long queue, SegmentRecovery messages, DamageHandler damage) throws DamagedException {
         Watermark first = messages.log().index().firstPlace(queue);

@@ -7,8 +7,8 @@ import java.time.Duration;
  * The settings of the message store.
  *
  * @param segmentBytes the size of a segment file
- * @param flushEvery zero flushes every message before its confirm. Otherwise the store flushes at this interval, and a
- *     crash of the machine (not just the process) may lose the messages confirmed since the last flush
+ * @param flushEvery the interval between flushes; if it is zero, every message is flushed before its confirm. Otherwise
+ *     a crash of the machine (not just the process) may lose the messages confirmed since the last flush
  * @param diskFreeLimitBytes publishers are blocked while the disk has less free space than this
  * @param maxUnflushedBytes publishers are blocked while more than this waits to be flushed
  * @param onDamage what a queue does when it reaches an unreadable message

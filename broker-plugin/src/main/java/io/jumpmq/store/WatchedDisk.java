@@ -11,14 +11,16 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Detects when another process deletes, moves or replaces the files of a disk. Writes to a deleted file succeed while
- * it is open, so each flush checks that its file still exists, and {@link #check} covers the idle files. Segment
- * summaries are not watched, because they may be deleted at any time.
+ * Detects when another process deletes, moves or replaces the store's files. Writes to a deleted file succeed while it
+ * is open, so each flush checks that its file still exists, and {@link #check} covers the idle files. The segments'
+ * summary files are not watched: they can be rebuilt, and so may be deleted at any time.
  */
 final class WatchedDisk extends ForwardingDisk {
     private final Path directory;
 
-    /** The identity of each existing file, by name. Guarded by this, so that a name and its key change together. */
+    /**
+     * The identity of each existing file, by name. Guarded by this, so that a file and its entry here change together.
+     */
     private final Map<String, FileKey> keys = new HashMap<>();
 
     WatchedDisk(Path directory, Disk disk) {

@@ -53,7 +53,10 @@ final class AcknowledgementTimeouts {
         late.forEach(this::timeOut);
     }
 
-    /** Closes the whole channel, or for a quorum queue cancels only the consumer, as RabbitMQ does. */
+    /**
+     * Handles a delivery that has timed out by closing its channel. As in RabbitMQ, only the consumer is cancelled if
+     * its queue is a quorum queue, the client supports cancel notifications, and the channel is not transactional.
+     */
     private void timeOut(long tag, Unacked delivery) {
         if (!channel.isOpen() || delivery.isTakenBack()) {
             return;

@@ -18,8 +18,8 @@ import java.util.OptionalLong;
 /** A consumer of a channel. It subscribes to its queue, and receives the deliveries on the connection's loop. */
 final class ChannelConsumer implements Subscriber, Unacked.Source {
     /**
-     * The queue limits how many bytes are in flight to a consumer. Bytes written to the socket are reported to it in
-     * batches of this size, not for each message.
+     * A queue limits how many bytes it has sent to a consumer without hearing that they reached the socket. The
+     * consumer reports written bytes in batches of this size, not for each message.
      */
     private static final int RETURN_AT_BYTES = QueuePort.WINDOW_BYTES / 4;
 
@@ -43,8 +43,8 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     private int prefetch;
 
     /**
-     * The deliveries that the queue may still make under the channel's global prefetch limit: credit that it was given,
-     * and has neither used nor returned.
+     * How many more deliveries the queue may make to this consumer under the channel's global prefetch limit; see
+     * {@link ChannelPrefetch}. This is the credit that the queue was given, and has neither used nor returned.
      */
     private int credit;
 
@@ -54,8 +54,8 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     private byte[] exchangeBytes = {};
 
     /**
-     * Whether deliveries use up credit, as they do under a global prefetch limit. This changes only when the queue has
-     * confirmed the change.
+     * Whether deliveries use up {@link #credit}, as they do under a global prefetch limit. After {@link #limit}, this
+     * changes only once the queue has replied.
      */
     private boolean needsCredit;
 
@@ -237,7 +237,10 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         return exchangeBytes;
     }
 
-    /** Records a delivery that was written to the socket. Returns whether {@link #returnWindow} is due. */
+    /**
+     * Records a delivery that was written to the socket. Returns whether the caller should now call {@link
+     * #returnWindow}.
+     */
     boolean wrote(int bytes) {
         deliveryCount++;
         writtenBytes += bytes;

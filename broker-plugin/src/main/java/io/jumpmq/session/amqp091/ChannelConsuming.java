@@ -65,8 +65,8 @@ final class ChannelConsuming {
 
     private record Waiting(ChannelConsumer consumer, Delivery delivery) {
         /**
-         * The memory to charge to the connection for this delivery. It is 0 unless the delivery is auto-acknowledged,
-         * because the queue still accounts for an unacknowledged message.
+         * The memory to charge to the connection for this delivery. It is 0 if the delivery needs an acknowledgement,
+         * because the queue then still counts the message's memory.
          */
         int heldBytes() {
             return consumer.noAck() ? delivery.message().footprint() : 0;
@@ -193,7 +193,7 @@ final class ChannelConsuming {
         }
         prefetch.gone(consumer);
         if (why == Cancellation.QUEUE_UNREACHABLE && connection.onQueueUnreachable()) {
-            return; // The connection is closing. Clients recover from that, but not from basic.cancel.
+            return; // The connection will close instead. Clients recover from that, but not from basic.cancel.
         } else if (connection.wantsCancels()) {
             writeAllOf(consumer);
             channel.send(new Method.BasicCancel(consumer.tag(), true));
@@ -285,7 +285,7 @@ final class ChannelConsuming {
             try {
                 write(consumer, delivery);
             } catch (OutOfMemoryError e) {
-                await(consumer, delivery); // Listed as waiting, so that the close requeues it.
+                await(consumer, delivery); // Add it to the waiting list, so that closing the channel requeues it.
                 connection.outOfMemory(e);
             }
         }
@@ -306,7 +306,7 @@ final class ChannelConsuming {
         while (!waiting.isEmpty()
                 && connection.mayDeliver(waiting.element().delivery.message().footprint())) {
             Waiting next = waiting.element();
-            write(next.consumer, next.delivery); // If this runs out of memory, the delivery stays in the list.
+            write(next.consumer, next.delivery); // Remove it only afterwards, in case this runs out of memory.
             connection.keep(-next.heldBytes());
             waiting.remove();
         }
@@ -426,8 +426,9 @@ final class ChannelConsuming {
     }
 
     /**
-     * Cancels the collected consumers and requeues their deliveries. Deliveries that were still in flight are sent back
-     * when they arrive, so this then waits for those queues again, and finally runs {@code then}.
+     * Cancels the consumers in {@code handBack}, requeues its deliveries, and runs {@code then} once the queues have
+     * them. Deliveries that arrive meanwhile are sent back too, so their queues are awaited again before {@code then}
+     * runs.
      */
     private void send(HandBack handBack, Departure departure, Runnable then) {
         if (handBack.isEmpty()) {

@@ -3,8 +3,8 @@ package io.jumpmq.session.amqp091;
 import java.util.ArrayDeque;
 
 /**
- * The prefetch limit that all consumers of a channel share (global QoS). Unsettled deliveries are always counted, so a
- * limit applies from the moment it is set. While there is a limit, a queue must get a permit from this class, called
+ * The prefetch limit that all consumers of a channel share (global QoS). Unsettled deliveries are counted even without
+ * a limit, so a new limit applies at once. While there is a limit, a queue must get a permit from this class, called
  * credit, for each delivery.
  *
  * <p>As in RabbitMQ, auto-acknowledging consumers also wait while the limit is reached, although their deliveries do

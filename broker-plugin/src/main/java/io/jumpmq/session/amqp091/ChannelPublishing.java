@@ -52,7 +52,10 @@ final class ChannelPublishing {
     /** The arguments of the basic.publish whose content is being received. */
     private final PublishArguments arguments = new PublishArguments();
 
-    /** The target of the last publish. It stays valid while the exchange name and the routing version are the same. */
+    /**
+     * The target of the last publish. It is reused while the exchange name and {@code Admitted.routingVersion()} stay
+     * the same.
+     */
     private @Nullable Target target;
 
     /**
@@ -272,8 +275,8 @@ final class ChannelPublishing {
     }
 
     /**
-     * Looks up the queues with these names. If one has been deleted, the message is also routed again, because its key
-     * may now belong to another queue.
+     * Looks up the queues with these names. If one has been deleted, the message is also routed again and any new
+     * queues are added, because a ring may have moved the message's key to another queue.
      */
     private QueuePort[] named(List<String> names, Message message) {
         Set<QueuePort> queues = names.stream()
@@ -289,7 +292,8 @@ final class ChannelPublishing {
     }
 
     /**
-     * Sends a direct reply, and then runs {@code then}. A mandatory reply whose requester is gone is returned first.
+     * Publishes a message to a direct reply-to address, and then runs {@code then}. If the message is mandatory and the
+     * requester is gone, basic.return is sent before that.
      */
     private void reply(ExchangeRecord exchange, Message message, boolean mandatory, Runnable then) {
         ReplyAddresses addresses = replies.addresses();

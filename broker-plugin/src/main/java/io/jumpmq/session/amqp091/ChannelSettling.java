@@ -112,8 +112,8 @@ final class ChannelSettling {
             onFetched(source, get.noAck(), reply.orThrow(queue));
         });
         Runnable fetch = () -> source.queue().get(loop, get.noAck(), answer);
-        // An elastic queue withholds the next message of a bucket until the previous one is acknowledged, so deferred
-        // acknowledgements must reach it first.
+        // An elastic queue may withhold a bucket's next message until the previous one is acknowledged. So wait until
+        // any acknowledgements that the AckBarrier has deferred have reached the queue.
         if (queue.isElastic()) {
             connection.ackBarrier().afterSettlements(source.queue(), fetch);
         } else {
@@ -181,9 +181,9 @@ final class ChannelSettling {
     }
 
     /**
-     * Returns the settlement to apply in place of the one that the client sent. After basic.cancel, a requeue only
-     * hands back a prefetched delivery, and does not count as a failure. It does count if the client cancelled after a
-     * single delivery, because such a client polls, and processes the message after the cancel.
+     * Returns the settlement to apply in place of the one that the client sent. After basic.cancel, a client requeues
+     * its prefetched deliveries without having processed them, so that does not count as a failure. The exception is a
+     * client that cancels after a single delivery: it is polling, and processes the message after the cancel.
      */
     private Settlement meaning(long tag, Unacked delivery, Settlement said) {
         ChannelConsumer consumer = delivery.consumer();
@@ -195,8 +195,8 @@ final class ChannelSettling {
     }
 
     /**
-     * Whether the client application may never have seen this delivery, and its queue does not count the requeue of an
-     * unseen delivery as a failure.
+     * Whether requeueing this delivery need not count as a failure: it may still have been in the client library's
+     * buffer, and its queue distinguishes such deliveries from failed ones.
      */
     private static boolean mayBeUnseen(long tag, Unacked delivery) {
         ChannelConsumer consumer = delivery.consumer();

@@ -37,8 +37,9 @@ final class ChannelTopology {
     }
 
     /**
-     * Whether a method only requests a catalog change and may be pipelined. That is so if its checks give the same
-     * result before and after the pending changes are applied.
+     * Whether a method only requests a catalog change, and may be pipelined behind earlier changes that are not applied
+     * yet. That requires that those changes cannot affect the checks, such as permissions, that this class makes for
+     * the method.
      */
     boolean isChange(Method method) {
         if (method instanceof Method.QueueDeclare declare) {

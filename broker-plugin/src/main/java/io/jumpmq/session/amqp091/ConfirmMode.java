@@ -11,8 +11,9 @@ final class ConfirmMode implements ChannelMode, ConfirmWindow.Output {
     static final int FEW = 16;
 
     /**
-     * How long out-of-order confirms are delayed when there are more than {@link #FEW}. A ring's queues answer one
-     * after another, so after a short wait one basic.ack with {@code multiple} can confirm all messages.
+     * How long out-of-order confirms are delayed when there are more than {@link #FEW}. Confirms get out of order when
+     * messages go to different queues, as with a ring. After a short wait the other queues have usually answered too,
+     * and one basic.ack with {@code multiple} confirms all messages.
      */
     private static final long OVERTAKING_MILLIS = 1;
 

@@ -25,8 +25,8 @@ interface ConnectionState extends Stage {
     }
 
     /**
-     * Whether a protocol error must not be reported until all earlier methods have been answered. The faulty frame is
-     * then decoded again.
+     * Whether a protocol error must wait until all earlier methods have been answered. If so, the faulty frame is left
+     * in the input, and raises the error again when it is decoded after those answers.
      */
     default boolean defersMistakes() {
         return false;
@@ -85,7 +85,10 @@ interface ConnectionState extends Stage {
         }
     }
 
-    /** The socket is being closed. The previous state's resources are released once it has closed. */
+    /**
+     * The broker is closing the socket. The resources of the previous state, {@code left}, are released once the socket
+     * has closed.
+     */
     record Ending(ConnectionState left) implements ConnectionState {
         @Override
         public boolean isOver() {

@@ -95,7 +95,7 @@ final class ContentWriter {
         }
         FieldTable headers = header.headers();
         Map<String, @Nullable Object> changes = new HashMap<>();
-        if (headers.get("BCC") instanceof List) { // Otherwise it is user data, for example from AMQP 1.0.
+        if (headers.get("BCC") instanceof List) { // A BCC that is no list is ordinary user data.
             changes.put("BCC", null);
         }
         for (String name : DeadLetter.INTERNAL_HEADERS) {

@@ -9,10 +9,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back a consumer's rejects until it is clear whether they report failures or begin an orderly stop. This is for
- * clients that {@linkplain Handshake.Client#rejectsBeforeCancel reject their prefetched deliveries before they cancel}.
- * They do so in the order of the tags, without a pause or another frame in between, but each frame may arrive on its
- * own.
+ * Delays a consumer's rejects until it is clear whether they report failures, or only hand back prefetched messages
+ * before basic.cancel (an orderly stop). This is for clients that {@linkplain Handshake.Client#rejectsBeforeCancel
+ * reject their prefetched deliveries before they cancel}. Such a client sends those rejects in the order of the tags,
+ * with no other frame in between. They follow each other closely, but may arrive in separate socket reads.
  *
  * <p>The consumer gets no deliveries meanwhile, because they could overtake a rejected message of the same key. Belongs
  * to its connection's loop.
@@ -72,7 +72,8 @@ final class HeldRejects {
     /**
      * Handles basic.cancel. The consumer's held rejects are requeued without counting a failure, because the
      * application had not seen those deliveries. There is one exception: if a delivery between two rejected ones is
-     * still unsettled, the application is taken to be working on it, so the rejects before it count as failures.
+     * still unsettled, the application is assumed to be processing it. It has then seen the earlier deliveries, so
+     * their rejects count as failures.
      */
     void onCancel(ChannelConsumer cancelled) {
         if (cancelled != consumer) {

@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Recovers the messages from the frames that were still undecoded when a socket closed, so that they can be published
- * as orphans (see {@link PublishGate#stop}). Methods other than basic.publish are skipped. After a skipped method that
+ * Recovers the messages from the frames that were still undecoded when a socket closed, so that they can still be
+ * published (see {@link PublishGate#stop}). Methods other than basic.publish are skipped. After a skipped method that
  * could change what a publish means, such as tx.select or queue.bind, the channel's later messages are counted as
  * dropped instead.
  */

@@ -130,7 +130,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
 
     private void open(int number) {
         if (tuning.channelMax() != 0 && channels.size() >= tuning.channelMax()) {
-            during(0); // RabbitMQ's error for this limit names no method.
+            during(0); // As in RabbitMQ, this error has no class or method id.
             throw new AmqpException(
                     ReplyCode.NOT_ALLOWED,
                     "number of channels opened (" + channels.size() + ") has reached the negotiated channel_max ("
@@ -288,8 +288,8 @@ final class OpenConnection extends Admitted implements ConnectionState {
     }
 
     /**
-     * Wraps a receiver of messages from other loops, so that an error in it closes the channel or connection as an
-     * error in a frame would.
+     * Wraps a callback for replies from other loops. An error in the callback closes the channel or connection, just as
+     * an error while handling a frame does.
      */
     <M> Receiver<M> guarded(int channel, Receiver<M> receiver) {
         return message -> {

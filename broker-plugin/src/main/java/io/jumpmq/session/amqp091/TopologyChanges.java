@@ -54,7 +54,10 @@ final class TopologyChanges {
     private final OpenConnection connection;
     private final ArrayDeque<Change> changes = new ArrayDeque<>(0);
 
-    /** The number of changes at the head of the queue that are in flight, or applied but not yet answered. */
+    /**
+     * The number of changes at the head of the pending list that were submitted to the catalog and whose replies the
+     * client has not been sent yet.
+     */
     private int asked;
 
     private int bytes;

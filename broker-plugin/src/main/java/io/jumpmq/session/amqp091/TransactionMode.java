@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 /** Transactions on a channel: publishes and acknowledgements take effect at tx.commit. */
 final class TransactionMode implements ChannelMode {
     /**
-     * How long a commit may continue after its channel has closed. The limit is needed because a queue delivers nothing
-     * until a closed channel has returned all its deliveries, and a full disk could delay the commit indefinitely.
+     * How long a commit may continue after its channel has closed. The commit keeps the deliveries that it will settle,
+     * and their queue pauses until a closed channel has returned all its deliveries. Without a limit, a full disk could
+     * delay the commit, and so that queue, indefinitely.
      */
     private static final long CLOSED_COMMIT_MILLIS = 1_000;
 
@@ -115,7 +116,10 @@ final class TransactionMode implements ChannelMode {
 
     /** A commit that is waiting for the queues. It may outlive its channel. */
     final class Commit implements Publication.Settlement {
-        /** The number of outstanding answers, plus one until all messages have been sent. */
+        /**
+         * The number of replies that queues still owe. It starts at one, so that it cannot reach zero before all
+         * messages have been sent.
+         */
         private int open = 1;
 
         private final List<Settle> settled;
@@ -162,7 +166,8 @@ final class TransactionMode implements ChannelMode {
 
         private void settle(Settle one) {
             if (isLost && channel.isOpen()) {
-                // Unacknowledged again, so that the channel's close requeues it in order with the others.
+                // Mark the delivery as unacknowledged again, so that closing the channel requeues it in order with the
+                // others.
                 settling.putBack(one.tag, one.unacked);
                 return;
             }
@@ -185,7 +190,7 @@ final class TransactionMode implements ChannelMode {
         /** Counts one answer, and finishes the commit after the last. */
         void answered() {
             if (open == 1) {
-                settleAll(); // This may add further answers to wait for.
+                settleAll(); // This may increase open, to wait until the settlements are safe.
             }
             if (--open == 0) {
                 pending = null;

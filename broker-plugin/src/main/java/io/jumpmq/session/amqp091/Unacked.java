@@ -13,7 +13,10 @@ record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliv
     interface Source {
         QueueRecord queueRecord();
 
-        /** The queue's port at the time of the delivery. The settlement must go there. */
+        /**
+         * The handle through which the queue was reached when it made the delivery. The settlement must use the same
+         * one.
+         */
         QueuePort queue();
 
         /** How long the client may take to acknowledge a delivery; 0 for no limit. */

@@ -35,7 +35,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     protected void decode(ByteBuf in) {
         guard(() -> {
             while (!isSuspended() && state().take(in)) {
-                // Each call handles one frame.
+                // The loop's condition does the work, one frame at a time.
             }
         });
     }

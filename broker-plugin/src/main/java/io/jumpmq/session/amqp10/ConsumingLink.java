@@ -52,8 +52,8 @@ import org.jspecify.annotations.Nullable;
 /** A link over which a client consumes from a queue. */
 final class ConsumingLink implements LinkMachine, Subscriber {
     /**
-     * The queue limits how many bytes are in flight to a consumer. Bytes written to the socket are reported to it in
-     * batches of this size, not for each message.
+     * A queue limits how many bytes it has sent to a consumer without hearing that they reached the socket. The link
+     * reports written bytes in batches of this size, not for each message.
      */
     private static final int RETURN_AT_BYTES = QueuePort.WINDOW_BYTES / 4;
 
@@ -103,7 +103,9 @@ final class ConsumingLink implements LinkMachine, Subscriber {
      */
     private final List<Unsettled> released = new ArrayList<>(0);
 
-    /** The context that is attached to an unsettled Proton delivery. */
+    /**
+     * What the broker remembers about an unsettled delivery. It is stored as the context of Proton's delivery object.
+     */
     private record Unsettled(Delivery delivery, long sinceMillis, long parkedBefore, HeldDeliveries.Hold hold) {}
 
     /** A delivery that is to be written when the client can take it. */
@@ -113,8 +115,8 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         }
 
         /**
-         * The memory to charge to the connection for this delivery. It is 0 unless the delivery is auto-acknowledged,
-         * because the queue still accounts for an unacknowledged message.
+         * The memory to charge to the connection for this delivery. It is 0 if the delivery needs an acknowledgement,
+         * because the queue then still counts the message's memory.
          */
         int heldBytes() {
             return link.terms.noAck() ? footprint() : 0;
@@ -227,7 +229,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             }
             about.disposition(said);
             about.settle();
-            if (!closed) { // Otherwise closing has already requeued the delivery.
+            if (!closed) { // If the link has closed, the delivery is already requeued.
                 onSettled(unsettled, meaning(said));
             }
         }
@@ -345,7 +347,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     @Override
-    public void wantsCredit() {} // Only the client grants credit.
+    public void wantsCredit() {} // Nothing to do: on a link, only the client grants credit.
 
     @Override
     public void creditReturned(int count) {

@@ -41,7 +41,10 @@ final class Engine extends TransportImpl {
     /** An empty output buffer for Proton, because frames are written by {@link #writeFrame}. */
     private static final ByteBuffer NOWHERE = ByteBuffer.allocate(0);
 
-    /** Payloads bypass Proton: the connection passes them directly to the link. */
+    /**
+     * The payload that Proton is given with each transfer: none, because the connection passes payloads directly to the
+     * link.
+     */
     private static final @Nullable Binary NO_PAYLOAD = null;
 
     private final IntFunction<ByteBuf> output;
@@ -197,7 +200,7 @@ final class Engine extends TransportImpl {
             dispositions.add(channel, disposition);
             return;
         } else if (!(body instanceof Transfer)) {
-            dispositions.flush(); // Dispositions must precede the end of their link or session.
+            dispositions.flush(); // Send dispositions before their link or session ends.
         }
         SessionFlow session = sessions.get(channel);
         if (body instanceof Begin answer) {

@@ -13,8 +13,9 @@ import org.apache.qpid.proton.codec.ReadableBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes AMQP 1.0 frames (part 2, section 2.3): the eight-byte header here, and the body with Proton's codec.
- * There is one instance per thread, because Proton's type tables are too large to keep for each connection.
+ * Reads and writes AMQP 1.0 frames (specification part 2, section 2.3). This class handles the eight-byte frame header,
+ * and Proton's codec the body. There is one instance per thread, because Proton's type tables are too large to keep for
+ * each connection.
  */
 public final class FrameCodec {
     static final int HEADER_BYTES = 8;

@@ -44,8 +44,8 @@ sealed interface Handshake extends ConnectionState {
     String VHOST = "vhost:";
 
     /**
-     * The property that marks an open frame as followed at once by a close. Qpid's clients then report the close as a
-     * failure to connect.
+     * The property by which an open frame announces that a close frame follows at once. Qpid's clients then report the
+     * close as a failure to connect.
      */
     Symbol ESTABLISHMENT_FAILED = Symbol.valueOf("amqp:connection-establishment-failed");
 

@@ -4,10 +4,9 @@ import io.jumpmq.broker.queue.port.QueuePort;
 import org.apache.qpid.proton.engine.Sender;
 
 /**
- * Tracks the credit of a link that delivers messages. The client's credit is passed on to the queue, which may use it
- * at any time; a delivery then holds its credit while it waits to be written. Proton's link credit includes both parts
- * until the deliveries are sent, so this class subtracts them before it grants the queue more. Belongs to its
- * connection's loop.
+ * Tracks the credit of a link that delivers messages. Proton reduces the link credit only when a delivery is sent.
+ * Until then, some of that credit has already been passed on to the queue, and some belongs to deliveries that wait to
+ * be written. This class subtracts both before it grants the queue more. Belongs to its connection's loop.
  */
 final class LinkCredit {
     /** Passes credit to the queue; see {@link QueuePort#credit}. */

@@ -242,7 +242,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
                 flush();
                 engine.answer(channel, flow, flowed);
             }
-        } // Otherwise the frame was in flight when the session ended, and is ignored.
+        } // If the session has ended, a frame that was still in flight is ignored.
     }
 
     /** Caps link credit at 2^31-1, because Proton reads larger values as negative. */
@@ -253,8 +253,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     }
 
     /**
-     * A client may withdraw credit that deliveries in flight have already used. This raises the negative remainder to
-     * 0, because Proton would read it as a huge credit.
+     * Corrects a negative link credit, which arises when a client withdraws credit that deliveries in flight have
+     * already used. The credit is raised to 0, because Proton would read a negative number as a huge one.
      */
     private void forgiveOverdraft(Flow flow, Sender link) {
         int credit = link.getCredit() + link.getQueued();
@@ -404,7 +404,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     public void explain(AmqpException failure) {
         engine.flush();
         engine.connection().setCondition(Conditions.of(failure));
-        engine.setCondition(engine.connection().getCondition()); // Keeps pending deliveries from delaying the close.
+        engine.setCondition(engine.connection().getCondition()); // Otherwise Proton would send pending deliveries first.
         sayClose();
     }
 
@@ -483,8 +483,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     }
 
     /**
-     * Schedules an update of the sessions' incoming windows. They close while an alarm blocks publishing, even if the
-     * client has not published yet.
+     * Schedules an update of the sessions' incoming windows. While an alarm blocks publishing, the windows are reduced
+     * to zero, even if the client has not published yet.
      */
     private void adjustWindows() {
         if (narrowed || gate().isClosed()) {
@@ -510,8 +510,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     }
 
     /**
-     * Suspends decoding, and returns an action that runs {@code then} and resumes it. This keeps Proton from seeing a
-     * detach or an end before the attach or begin has been answered.
+     * Suspends decoding, and returns an action that runs {@code then} and resumes decoding. This keeps Proton from
+     * seeing a detach or an end before the attach or begin has been answered.
      */
     Runnable awaited(Runnable then) {
         Receiver<Boolean> answer = awaiting(unused -> then.run());
@@ -528,7 +528,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         };
     }
 
-    /** Wraps a receiver of messages from other loops, so that an error in it closes the connection. */
+    /** Wraps a callback for replies from other loops, so that an error in the callback closes the connection. */
     <M> Receiver<M> guarded(Receiver<M> receiver) {
         return message -> {
             machine.guard(() -> receiver.receive(message));

@@ -78,7 +78,8 @@ final class PublishingLink implements LinkMachine {
     private @Nullable MessageHeader lastHeader;
 
     /**
-     * The destination of the last message. It stays valid while the exchange name and the routing version are the same.
+     * The destination of the last message. It is reused while the exchange name and {@code Admitted.routingVersion()}
+     * stay the same.
      */
     private @Nullable Destination destination;
 
@@ -212,8 +213,8 @@ final class PublishingLink implements LinkMachine {
     }
 
     /**
-     * Handles a failed publish. If the link has no fixed target and the message is unsettled, only this message is
-     * rejected. Otherwise, or if a permission is missing, the error is rethrown.
+     * Handles an error in a publish. Only this message is rejected if the link has no fixed target, the message is not
+     * pre-settled, and the error is not a missing permission. In all other cases the error is rethrown.
      */
     private void refuse(Delivery delivery, AmqpException failure) {
         if (address != null || delivery.remotelySettled() || Conditions.isUnauthorized(failure)) {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the delivery ids that a session has used, and splits the client's disposition ranges so that Proton can handle
- * them. Proton counts through a range one id at a time: it ignores a range that wraps around, and never finishes one
+ * them. Proton loops over a range one id at a time, so it ignores a range that wraps around, and loops forever on one
  * that ends at 2^32-1.
  */
 final class SentDeliveries {

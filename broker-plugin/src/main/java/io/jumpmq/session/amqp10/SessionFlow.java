@@ -136,9 +136,9 @@ final class SessionFlow {
     // The client's window.
 
     /**
-     * Records the client's incoming window, which includes the transfers in flight (part 2, section 2.5.6). The flow is
-     * rewritten to the window that remains now, and at least 0, because Proton would read a negative window as a huge
-     * one.
+     * Records the client's incoming window from a flow frame. Transfers that were in flight when the client sent it use
+     * up part of that window (specification part 2, section 2.5.6). The frame is rewritten to state what remains, but
+     * at least 0, because Proton would read a negative window as a huge one.
      */
     void heard(Flow flow) {
         int from = flow.getNextIncomingId() == null
@@ -164,7 +164,7 @@ final class SessionFlow {
     Flow answer(Flow asked, @Nullable Link link) {
         Flow flow = flow();
         if (link instanceof Sender && senders.containsKey(link.getName())) {
-            int credit = link.getCredit() + link.getQueued(); // Proton has already deducted queued deliveries.
+            int credit = link.getCredit() + link.getQueued(); // Proton has already deducted its unsent deliveries.
             int count = asked.getDeliveryCount() == null
                     ? 0
                     : asked.getDeliveryCount().intValue();

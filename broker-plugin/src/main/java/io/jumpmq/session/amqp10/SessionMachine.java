@@ -134,7 +134,10 @@ final class SessionMachine {
         }
     }
 
-    /** Wraps a link's receiver of messages from other loops, with the error handling of that link. */
+    /**
+     * Wraps a link's callback for replies from other loops. An error in the callback is handled as in {@link
+     * #guard(LinkMachine, Runnable)}.
+     */
     <M> Receiver<M> guarded(LinkMachine link, Receiver<M> receiver) {
         return connection.guarded(message -> guard(link, () -> receiver.receive(message)));
     }
@@ -340,7 +343,7 @@ final class SessionMachine {
                 waiting.remove();
                 window -= connection.transfers(next.footprint());
             } catch (AmqpException e) {
-                fail(next.link(), e); // This returns the delivery to its queue.
+                fail(next.link(), e); // Closing the link also requeues the delivery.
             }
             wrote = true;
         }

@@ -51,10 +51,10 @@ final class Termini {
     private Termini() {}
 
     /**
-     * Checks a source before anything is declared for it.
+     * Checks that the broker supports a source. Called before any queue is declared for it.
      *
-     * @throws AmqpException NOT_IMPLEMENTED for a browser, a message filter, and a durable or shared subscription to an
-     *     exchange
+     * @throws AmqpException NOT_IMPLEMENTED for queue browsing, a message filter, or a durable or shared subscription
+     *     to an exchange
      */
     static void requireSupported(Source asked) {
         boolean subscribes = isSubscription(asked);

@@ -26,14 +26,16 @@ import org.slf4j.LoggerFactory;
  * new snapshot begins a new one. A <i>decision</i> is the list of changes that one request causes; it is stored
  * atomically.
  *
- * <p>The files use the {@link Records} format, with the generation in place of the segment number. {@link ChangeCodec}
- * encodes the payloads.
+ * <p>The files use the {@link Records} format, with the generation's number in place of the segment number. {@link
+ * ChangeCodec} encodes the payloads.
  */
 public final class CatalogJournal {
     private static final String SNAPSHOT = ".snapshot";
     private static final String JOURNAL = ".journal";
 
-    /** A journal that exceeds both this size and twice its snapshot is replaced by a new snapshot. */
+    /**
+     * A journal that is larger than this, and more than twice as large as its snapshot, is replaced by a new snapshot.
+     */
     private static final long LONG_BYTES = 4 << 20;
 
     private static final int FLUSHED_SIZE = Records.size(2);
@@ -49,8 +51,8 @@ public final class CatalogJournal {
     private final long step;
 
     /**
-     * Held while the journal file is flushed or replaced. All other state is guarded by this, which must be locked
-     * first.
+     * The lock that is held while the journal file is flushed or replaced. All other state is guarded by {@code this};
+     * a thread that needs both locks must take {@code this} first.
      */
     private final Object flushing = new Object();
 
@@ -131,7 +133,7 @@ public final class CatalogJournal {
      */
     public synchronized boolean append(List<Change> changes, boolean always) throws IOException {
         // A FLUSHED record tells recovery how far the file was flushed. Write one if other data has been flushed since
-        // the last one. No space is reserved for it, so skip it when space is short.
+        // the previous FLUSHED record. No space is reserved for these records, so skip it when space is short.
         if (flushedEnd > toldFlushed + FLUSHED_SIZE && !isShort()) {
             writeFlushed();
         }
@@ -239,7 +241,7 @@ public final class CatalogJournal {
         end = to;
     }
 
-    /** Makes the written records durable, and advances the flush {@link Watermark}. Thread-safe. */
+    /** Makes the written records durable, and records the flushed offset in the {@link Watermark} file. Thread-safe. */
     public void flush() throws IOException {
         synchronized (flushing) {
             long upTo = end;

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads the catalog's files without changing them. */
 public final class CatalogRecovery {
     /**
-     * The end of the error message for a missing file. It lists all kinds of objects, because the file's contents are
-     * unknown.
+     * The end of the error message for a missing file. It names every kind of object, because nobody can tell what the
+     * file held.
      */
     public static final String WITH_ALL =
             "; the queues, exchanges, bindings, users, permissions and policies recorded there are lost";
@@ -63,7 +63,7 @@ public final class CatalogRecovery {
     /**
      * The result of the recovery.
      *
-     * @param generation 0 if nothing was recorded yet
+     * @param generation the number of the current snapshot and journal; 0 if nothing was recorded yet
      * @param isNew whether no catalog exists yet
      * @param isAdopted whether the files have format version 1, which had no manifest
      * @param queues the ids of all recorded queues, including deleted ones that may still have messages
@@ -160,7 +160,7 @@ public final class CatalogRecovery {
         }
         Incarnation recorded = started.get(its.node());
         boolean isKnown = recorded == null
-                ? started.isEmpty() || isShared // A cluster may not list a new node yet.
+                ? started.isEmpty() || isShared // A cluster's catalog may not list a new node yet.
                 : its.equals(recorded) || recorded.endedBefore(its);
         if (!isKnown) {
             damage.found(

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records catalog changes in the journal. The store's threads do the flushing, and flush the journal before the
- * messages of the queues that it declares.
+ * Records catalog changes in the {@link CatalogJournal}. It does not flush: the message store's threads do, and they
+ * flush the journal first, so that a queue's declaration is durable before its messages.
  */
 public final class JournalRecorder implements CatalogRecorder {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -87,8 +87,8 @@ public final class JournalRecorder implements CatalogRecorder {
     }
 
     /**
-     * Writes the changes of one request, without its ring history entries if they do not fit. Returns the written
-     * changes, or an empty list if the disk is full.
+     * Writes the changes of one request. If space is short, it leaves out the entries that only add to a ring's
+     * history. Returns the written changes, or an empty list if the disk is full.
      */
     private List<Change> write(CatalogLog.Decision decision) throws IOException {
         if (journal.append(decision.noted(), false)) {

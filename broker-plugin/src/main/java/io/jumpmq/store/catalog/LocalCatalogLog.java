@@ -72,8 +72,8 @@ public final class LocalCatalogLog implements CatalogLog {
     }
 
     /**
-     * Runs the action at once, on the flushing thread. The change was applied in the turn that proposed it, and there
-     * are no other nodes to wait for.
+     * Runs the action at once, on the calling thread. There is nothing to wait for: the change was applied in the turn
+     * that proposed it, and there are no other nodes.
      */
     @Override
     public void afterApplying(Loop loop, Runnable then) {

@@ -31,9 +31,10 @@ final class Directories {
             flushEntry(made);
         }
         try {
-            flushEntry(existing); // An operator, or a start that was killed, may have created it without a flush.
+            flushEntry(existing); // The part of the path that existed may be unflushed too.
         } catch (IOException e) {
-            // The parent does not belong to the store: it may be unreadable, or on a read-only file system.
+            // That directory's parent does not belong to the store: it may be unreadable, or on a read-only file
+            // system.
             LOG.debug("Cannot flush the directory above {}: {}", existing, e.toString());
         }
         return directory;

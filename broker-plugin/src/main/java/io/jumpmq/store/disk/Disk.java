@@ -41,8 +41,8 @@ public interface Disk {
     void delete(String name) throws IOException;
 
     /**
-     * Deletes a file, and may reuse its blocks for the file that is {@linkplain #create created} next under another
-     * name.
+     * Deletes a file. The disk may instead keep its blocks, and reuse them when the file named {@code next} is
+     * {@linkplain #create created}.
      */
     default void recycle(String name, String next) throws IOException {
         delete(name);

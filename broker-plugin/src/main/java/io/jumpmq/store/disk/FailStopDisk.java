@@ -9,11 +9,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets no flush in a directory succeed after one has failed, whichever file, descriptor or thread it uses.
+ * A {@link Disk} on which every flush fails once one has failed, whichever file, descriptor or thread is used.
  *
- * <p>Linux reports a failed write-back once, and then treats the unwritten pages as clean. A later flush therefore
- * succeeds without writing them, and so does one that runs at the same time as the flush that receives the error. So
- * the first failure is kept, and a flush returns only when the other running flushes of its file have ended too.
+ * <p>Linux reports a failed write-back only once, and then treats the unwritten pages as clean. A later flush therefore
+ * succeeds without writing them. So does a flush that runs concurrently with the one that receives the error. This
+ * class therefore remembers the first failure, and lets a flush return only when the other running flushes of its file
+ * have ended too.
  */
 public final class FailStopDisk extends ForwardingDisk {
     private static final class Flush {
@@ -109,8 +110,8 @@ public final class FailStopDisk extends ForwardingDisk {
     }
 
     /**
-     * Waits for the running flushes of a file, because one of them may have received the error of the caller's flush.
-     * Flushes that begin later cannot have, and are not awaited.
+     * Waits for the running flushes of a file, because Linux may have reported an error in the caller's data to one of
+     * them instead. Flushes that begin later cannot receive that error, so they are not awaited.
      */
     private synchronized void awaitRunning(String file) throws IOException {
         try {

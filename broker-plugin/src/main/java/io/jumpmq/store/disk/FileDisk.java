@@ -21,8 +21,8 @@ public final class FileDisk implements Disk {
     private static final String UNFINISHED = ".tmp";
 
     /**
-     * The zeros that fill a new file are flushed in parts of this size, so that a flush for publisher confirms waits
-     * for one part at most, and not for the whole file.
+     * The zeros that fill a new file are flushed in parts of this size. A concurrent flush for publisher confirms then
+     * waits behind one part at most, and not behind the whole file.
      */
     private static final int ZEROS_PER_FLUSH = 4 * ZERO_BYTES;
 
@@ -130,7 +130,7 @@ public final class FileDisk implements Disk {
                 }
                 change(() -> Files.move(file, reused, StandardCopyOption.ATOMIC_MOVE));
             }
-            // After a crash, the old name must not lead to the new content.
+            // Flush the rename before the file is overwritten, or a crash could leave new content under the old name.
             change(() -> Directories.flushName(reused));
         } catch (IOException e) {
             throw FileFailure.of(file, "reused", e);
@@ -172,7 +172,7 @@ public final class FileDisk implements Disk {
         } catch (IOException e) {
             NotWrittenException told = new NotWrittenException(FileFailure.text(file, "written", e), e);
             try {
-                Files.deleteIfExists(unfinished); // Frees the space that other files may need.
+                Files.deleteIfExists(unfinished); // Do not let a partial file take up scarce space.
             } catch (IOException again) {
                 told.addSuppressed(again);
             }
@@ -180,7 +180,7 @@ public final class FileDisk implements Disk {
         }
         try {
             if (Files.isDirectory(file)) {
-                Files.move(file, free(name + DAMAGED_SUFFIX)); // Move aside a directory of this name.
+                Files.move(file, free(name + DAMAGED_SUFFIX)); // A directory is in the way.
             }
             if (!Directories.isPosix(file)) {
                 for (ChannelFile replaced : handles(file)) {
@@ -235,7 +235,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public long usableBytes() throws IOException {
-        long usable = directory.toFile().getUsableSpace(); // Not FileStore, which fails in a chroot.
+        long usable = directory.toFile().getUsableSpace(); // Files.getFileStore would fail in a chroot.
         if (usable == 0 && directory.toFile().getTotalSpace() == 0) { // java.io.File reports a failure as 0.
             throw new IOException("cannot read the free disk space of " + directory + ": check that it exists");
         }

@@ -18,8 +18,8 @@ public final class StoreLock implements Closeable {
     private static final String NAME = "lock";
 
     /**
-     * The directories that this process has locked. Opening and closing a lock file a second time would release its
-     * lock.
+     * The directories that this process has locked. They are tracked here because opening and closing the lock file a
+     * second time, to test the lock, would make the operating system release it.
      */
     private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A small file that stores three numbers and survives a torn write. It has two slots for them, each in its own sector.
- * A write overwrites the older slot, so one slot is always valid and a write needs no free disk space. Each write
- * stores greater numbers, in lexicographic order, so the greater slot is the current one. Calls may come from any
- * thread, one at a time.
+ * A write overwrites the older slot, so one slot is always valid and a write needs no free disk space. Callers must
+ * write ever greater triples, compared first number first, because the slot with the greater triple counts as the
+ * current one. Calls may come from any thread, one at a time.
  */
 public final class DualSlotFile {
     private static final long MAGIC = 0x4a554d504d51_4e32L; // "JUMPMQN2"

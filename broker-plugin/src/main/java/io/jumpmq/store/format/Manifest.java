@@ -5,12 +5,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Lists the valid files of a directory. A listed file that is missing means data loss, and an unlisted file is
- * obsolete.
+ * Records which numbered files of a store directory are in use, as a range of numbers. If a file in the range is
+ * missing, data was lost; a file outside the range is obsolete.
  *
  * @param first the number of the first file
  * @param last the number of the last file; less than {@code first} if there are no files
- * @param snapshotBytes the size of the catalog's snapshot; 0 in the message log
+ * @param snapshotBytes the size of the catalog's or the Raft log's snapshot; 0 in the message log
  */
 public record Manifest(long first, long last, long snapshotBytes) {
     public static final String NAME = "manifest";

@@ -32,7 +32,8 @@ public final class Records {
 
     /**
      * A message: {@code byte flags, long queue, long position, long expiresAt, int fate, [stamp], [short bucket],
-     * exchange, key, header, body}. The field {@code fate} is its {@link DeliveryState}.
+     * exchange, key, header, body}. The field {@code fate}, also called the state field, holds the message's {@link
+     * DeliveryState}.
      */
     public static final byte MESSAGE = 2;
 
@@ -63,8 +64,9 @@ public final class Records {
     public static final byte CHANGE = 10;
 
     /**
-     * A quarantined message: {@code byte flags, long queue, long position, long segment, long offset, int body size,
-     * [short bucket], bytes}. It holds the original location and the unreadable bytes.
+     * A quarantined message, that is, one whose record was unreadable: {@code byte flags, long queue, long position,
+     * long segment, long offset, int body size, [short bucket], bytes}. It holds the original location and the
+     * unreadable bytes.
      */
     public static final byte DAMAGED = 11;
 
@@ -120,10 +122,13 @@ public final class Records {
 
     public static final byte PERSISTENT = 1;
 
-    /** A flag of a damaged message: its bucket follows. */
+    /** A flag in a {@link #DAMAGED} record: the record includes the message's bucket. */
     private static final byte DAMAGED_BUCKETED = 2;
 
-    /** A flag of a damaged message: the record held a queue's internal state, and not a client's message. */
+    /**
+     * A flag in a {@link #DAMAGED} record: the unreadable record held a queue's internal state, and not a client's
+     * message.
+     */
     private static final byte DAMAGED_STATE = 4;
 
     /** A flag in a message's state field, in a bit that {@link DeliveryState} does not use: a stamp follows. */
@@ -150,7 +155,7 @@ public final class Records {
     /** The size of a damaged message's payload without the unreadable bytes. */
     private static final int DAMAGED_FIXED = 1 + 1 + 4 * Long.BYTES + Integer.BYTES;
 
-    /** The size of a table record's payload without the table. */
+    /** The size of a {@link #TABLE} record's payload without the assignment itself. */
     public static final int TABLE_FIXED = 1 + Long.BYTES;
 
     /** The most deletions in one record. */

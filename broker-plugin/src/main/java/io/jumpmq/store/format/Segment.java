@@ -26,7 +26,10 @@ public final class Segment {
     private long end = HEAD_BYTES;
     private long liveBytes;
 
-    /** The segment's summary, which lets a restart skip reading the segment. */
+    /**
+     * The summary that is being built for this segment: a short entry for each record. It is later saved in its own
+     * file, so that a restart can rebuild the index without reading the segment.
+     */
     public final Varints summary = new Varints();
 
     public Segment(long number, Disk.File file) throws IOException {

@@ -96,8 +96,8 @@ public final class SegmentScan {
     }
 
     /**
-     * After {@link #next} has failed: whether a later record shows that the log was flushed beyond this offset. If so,
-     * the invalid record is damage and not a torn write.
+     * After {@link #next} has failed: whether a later FLUSHED record shows that the invalid record had been flushed. If
+     * so, it was damaged afterwards, and is not a write that a crash interrupted.
      */
     public boolean isMoreKnownFlushed() throws IOException {
         long lost = offset;

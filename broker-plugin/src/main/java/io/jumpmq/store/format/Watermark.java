@@ -6,10 +6,11 @@ import java.nio.ByteBuffer;
 import java.util.Comparator;
 
 /**
- * How far a directory's files are flushed. It is written before any confirm, so an invalid record before the watermark
- * is damage and not a torn write. The watermark itself is not flushed, so after a power loss it may be too low.
+ * The point up to which a store directory's files are flushed; it has nothing to do with the memory watermark. It is
+ * written to its file before any confirm is sent, so an invalid record before this point is damage and not a torn
+ * write. That file itself is normally not flushed, so after a power loss the stored point may be too low.
  *
- * @param number the file's number
+ * @param number the number of the last file with flushed data
  * @param end the offset in that file; all earlier files are completely flushed
  */
 public record Watermark(long number, long end) implements Comparable<Watermark> {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * The latest assignment table (bucket to member) of each elastic queue, in memory and as a record in the log.
  *
  * <p>Losing a table cannot reorder messages, so nothing waits until one is written. On a full disk a table stays in
- * memory until there is space, and it does not keep a segment from being deleted.
+ * memory until there is space, and the segment with its old record may be deleted meanwhile.
  */
 public final class AssignmentTables {
     private final Map<Long, byte[]> tables = new HashMap<>();
@@ -88,7 +88,10 @@ public final class AssignmentTables {
         }
     }
 
-    /** Rewrites the tables whose records are in this segment or an earlier one. */
+    /**
+     * Copies the tables whose records are in this segment or an earlier one to the end of the log, so that those
+     * segments can be deleted.
+     */
     void carry(long lastSegment, SegmentWriter writer) throws IOException {
         written.forEach((queue, location) -> {
             if (location.segment.number <= lastSegment) {

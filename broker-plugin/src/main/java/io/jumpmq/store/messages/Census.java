@@ -30,7 +30,7 @@ interface Census {
     /** Counts persistent messages at consecutive positions that have no state, priority or bucket. */
     void addRun(long from, int count, long bodyBytes);
 
-    /** Counts a message that is not written yet. */
+    /** Counts a message that is still in memory because it has not been written yet. */
     default void add(Stored message) {
         add(
                 message.position(),
@@ -41,7 +41,10 @@ interface Census {
                 message.bucket());
     }
 
-    /** Collects what a queue needs when it starts. */
+    /**
+     * Collects what a queue needs to resume from its stored messages: their positions, buckets, and counts and sizes by
+     * priority.
+     */
     final class OfQueue implements Census {
         private final List<Died> dead = new ArrayList<>();
         private final Map<Integer, Sums> ready = new TreeMap<>();
@@ -106,7 +109,7 @@ interface Census {
         }
     }
 
-    /** Collects what is needed to compare this replica with another. */
+    /** Collects the {@link Inventory} by which this replica's messages are compared with another replica's. */
     final class OfReplica implements Census {
         private final Set<Long> unreadable;
         private final Roaring64NavigableMap live = new Roaring64NavigableMap();

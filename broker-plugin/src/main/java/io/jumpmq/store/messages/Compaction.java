@@ -10,10 +10,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reclaims disk space. Only the oldest segment is ever removed, so a deletion record never disappears before the
- * message that it deletes. When garbage exceeds live data, the oldest segment's live records are first copied to the
- * end of the log. The log therefore takes at most twice the live data plus two segments. Unreadable records are copied
- * unchanged.
+ * Reclaims the disk space of deleted messages. Only the oldest segment is ever removed, so a deletion record never
+ * disappears before the message that it deletes. If that segment still has live (undeleted) messages, it is removed
+ * only when the log holds more deleted than live data; its live records are then first copied to the end of the log.
+ * The log therefore takes at most twice the live data plus two segments. Unreadable records are copied unchanged.
  */
 final class Compaction {
     private static final int CARRY_BYTES = 1 << 20;
@@ -34,8 +34,8 @@ final class Compaction {
     private @Nullable SegmentScan carrying;
 
     /**
-     * The segments up to this number had no live records when the log ended at {@link #emptied}. They are kept until
-     * the log is flushed that far.
+     * The segments up to this number have no live records. They may be deleted once the log is flushed up to {@link
+     * #emptied}, which is where it ended when they were found to be empty.
      */
     private long emptyThrough;
 
@@ -71,7 +71,7 @@ final class Compaction {
             }
             carry(oldest);
         } else if (segments.diskBytes() <= 2 * rewritten) {
-            return null; // Copying the remaining records would use as much space as it frees.
+            return null; // Copying the assignment tables and replica progress would free nothing.
         }
         if (oldest.liveBytes() > 0 || !isFlushedAsEmpty(oldest)) {
             return null;
@@ -82,9 +82,9 @@ final class Compaction {
     }
 
     /**
-     * Whether a segment without live messages can be deleted safely. That requires a flush of the records that emptied
-     * it: copied and replaced messages, and range deletions. Any assignment tables and replica progress that the
-     * segment still holds are first copied to the end of the log, and must be flushed too.
+     * Whether a segment without live messages can be deleted safely. The records that emptied it must be flushed first:
+     * the newer copies of its messages, and range deletions. Any assignment tables and replica progress that the
+     * segment still holds are copied to the end of the log here, and must be flushed too.
      */
     private boolean isFlushedAsEmpty(Segment oldest) throws IOException {
         if (emptied == null || emptyThrough < oldest.number) {
@@ -184,7 +184,7 @@ final class Compaction {
             done &= quarantine(message.queue(), message.position());
         }
         if (done && to >= segment.end() && segment.liveBytes() > 0 && from > Segment.HEAD_BYTES) {
-            return quarantine(segment, Segment.HEAD_BYTES, to); // Covers any live message whose record the scan missed.
+            return quarantine(segment, Segment.HEAD_BYTES, to); // Also any live message that the scan missed.
         }
         return done;
     }

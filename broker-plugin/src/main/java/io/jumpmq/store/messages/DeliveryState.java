@@ -7,17 +7,21 @@ import io.jumpmq.broker.queue.stored.Priorities;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes a message's state in four bytes. The lower bits hold its {@linkplain Inventory#state delivery count and
- * dead-letter reason}, and one more bit says that a consumer has changed its annotations. The two highest bits, called
- * the mark, say whether a quorum queue treats its priority as high, so that startup need not read the message. The mark
- * is zero in requeue records, and in messages that earlier releases wrote.
+ * Encodes a stored message's state in four bytes. The lower bits hold its {@linkplain Inventory#state delivery count
+ * and dead-letter reason}, and one more bit says that a consumer has changed its annotations. The two highest bits are
+ * called the <i>mark</i>. They say whether a quorum queue treats the message's priority as normal or high, so that
+ * startup need not read the message to sort it. The mark is zero in the records of requeues, and in messages that
+ * earlier releases wrote.
  */
 public final class DeliveryState {
     static final int ANNOTATED = 1 << 29;
 
     private static final int URGENCY_SHIFT = 30;
 
-    /** The values of the mark. Both priority marks set the sign bit, which makes earlier releases ignore the state. */
+    /**
+     * The values of the mark. {@link #NORMAL} and {@link #HIGH} both set the sign bit, and earlier releases ignore a
+     * negative state.
+     */
     static final int UNMARKED = 0;
 
     /** The mark of a state record, which holds a queue's own state instead of a client's message. */

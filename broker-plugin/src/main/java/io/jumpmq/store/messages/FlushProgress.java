@@ -6,8 +6,8 @@ import io.jumpmq.store.messages.MessageSegments.Commit;
 import java.io.IOException;
 
 /**
- * Tracks how far the message log is flushed, and records that in the watermark file. The flushing thread updates it,
- * and the writing thread reads it.
+ * Tracks how far the message log is flushed, and records that offset on disk for recovery. The flushing thread updates
+ * it, and the writing thread reads it.
  */
 final class FlushProgress {
     private final DualSlotFile watermark;
@@ -27,7 +27,7 @@ final class FlushProgress {
             return;
         }
         watermark.write(commit.segment().number, commit.end());
-        // Set before the segment number, so that a concurrent reader never sees too high a position.
+        // Set first, or a reader could pair the new segment with the old offset.
         end = commit.end();
         segment = commit.segment().number;
     }

@@ -6,9 +6,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index entries for 1,024 consecutive positions of a queue. Only positions that were added have a slot in the
- * arrays, in ascending order, and a bitmap says which they are. A removed message leaves its slot empty until the block
- * is {@linkplain #pack packed}.
+ * The index entries for 1,024 consecutive positions of a queue. Each field of the entries is an array, and an entry's
+ * index in those arrays is its <i>slot</i>. Only positions that were added have a slot, in ascending order, and a
+ * bitmap says which they are. A removed message leaves its slot empty until the block is {@linkplain #pack packed}.
  */
 final class IndexBlock {
     static final int POSITIONS = 1024;
@@ -43,18 +43,18 @@ final class IndexBlock {
     private long[] places;
 
     /**
-     * The record sizes. Records are aligned, which leaves bits for the {@linkplain DeliveryState#mark mark} and two
-     * flags.
+     * The record sizes. They are multiples of eight, which leaves spare bits for the {@linkplain DeliveryState#mark
+     * priority mark} and two flags.
      */
     private int[] sizes;
 
-    /** The body sizes, with the flag {@link #BUCKETED}. */
+    /** The body sizes. One bit of each holds the flag {@link #BUCKETED}. */
     private int[] bodies;
 
-    /** Null while all priorities are 0. */
+    /** The priority of each message; null while all are 0. */
     private byte @Nullable [] priorities;
 
-    /** Null unless the queue is elastic. */
+    /** The bucket of each message; null unless the queue is elastic. */
     private char @Nullable [] buckets;
 
     private int slots;
@@ -115,7 +115,7 @@ final class IndexBlock {
     }
 
     private int slotsBefore(int at) {
-        if (slots == end) { // Every position has a slot.
+        if (slots == end) { // There are no gaps, so the bitmap need not be counted.
             return Math.min(at, end);
         }
         int word = at / Long.SIZE;
@@ -126,7 +126,7 @@ final class IndexBlock {
         return count;
     }
 
-    /** Returns a cleared slot for a position without a message. {@link #locate} must follow. */
+    /** Returns a cleared slot for a position that has no message. The caller must then fill it with {@link #locate}. */
     int add(long position) {
         int at = (int) (position - base);
         int slot = slotsBefore(at);

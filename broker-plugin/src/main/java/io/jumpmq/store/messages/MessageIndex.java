@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The locations of all queues' messages, and the live bytes that they occupy in each segment. */
+/**
+ * The in-memory index of the message log: where each queue's messages are stored, and how many bytes of each segment
+ * belong to live (undeleted) messages.
+ */
 public final class MessageIndex {
     /** How many bytes {@link #readPriorities} reads at a time. */
     private static final int READ_BYTES = 1 << 20;
@@ -95,8 +98,8 @@ public final class MessageIndex {
     }
 
     /**
-     * Adds a queue's written and unwritten messages to a census. If both exist at a position, only the unwritten one
-     * counts.
+     * Passes a queue's written and unwritten messages to a {@link Census}. If both exist at a position, only the
+     * unwritten one counts.
      */
     private void count(long queue, Map<Long, Stored> unwritten, Set<Long> unreadable, Census census) {
         TreeMap<Long, Stored> left = new TreeMap<>(unwritten);
@@ -136,8 +139,8 @@ public final class MessageIndex {
     }
 
     /**
-     * Records the priorities of messages that were read. An unreadable message keeps the priority that its {@linkplain
-     * DeliveryState#mark mark} implies.
+     * Records the priorities of messages that were read. An unreadable message keeps the approximate priority, normal
+     * or high, that its {@link DeliveryState} records.
      */
     public void prioritize(long queue, List<Stored> messages) {
         QueueIndex index = queues.get(queue);

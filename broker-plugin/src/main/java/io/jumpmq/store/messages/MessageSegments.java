@@ -92,7 +92,7 @@ public final class MessageSegments {
 
     private long toldFlushed;
 
-    @SuppressWarnings("NullAway.Init") // The fields that begin() sets are not used earlier.
+    @SuppressWarnings("NullAway.Init") // Some fields are set by begin(), before their first use.
     MessageSegments(Disk disk, Supply supply, long segmentBytes) {
         this.disk = disk;
         this.supply = supply;
@@ -138,7 +138,8 @@ public final class MessageSegments {
 
     /**
      * Prepares to append a message, and returns whether it fits into space that is already allocated. Pending deletions
-     * that recovery could mistakenly apply to the message are written first.
+     * that cover its position are written first: if they came after it in the log, recovery would delete the new
+     * message.
      */
     public boolean makeRoom(long queue, Stored message) throws IOException {
         if (notes.precede(queue, message.position())) {
@@ -197,8 +198,8 @@ public final class MessageSegments {
     }
 
     /**
-     * Deletes a queue's messages in a range of positions. The deletion reaches the disk in order with other range
-     * deletions and later messages.
+     * Deletes a queue's messages in a range of positions. The deletion is written after earlier range deletions, and
+     * before any message that is appended later.
      */
     public void deleteRange(long queue, long first, long last) {
         if (index.removeRange(queue, first, last)) {
@@ -277,8 +278,8 @@ public final class MessageSegments {
         Segment active = writer.active();
         long flushed = progress.endIn(active);
         long told = toldSegment == active.number ? toldFlushed : 0;
-        // Write a FLUSHED record if other data has been flushed since the last one, and if the record fits into the
-        // segment that it describes.
+        // A FLUSHED record tells recovery how far the log was flushed. Write one if other data has been flushed since
+        // the previous FLUSHED record, and if it fits into the segment that it describes.
         if (!writer.isStopped() && flushed > told + FLUSHED_SIZE && writer.fits(FLUSHED_SIZE)) {
             toldSegment = active.number;
             toldFlushed = flushed;

@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The locations of one queue's messages, by position. Each entry takes 16 bytes, and 2 more with a bucket.
  *
- * <p>The entries are kept in {@link IndexBlock}s, and an empty block is removed. A block that is only sparse, for
- * example because one member of an elastic queue has a backlog, is packed after a delay, which frees its unused slots.
- * A queue that is consumed in order empties its blocks before that, and so never pays for packing.
+ * <p>The entries are kept in {@link IndexBlock}s, and an empty block is removed. A block may instead keep a few entries
+ * for long, for example because one member of an elastic queue has a backlog. Such a sparse block is <i>packed</i>
+ * (shrunk to fit) after a delay. A queue that is consumed in order empties its blocks within that delay, and so never
+ * pays for packing.
  */
 public final class QueueIndex {
     /** The location of a message that does not exist. */
@@ -47,8 +48,8 @@ public final class QueueIndex {
     long seen = -1;
 
     /**
-     * Selects messages by their {@linkplain DeliveryState#mark mark}, their priority, and whether that priority was
-     * read from the header or only inferred from the mark.
+     * Selects messages by their {@linkplain DeliveryState#mark mark} (normal priority, high priority or state record),
+     * their priority, and whether that priority was read from the header or only inferred from the mark.
      */
     @FunctionalInterface
     interface Filter {
@@ -238,7 +239,8 @@ public final class QueueIndex {
     /**
      * Sets the state of a message that was just written.
      *
-     * @param isNew false if it replaces a message; it then keeps the old priority, by which its queue has sorted it
+     * @param isNew false if it replaces another message. The entry then keeps the old message's priority, because the
+     *     queue has already sorted it by that priority
      */
     void appended(Stored message, int fate, boolean isNew) {
         IndexBlock block = holding(message.position());
@@ -293,7 +295,7 @@ public final class QueueIndex {
     }
 
     /**
-     * Adds the queue's messages to a census, in order.
+     * Passes the queue's messages to a {@link Census}, in order.
      *
      * @param unwritten messages that take precedence over written ones at the same position; each is removed from the
      *     map as it is counted, so only those after the last written message remain

@@ -21,7 +21,10 @@ import org.slf4j.LoggerFactory;
 public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
 
-    /** A discarded file is kept for reuse while the log needs a new file at least this often. */
+    /**
+     * The file of a discarded segment is kept for reuse if the log last needed a new file within this time. Otherwise
+     * it is deleted.
+     */
     private static final long REUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** A prepared file. */
@@ -41,7 +44,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private long lastTaken;
     private volatile long takenNanos;
 
-    /** The newest discarded file, which the next file will reuse. Guarded by this. */
+    /** The name of the most recently discarded segment file, which is reused for the next segment. Guarded by this. */
     private @Nullable String discarded;
 
     private volatile boolean preparing;
@@ -164,7 +167,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             deleteDiscarded();
             usable = disk.usableBytes();
         }
-        if (usable < size) { // A failed attempt would briefly use up the remaining space.
+        if (usable < size) { // Do not try: that would briefly fill the disk.
             throw new NotWrittenException("messages/" + name, size, usable);
         }
         if (discarded != null) {
@@ -243,7 +246,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             }
             chores.execute(this::measure);
             if (noRoom && !preparing) {
-                prepareNext(segmentBytes); // Blocked publishers cause no write that would request it.
+                prepareNext(segmentBytes); // Publishers are blocked, so no write will trigger a retry.
             }
         }
     }

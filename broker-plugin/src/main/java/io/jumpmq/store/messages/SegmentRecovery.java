@@ -127,7 +127,7 @@ public final class SegmentRecovery {
         for (long number : LongStream.rangeClosed(first, last).toArray()) {
             String name = Segment.name(number);
             if (!names.contains(name)) {
-                // A missing last segment may never have been flushed.
+                // A missing last segment is no loss if nothing in it was known to be flushed.
                 if (number < last || number <= flushed.number()) {
                     long end = Math.max(toldEnd(number), flushed.endIn(number));
                     damage.found(name, 0, "the file is missing; it held data from offset 0 to " + end);
@@ -141,8 +141,8 @@ public final class SegmentRecovery {
     }
 
     /**
-     * Finds each segment's end in the first record of the next one. A last segment that was begun but never flushed is
-     * dropped.
+     * Finds where each segment's records end; the first record of the next segment states that offset. A last segment
+     * that was begun but never flushed is dropped.
      */
     private void findEnds() throws IOException {
         for (int i = found.size() - 1; i >= 0; i--) {
@@ -229,8 +229,8 @@ public final class SegmentRecovery {
         } catch (BufferUnderflowException e) {
             damage.found(name, 0, "invalid segment summary; it is safe to delete this file");
         }
-        // Reading the segment has rebuilt its summary in memory. Drop that copy, which would double the memory that a
-        // backlog needs.
+        // Filling the index has also rebuilt the summary in memory. Drop that copy, which would double the memory that
+        // a backlog needs.
         segment.summary.take();
         return true;
     }
@@ -290,9 +290,9 @@ public final class SegmentRecovery {
     }
 
     /**
-     * Makes the records after the watermark durable, in a last segment that is not damaged. They are written again,
-     * because a flush alone is not enough: after a failed flush, Linux keeps the unwritten pages in its cache as if
-     * they were clean.
+     * Makes the last segment's records durable beyond the offset that is known to be flushed. The segment must not be
+     * damaged. The records are written again, because a flush alone is not enough: after a failed flush, Linux keeps
+     * the unwritten pages in its cache as if they were clean.
      */
     public void flushTail() throws IOException {
         Segment last = found.get(found.size() - 1);
@@ -320,7 +320,10 @@ public final class SegmentRecovery {
         }
     }
 
-    /** Writes the manifest of a new log, or of one in format 1. */
+    /**
+     * Creates the manifest and the {@link Watermark} file for a new log, or for a log in format version 1, which had
+     * neither.
+     */
     public void adopt() throws IOException {
         if (isNew || isAdopted) {
             Watermark.NOTHING.create(disk);

@@ -59,8 +59,8 @@ public final class SegmentSummary {
     }
 
     /**
-     * Packs the bucket plus one into the bits above a 32-bit field, so that a message without a bucket needs no extra
-     * bytes.
+     * Combines a 32-bit field and a bucket into one number. The upper half holds the bucket plus one, so it is zero for
+     * a message without a bucket and adds no bytes to the variable-length encoding.
      */
     private static long withBucket(int field, int bucket) {
         return Integer.toUnsignedLong(field) | (bucket + 1L) << Integer.SIZE;

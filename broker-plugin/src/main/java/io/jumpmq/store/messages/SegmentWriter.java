@@ -20,8 +20,9 @@ final class SegmentWriter {
     private static final int RESERVED_SHARE = 16;
 
     /**
-     * One part in this many of a segment's reserve is kept for deletions of position ranges. Such a deletion must be
-     * written before the segments that it empties are deleted, or a crash could bring back only a part of the range.
+     * The fraction (1/n) of a segment's reserved space that only range deletions, as of a purge, may use. Such a
+     * deletion must be written before the segments that it empties are deleted, or a crash could bring back some of its
+     * messages without the others.
      */
     private static final int RANGE_SHARE = 4;
 
@@ -78,7 +79,7 @@ final class SegmentWriter {
         return active;
     }
 
-    /** Begins the shutdown, during which the few remaining records may use any free disk space. */
+    /** Marks the start of a shutdown. The few records that are still written may then use any free disk space. */
     void stop() {
         stopped = true;
     }
@@ -93,8 +94,8 @@ final class SegmentWriter {
     }
 
     /**
-     * Whether a record other than a message fits into space that is already allocated. Such a record must not depend on
-     * a new allocation.
+     * Whether a record other than a message, such as a deletion, fits into space that is already allocated: the current
+     * segment, or a file that is prepared for the next one.
      */
     boolean hasRoomForNote(int size) {
         return fits(size + reserved / RANGE_SHARE) || hasNextFile(size);
@@ -189,7 +190,8 @@ final class SegmentWriter {
     }
 
     /**
-     * Switches to a new segment. The old one is flushed first, because only the last segment may end within a record.
+     * Switches to a new segment. The old one is flushed first, because recovery accepts a partly written record only in
+     * the last segment.
      */
     private void roll(int needed) throws IOException {
         long number = active.number + 1;

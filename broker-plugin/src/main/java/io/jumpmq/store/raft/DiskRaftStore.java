@@ -54,7 +54,7 @@ public final class DiskRaftStore implements RaftStore {
     private final DualSlotFile watermark;
     private final RestoreMark restoreMark;
 
-    /** The current payload of each record type, such as the vote, whose newest record replaces all earlier ones. */
+    /** The newest payload of each record type for which only the newest record counts, such as the vote. */
     private final TreeMap<Byte, byte[]> latest;
 
     /** The entries after the snapshot. MicroRaft holds the same objects, so this map costs little memory. */
@@ -229,8 +229,8 @@ public final class DiskRaftStore implements RaftStore {
     }
 
     /**
-     * Grows the log and the spare file to this size, and returns false if the disk is full. The spare needs no more,
-     * because a snapshot is hardly larger than the entries that it replaces.
+     * Grows the log file and the {@link #spare} file to this size, and returns false if the disk is full. The spare
+     * file need not be larger than the log file, because a snapshot is hardly larger than the entries that it replaces.
      */
     private boolean makeRoom(long size) throws IOException {
         makeSpare();
@@ -247,7 +247,7 @@ public final class DiskRaftStore implements RaftStore {
             try {
                 spare = createSpare();
             } catch (NotWrittenException e) {
-                spare = null; // Retried before the next entry is added.
+                spare = null; // The disk is full; retried before the next entry is added.
             }
         }
     }
@@ -273,8 +273,9 @@ public final class DiskRaftStore implements RaftStore {
     }
 
     /**
-     * Durably replaces the record of one type, such as the vote. The {@link Watermark} file is flushed too, so that
-     * damage to the record cannot look like a torn write.
+     * Durably replaces the record of one type, such as the vote. The {@link Watermark} file, which holds the flushed
+     * offset, is flushed too. Otherwise recovery could mistake later damage to the record for a torn write, and
+     * silently drop it.
      */
     private void put(byte[] payload) throws IOException {
         run(() -> {
@@ -398,7 +399,7 @@ public final class DiskRaftStore implements RaftStore {
         snapshotIndex = first.getIndex();
         LogEntry replaced = entries.get(snapshotIndex);
         if (replaced != null && replaced.getTerm() != first.getTerm()) {
-            entries.clear(); // They conflict with the snapshot, and MicroRaft may not delete them before a crash.
+            entries.clear(); // The entries conflict with the snapshot, and a crash could precede MicroRaft's deletion.
         }
         entries.headMap(snapshotIndex, true).clear();
         RaftLogFile before = log;

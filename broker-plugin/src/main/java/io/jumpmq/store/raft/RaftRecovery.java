@@ -31,7 +31,7 @@ public final class RaftRecovery {
     public static final class Found {
         long generation;
 
-        /** The current payload of each record type, such as the vote, whose newest record replaces all earlier ones. */
+        /** The newest payload of each record type for which only the newest record counts, such as the vote. */
         final TreeMap<Byte, byte[]> latest = new TreeMap<>();
 
         /** The snapshot's log index; 0 if there is no snapshot. */

@@ -49,10 +49,10 @@ final class CatalogReplay {
     }
 
     /**
-     * Recreates lost virtual hosts and queues, and an administrator if there is none. It also retries the refused
-     * changes.
+     * Creates replacements for lost virtual hosts and queues, and the user guest if no administrator is left. It also
+     * retries the changes that could not be applied.
      *
-     * @param unknown the ids of queues that no change has declared
+     * @param unknown the ids of queues that have messages, but that no change has declared
      * @return the changes that this method added
      */
     List<Change> restore(List<Long> unknown) {

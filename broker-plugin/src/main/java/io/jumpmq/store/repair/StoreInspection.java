@@ -279,8 +279,8 @@ public final class StoreInspection implements AutoCloseable {
         /**
          * Passes a file's records to the reader.
          *
-         * @param summed the segment, if recovery has read only its summary file; null if recovery has read the file
-         *     itself and already reported its damage
+         * @param summed the file's segment, if recovery has read only its summary file, so that any damage must be
+         *     reported here; null if recovery has read the file itself and already reported its damage
          */
         private void walk(String directory, String name, long number, long end, @Nullable Segment summed)
                 throws IOException {

@@ -127,7 +127,7 @@ final class StoreRepair {
         NavigableMap<Long, Segment> segments = new TreeMap<>();
         found.messages().log().segments().all().forEach(segment -> segments.put(segment.number, segment));
         if (!segments.isEmpty() && !damaged.contains(Segment.name(segments.lastKey()))) {
-            found.messages().flushTail(); // The new watermark will declare this data flushed.
+            found.messages().flushTail(); // The repair will record this data as flushed.
         }
         Set<Long> missing = new HashSet<>();
         damaged.stream()
@@ -192,7 +192,10 @@ final class StoreRepair {
         } while (scan.skip());
     }
 
-    /** Overwrites a segment's first record with the previous segment's new end. The record's size does not change. */
+    /**
+     * Overwrites a segment's first record, which says where the previous segment ends, after that segment was
+     * rewritten. The record's size does not change.
+     */
     private void moveStart(Segment segment, byte[] start) throws IOException {
         segment.file.write(Records.encode(List.of(start), segment.number, Segment.HEAD_BYTES), Segment.HEAD_BYTES);
         segment.file.flush();
@@ -271,7 +274,8 @@ final class StoreRepair {
     }
 
     /**
-     * Reassigns a placement to the node's new identity. For a queue that was being moved, the node keeps its own copy.
+     * Reassigns a queue's placement to the node's new identity. A move of the queue between nodes is cancelled; if the
+     * queue was moving away from this node, it stays here.
      */
     private static Change atHome(Change.QueuePlaced placed, @Nullable NodeId before) {
         QueueMove move = placed.move();

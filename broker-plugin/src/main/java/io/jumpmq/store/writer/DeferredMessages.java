@@ -26,9 +26,7 @@ final class DeferredMessages {
     /** An action to run once all earlier entries of the list are flushed. */
     record Barrier(Runnable action) implements Step {}
 
-    /**
-     * How far replicas have caught up with their leaders. It is saved once all earlier entries of the list are written.
-     */
+    /** The catch-up progress of local replicas, which is saved once all earlier entries of the list are written. */
     record Reached(Map<QueueLog, Progress> progress) implements Step {}
 
     /** A message that waits for disk space. */
@@ -40,8 +38,8 @@ final class DeferredMessages {
         final int footprint;
 
         /**
-         * Null if the message has left its queue. Its publisher then gets the confirm when the earlier messages are
-         * durable.
+         * The message; null if it was deleted while it waited. It is then not written, and its publisher gets the
+         * confirm when the earlier messages are durable.
          */
         @Nullable Stored message;
 

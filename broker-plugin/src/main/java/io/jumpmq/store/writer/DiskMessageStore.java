@@ -31,9 +31,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node's messages on disk. The event loops submit operations in batches, and the store's threads process them. {@link
- * StoreWriter} owns the segments and writes. Under load, {@link StoreFlusher} flushes all that was written with one
- * call and then notifies the queues. {@link ReadThreads} run the tasks of {@link LogReader}, and {@link SegmentFiles}
- * prepares the next file. The threads wait for each other only when the disk is full.
+ * StoreWriter} owns the segments and writes to them. Under load, {@link StoreFlusher} flushes everything written so far
+ * with one fsync, and then notifies the queues. {@link ReadThreads} read messages back for {@link LogReader}, and
+ * {@link SegmentFiles} prepares the next segment's file. The threads wait for each other only when the disk is full.
  */
 public final class DiskMessageStore implements MessageStore {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");

@@ -77,9 +77,9 @@ record LogReader(
     }
 
     /**
-     * Summarises a queue's stored messages for the receiver, so that the queue can start. Messages whose priorities are
-     * needed but unknown are read first, from this position on. They are read in parts, so that other queues are not
-     * delayed.
+     * Summarises a queue's stored messages for the receiver, so that the queue can start. If the queue orders by
+     * priority and the index lacks some priorities, those messages are read first, starting at {@code from}. They are
+     * read in batches, so that other queues are not delayed.
      */
     Runnable recover(QueueLog log, QueueSettings settings, long from, Receiver<Recovered> receiver) {
         List<Slot> unknown = segments.index().withoutPriority(log.queue, settings, from);

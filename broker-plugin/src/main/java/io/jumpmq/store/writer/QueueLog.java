@@ -16,8 +16,8 @@ import io.jumpmq.store.messages.DeliveryState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One queue's view of the message log. It adds each operation to the loop's batch, which goes to the writing thread at
- * the end of the turn.
+ * One queue's view of the node's shared message log. Each operation is added to the event loop's {@link WriteBatch},
+ * which goes to the store's writing thread at the end of the turn.
  */
 final class QueueLog implements ReplicaLog {
     final long queue;
@@ -26,8 +26,8 @@ final class QueueLog implements ReplicaLog {
     final LogReader reader;
 
     /**
-     * The position up to which the current {@link WriteRound} makes this queue durable; -1 for no change. Only the
-     * writing thread uses it.
+     * The position up to which this queue's messages will be durable once the current {@link WriteRound} is flushed; -1
+     * if the round adds none. Only the writing thread uses it.
      */
     long durableTo = -1;
 

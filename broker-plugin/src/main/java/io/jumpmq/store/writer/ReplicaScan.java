@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
  * it. Runs on the writing thread.
  */
 final class ReplicaScan {
-    /** The delay before the first scan, which is short enough for a node that is restarted daily. */
+    /**
+     * The delay before the first scan. It is much less than a day, so that a node that is restarted daily is scanned
+     * too.
+     */
     private static final long FIRST_AFTER_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private static final long PERIOD_NANOS = TimeUnit.DAYS.toNanos(1);

@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flushes written data and notifies those who wait for it. The writing thread passes on its work in rounds (see {@link
- * WriteRound}). Under load the flusher runs on its own thread, and covers all waiting rounds with one flush. With a
- * flush interval it flushes periodically instead, and confirms do not wait for it.
+ * Flushes written data and notifies the queues that wait for it. The writing thread passes on its work in rounds (see
+ * {@link WriteRound}). Under load the flusher runs on its own thread, and covers all waiting rounds with one flush. If
+ * a flush interval is configured, it flushes periodically instead, and confirms are sent without waiting for a flush.
  */
 final class StoreFlusher {
     /** The writing thread flushes a round smaller than this itself, if it is otherwise idle. */

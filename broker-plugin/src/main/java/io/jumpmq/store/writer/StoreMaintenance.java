@@ -67,7 +67,7 @@ final class StoreMaintenance {
         MessageSegments segments = context.segments();
         SegmentFiles files = context.files();
         long now = context.nanoTime().getAsLong();
-        scan.run(now); // The scan must not meet the unwritten copies that compaction appends.
+        scan.run(now); // Scan before compacting: the scan cannot read copies that are not written yet.
         Segment sealed = segments.segments().nextSealed();
         while (sealed != null) {
             Segment segment = sealed;

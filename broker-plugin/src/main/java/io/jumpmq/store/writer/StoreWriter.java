@@ -28,16 +28,19 @@ final class StoreWriter {
     /** The most bytes in one round, so that reads and flushes, which start after a round, are not delayed for long. */
     private static final long ROUND_BYTES = 4 << 20;
 
-    /** The pause to collect more work. A flush costs as much for one message as for a hundred. */
+    /**
+     * How long the thread pauses to collect more work before a flush. A flush costs as much for one message as for a
+     * hundred.
+     */
     private static final long COALESCING_NANOS = TimeUnit.MICROSECONDS.toNanos(400);
 
-    /** A round that serves more operations than this is worth its own flush. */
+    /** A round with more operations than this is flushed without pausing for more work. */
     private static final long FULL_BATCH = 1_000;
 
     /**
-     * How long a record may stay unwritten if no client waits for it. Such records are deletions, paged-out messages, a
-     * follower's messages and the record of the flushed offset. Most of them are flushed earlier, together with a
-     * message that needs a confirm.
+     * How long a record may stay unwritten if no client waits for it. Such records are deletions, messages that are
+     * paged out of memory, a follower replica's messages, and the record of the flushed offset. Most are written and
+     * flushed sooner, together with a message that needs a confirm.
      */
     private static final long LAZY_MILLIS = 10;
 
@@ -46,7 +49,7 @@ final class StoreWriter {
     /** Once this many bytes are pending, they are written and flushed even if nothing waits for them. */
     private static final long LAZY_BYTES = 256 << 10;
 
-    /** Writes that no client waits for, such as those of deletions, are flushed after this many at the latest. */
+    /** Data that no client waits for, such as deletions, is flushed after at most this many writes. */
     private static final int WRITES_PER_LAZY_FLUSH = 10;
 
     private final WriterContext context;

@@ -13,7 +13,8 @@ final class WriteBatcher {
     private @Nullable WriteBatch work;
 
     /**
-     * The next batch is sized like the last one, because a large array would cost more than a turn's few messages do.
+     * The initial capacity of the next batch, which is the size of the last one. A fixed large capacity would be wasted
+     * on turns with few messages.
      */
     private int expected = 1;
 

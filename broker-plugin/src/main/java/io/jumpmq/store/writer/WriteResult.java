@@ -7,9 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one {@link WriteRound}, which tells the flusher what to flush and whom to notify.
+ * The result of one {@link WriteRound}, which tells the {@link StoreFlusher} what to flush and whom to notify.
  *
- * @param commit null if nothing was written to the message log
+ * @param commit the end of the data written to the message log; null if nothing was written
  * @param journal whether the catalog's journal was written to
  * @param logs the queues that had persistent messages in the round
  * @param durableTo for each of those queues, the position up to which the round makes it durable

@@ -200,8 +200,8 @@ final class WriteRound {
     }
 
     /**
-     * Applies a deletion, a state change or replica progress. Deletions overtake deferred messages, because they free
-     * space on a full disk.
+     * Applies a deletion, a state change or replica progress. Deletions do not wait behind messages that a full disk
+     * has deferred, because they free space.
      */
     private void change(byte kind, QueueLog log, long one, long two) {
         switch (kind) {

@@ -56,7 +56,10 @@ final class ManagementBindings {
         node.change(bind, ManagementAnswer.BAD_REQUEST, answer, outcome -> answer.done());
     }
 
-    /** Removes the binding with this location, if it exists. */
+    /**
+     * Removes a binding if it exists. {@code location} is the path segment that identifies it, such as {@code
+     * src=e;dstq=q;key=k;args=}.
+     */
     void unbind(String location, ManagementAnswer answer) {
         Map<String, String> parts = new HashMap<>();
         for (String part : location.split(";", -1)) {

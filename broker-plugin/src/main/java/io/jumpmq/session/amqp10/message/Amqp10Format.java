@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
 public final class Amqp10Format implements MessageFormat {
     public static final Amqp10Format INSTANCE = new Amqp10Format();
 
-    /** The most bytes that the header and message-annotations sections add to their names and values. */
+    /**
+     * The most bytes that the header and message-annotations sections need beyond the annotations' names and values.
+     */
     private static final int FRAME = 128;
 
     /** Stands for a missing body type or a missing position. */
@@ -75,7 +77,7 @@ public final class Amqp10Format implements MessageFormat {
             durable = fields.truth();
             priority = fields.unsigned(0xff);
             timeToLive = fields.unsigned(TimeToLive.MAX);
-            fields.truth(); // The broker sets first-acquirer and delivery-count itself.
+            fields.truth(); // Skip first-acquirer and delivery-count, which the broker sets itself.
             fields.unsigned(Long.MAX_VALUE);
             fields.end();
             sections.next();

@@ -98,8 +98,8 @@ public final class Amqp10Header extends MessageHeader {
     }
 
     /**
-     * The durable flag that consumers see. It is the value that the publisher sent, so it may be false for a persistent
-     * message.
+     * The durable flag that consumers see. It is false if the publisher omitted the field, although such a message is
+     * stored as persistent.
      */
     private boolean durable() {
         return persistent() && !hasAnnotation(encoded(), BrokerAnnotations.DURABLE_OMITTED);
@@ -156,8 +156,9 @@ public final class Amqp10Header extends MessageHeader {
     }
 
     /**
-     * Distributes headers over annotations and application properties. It omits lists and maps that would become
-     * application properties, which must not hold them, and headers whose names are reserved as annotations.
+     * Converts AMQP 0-9-1 headers: those that begin with {@code x-} become annotations, and the others application
+     * properties. It omits annotations whose names the broker reserves, and lists and maps that would become
+     * application properties, which must not hold them.
      */
     private static void add(FieldTable headers, List<Death> deaths, MapSection annotations, MapSection application) {
         if (!deaths.isEmpty()) {
@@ -256,8 +257,9 @@ public final class Amqp10Header extends MessageHeader {
     }
 
     /**
-     * Whether an application property must not become a header, because the broker would act on it. That is so for
-     * x-death, and for CC and BCC if the message has the annotation x-cc, because routing then reads those headers.
+     * Whether an application property must not become a header, because the broker would act on a header of that name.
+     * That holds for x-death. It holds for CC and BCC if the message has the annotation x-cc, because only then does
+     * routing read those headers.
      */
     private boolean isReserved(String name) {
         return name.equals(DEATHS_HEADER) || (mayHaveCopies() && ROUTING_HEADERS.contains(name));

@@ -21,8 +21,8 @@ public final class BrokerAnnotations {
     static final String ROUTING_KEY = "x-routing-key";
 
     /**
-     * The annotations that count how often a message has returned to its quorum queue: this is the name in RabbitMQ
-     * 4.3, and the next is that in 4.2.
+     * The two annotations that tell a consumer how often a message has returned to its quorum queue: {@code
+     * x-acquired-count}, as in RabbitMQ 4.3, and {@code x-delivery-count}, as in 4.2.
      */
     static final String ACQUIRED_COUNT = "x-acquired-count";
 
@@ -31,7 +31,7 @@ public final class BrokerAnnotations {
     /**
      * Marks a stored message whose publisher omitted the durable field: it is persistent, but is delivered as not
      * durable. Consumers never see this annotation. It is not a flag of {@link Amqp10Header}, because nodes of earlier
-     * releases would misread a new flag, whereas they ignore annotations with this prefix.
+     * releases would misread a new flag, whereas they ignore annotations that begin with {@code x-basic-}.
      */
     public static final String DURABLE_OMITTED = "x-basic-durable-omitted";
 

@@ -32,7 +32,7 @@ public record PropertiesSection(
         @Nullable String contentEncoding,
         @Nullable Long creationTime,
         @Nullable String groupId) {
-    /** The address prefix for a reply-to, which other protocols give as a plain queue name. */
+    /** The prefix that turns an AMQP 0-9-1 reply-to, which is a plain queue name, into an AMQP 1.0 address. */
     static final String QUEUES = "/queues/";
 
     /** The number of fields up to and including group-id. */

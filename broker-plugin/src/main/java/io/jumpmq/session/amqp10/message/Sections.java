@@ -23,7 +23,7 @@ public final class Sections {
     public static final int VALUE = 0x77;
     static final int FOOTER = 0x78;
 
-    /** The section code after the last section. */
+    /** What {@link #section} returns once all sections have been read. */
     private static final int END = -1;
 
     /** The symbolic descriptors of the sections, in order from {@link #HEADER}. */

@@ -53,7 +53,7 @@ public final class Ids {
         }
         try {
             UUID uuid = UUID.fromString(text.substring(URN.length()));
-            return text.equals(URN + uuid) ? uuid : null; // Must convert back to the same text.
+            return text.equals(URN + uuid) ? uuid : null; // Accept only the canonical spelling.
         } catch (IllegalArgumentException e) {
             return null;
         }
