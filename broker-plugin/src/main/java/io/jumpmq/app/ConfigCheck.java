@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds everything in a configuration that would stop a start, with the code that a start uses. It opens no port and
- * writes no file. Like a start, that code logs its warnings.
+ * Finds everything in a configuration that would keep a node from starting, by running the same code as a real start.
+ * It opens no port and writes no file. Warnings go to the log, as they do at startup.
  */
 final class ConfigCheck {
     /** The secret that the check uses if the secret file does not exist yet. */
@@ -127,7 +127,10 @@ final class ConfigCheck {
         }
     }
 
-    /** Imports the definitions into a broker in memory that has no listener, since only a catalog can validate them. */
+    /**
+     * Loads the plugins and imports the definitions into a temporary in-memory broker without listeners, because
+     * definitions can be validated only by applying them.
+     */
     private void checkPluginsAndDefinitions() {
         JumpMq.Builder trial = ServerCommand.newBroker(settings).port(-1).threads(1);
         List<Path> files = DefinitionFiles.of(settings);

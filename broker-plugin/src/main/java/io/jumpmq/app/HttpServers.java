@@ -70,8 +70,8 @@ final class HttpServers implements AutoCloseable {
         if (local == null) {
             return management.listen(listener.address(), https);
         }
-        // Write the local login file before listening. Otherwise a command that is waiting for the port could connect
-        // before it can read the secret, and be refused.
+        // Write the files for LocalAccess before listening. Otherwise a local CLI command that is waiting for the port
+        // could connect before it can read the login secret, and be refused.
         local.publish(listener);
         int port = management.listen(listener.address(), https);
         local.publish(listener.at(port));
@@ -89,7 +89,8 @@ final class HttpServers implements AutoCloseable {
     }
 
     /**
-     * Switches the servers to a stopped broker.
+     * Keeps the servers running after an operator has stopped the broker, so that it can be started again through the
+     * API.
      *
      * @param dormant a stand-in for the stopped node, which knows only its users
      */

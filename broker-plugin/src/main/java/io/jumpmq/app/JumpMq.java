@@ -90,7 +90,10 @@ public final class JumpMq implements AutoCloseable {
     private @Nullable HttpServers servers;
     private volatile @Nullable RunningBroker broker;
 
-    /** Whether the broker had data or peers when an operator last stopped it. */
+    /**
+     * Whether the broker had data or cluster peers when an operator last stopped it. A request to join a cluster is
+     * checked against this.
+     */
     private @Nullable Holdings heldWhenStopped;
 
     private boolean closed;
@@ -404,7 +407,9 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** Lets commands on this machine use the HTTP API without a user. */
+        /**
+         * Lets CLI commands on this machine use the HTTP API without a user name and password; see {@link LocalAccess}.
+         */
         Builder localLogin(LocalLoginFiles files) {
             localLogin = files;
             return this;
@@ -422,8 +427,8 @@ public final class JumpMq implements AutoCloseable {
         }
 
         /**
-         * Sets the cluster's name at this start. Otherwise the stored name stays, and a new cluster has the node's
-         * name.
+         * Sets the cluster's name, which is applied when the broker starts. Without this, the stored name stays, and a
+         * new cluster is named after its first node.
          */
         public Builder clusterName(String name) {
             clusterName = name;
@@ -482,13 +487,16 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** Aborts a start that still waits for other nodes when this future completes. */
+        /**
+         * Sets a future that cancels the start: if it completes while the start still waits for other nodes, the start
+         * fails.
+         */
         Builder giveUpUpon(CompletableFuture<?> stop) {
             givenUp = stop;
             return this;
         }
 
-        /** Sets the clock that starts with the broker, for tests. */
+        /** Sets the supplier of the broker's clock, so that a test can control time. */
         Builder clock(Supplier<SteadyClock> newClock) {
             clock = newClock;
             return this;
@@ -505,8 +513,9 @@ public final class JumpMq implements AutoCloseable {
         }
 
         /**
-         * The commands that create a new broker's default virtual host and users, unless its definitions have their
-         * own. A default user beside the users of the definitions would be a security hole.
+         * The commands that create a new broker's default virtual host and users, unless its imported definitions have
+         * their own. An operator who imports users does not expect guest too, and its well-known password would be a
+         * security hole.
          */
         List<Command> firstCommands() {
             Set<String> brought = new HashSet<>();

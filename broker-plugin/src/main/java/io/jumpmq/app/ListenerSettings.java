@@ -61,7 +61,10 @@ record ListenerSettings(Settings settings, @Nullable String host) {
         return wanted;
     }
 
-    /** The configured addresses. Named listeners replace the default one, unless that is set explicitly too. */
+    /**
+     * The addresses of one kind of listener. Listeners with their own names in the settings ({@code more}) replace the
+     * default one ({@code first}), unless that is set explicitly too.
+     */
     private List<Address> addresses(Option<String> none, Option<Address> first, Option<Address> more) {
         if (settings.find(none).isPresent()) {
             return List.of();

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets commands on this machine use the HTTP API without a user (a {@link LocalLogin}). It creates a secret at each
- * start, and writes files from which commands read that secret and the loopback port that accepts it.
+ * Lets CLI commands on this machine use the HTTP API without a user name and password (a {@link LocalLogin}). At each
+ * start it creates a secret and opens a loopback port that accepts it. It writes both to files that the commands read.
  */
 final class LocalAccess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.management");
@@ -26,7 +26,7 @@ final class LocalAccess implements AutoCloseable {
     private final LocalLogin login;
     private final Set<Path> published = new HashSet<>();
 
-    @SuppressWarnings("AddressSelection") // A fixed address works whichever IP version a command's JVM prefers.
+    @SuppressWarnings("AddressSelection") // A fixed address works whether a command's JVM prefers IPv4 or IPv6.
     LocalAccess(ManagementServer server, String prefix, LocalLoginFiles files) throws IOException {
         byte[] random = new byte[SECRET_BYTES];
         new SecureRandom().nextBytes(random);
@@ -36,7 +36,10 @@ final class LocalAccess implements AutoCloseable {
         this.login = new LocalLogin(ProcessHandle.current().pid(), port, prefix, secret);
     }
 
-    /** Writes the login files for a management listener, unless they exist already or its port is not chosen yet. */
+    /**
+     * Writes the login files for a management listener, unless this object has written them already or the listener's
+     * port is not chosen yet.
+     */
     void publish(Listener listener) {
         if (listener.address().getPort() == 0) {
             return;

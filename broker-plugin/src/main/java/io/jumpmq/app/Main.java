@@ -27,8 +27,8 @@ public final class Main {
     }
 
     /**
-     * Shortens the DNS cache, because nodes can return at new addresses and the JVM would keep an old one for 30 s. The
-     * JVM reads these properties once, at its first lookup.
+     * Shortens the JVM's DNS cache time, because a restarted node may have a new address, and the JVM would keep the
+     * old one for 30 s. Call it early: the JVM reads these properties only at its first lookup.
      */
     private static void shortenDnsCache() {
         Security.setProperty("networkaddress.cache.ttl", "1");
@@ -36,8 +36,8 @@ public final class Main {
     }
 
     /**
-     * The commands that {@link JumpMqCommand} does not add itself, in the order of the help. They are lambdas, because
-     * a method reference would load its class at once.
+     * The commands that {@link JumpMqCommand} does not add itself, in the order of the help. The suppliers are lambdas,
+     * because a method reference would load each command's class at once and slow down every start.
      */
     static Map<String, Supplier<?>> commands(Console console) {
         Map<String, Supplier<?>> commands = new LinkedHashMap<>();

@@ -15,14 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Returns to the operating system the memory that is left over from the start or from a burst. The heap shrinks only
- * after a collection of the whole heap, which a quiet node never needs, and the C library keeps what the JIT compilers
- * have freed. This class checks the heap periodically, and starts such a collection during a <i>lull</i> (a period with
- * few collections) or a <i>standstill</i> (almost no allocation between two checks). A collection that would pause the
- * node is skipped while much of the heap is in use.
+ * Returns to the operating system the memory that is left over from startup or from a burst of load. The JVM does not
+ * do that by itself: its heap shrinks only after a garbage collection of the whole heap, which a quiet node never
+ * needs, and the C library keeps the memory that the JIT compilers have freed. This class checks the heap periodically,
+ * and starts such a collection during a <i>lull</i> (a period with few collections) or a <i>standstill</i> (almost no
+ * allocation between two checks). A collection that would pause the node is skipped while much of the heap is in use.
  *
- * <p>G1 lets garbage fill half of its large initial heap before it marks the old generation. This class therefore also
- * starts a concurrent collection, under any load, whenever the old generation has doubled.
+ * <p>The G1 collector lets garbage fill half of its large initial heap before it collects the old generation. This
+ * class therefore also starts a concurrent collection, under any load, whenever the old generation has doubled.
  */
 final class MemoryRelease {
     private static final long LOOK_MILLIS = 500;
@@ -31,8 +31,8 @@ final class MemoryRelease {
     static final int LOOKS_PER_PERIOD = 20;
 
     /**
-     * A period is a lull if it has at most one collection, or at most the peak divided by this. The peak is the highest
-     * number of collections in a period since the heap last shrank.
+     * Defines a lull: a period whose number of garbage collections is at most one, or at most the peak divided by this
+     * number. The peak is the highest number of collections in any period since the heap last shrank.
      */
     private static final long LULL = 8;
 
@@ -52,14 +52,21 @@ final class MemoryRelease {
     private static final long PROMOTED_BYTES = 48 << 20;
 
     /**
-     * The time between checks during a compaction. G1 notices a new interval for periodic collections within a second.
+     * The time between heap checks during {@link #compact}. It exceeds one second, because G1 may take that long to
+     * notice that periodic collections were enabled.
      */
     private static final long COMPACTION_LOOK_MILLIS = 1_500;
 
-    /** The least change in the old generation's size that counts as compaction or as new load. */
+    /**
+     * The least change in the old generation's size that {@link #compact} takes seriously: a decrease as progress, and
+     * an increase as new load.
+     */
     private static final long NOTABLE_BYTES = 2 << 20;
 
-    /** G1 reports its usage in whole regions, so a node counts as idle only after this many checks at a standstill. */
+    /**
+     * A node counts as idle only after this many consecutive checks at a standstill. One is not enough, because G1
+     * reports its usage in whole regions, so slow allocation may not show.
+     */
     static final int IDLE_LOOKS = 6;
 
     /** The node is at a standstill if it allocates less than this between two checks. */
@@ -121,9 +128,9 @@ final class MemoryRelease {
     }
 
     /**
-     * Creates the policy for a garbage collector.
+     * Creates the logic that decides when to collect.
      *
-     * @param isConcurrent whether the node keeps running during an explicit collection
+     * @param isConcurrent whether the JVM's collector lets the node keep running during an explicit collection
      */
     MemoryRelease(boolean isConcurrent) {
         this.isConcurrent = isConcurrent;
@@ -160,7 +167,7 @@ final class MemoryRelease {
                     trimNativeHeap();
                     settled(Heap.now(heldBytes));
                     if (!isCompact) {
-                        settledOldBytes = 0; // Causes another attempt when the node is idle.
+                        settledOldBytes = 0; // So that it is tried again when the node is idle.
                     }
                 } else if (hasDoubled(heap)) {
                     // Collect without shrinking. The node may be busy, so a smaller heap would grow again at once, and
@@ -192,8 +199,8 @@ final class MemoryRelease {
 
     /**
      * Compacts G1's old generation. A concurrent collection frees only the regions without live objects. G1 compacts
-     * the others in its next short pauses, which an idle node never has, so this enables periodic collections for as
-     * long as they free memory. Returns false if the old generation has grown instead.
+     * the others during later young collections, which an idle node never has, so this method enables periodic
+     * collections for as long as they free memory. Returns false if the old generation has grown instead.
      */
     private static boolean compact(LongSupplier heldBytes) throws InterruptedException {
         String interval = option(PERIODIC_MILLIS);
@@ -237,8 +244,9 @@ final class MemoryRelease {
     }
 
     /**
-     * Whether it is time to shrink the heap. It is in three cases: in a lull after the heap has grown, at the first
-     * standstill after a backlog has drained, and when the node is idle after G1's old generation has grown a lot.
+     * Whether it is time to shrink the heap. That needs a standstill or a long lull, and one of three reasons: the heap
+     * has grown and a lull has followed, a backlog has drained, or the node is idle and G1's old generation has grown a
+     * lot.
      */
     boolean isDue(Heap heap) {
         countLulls(heap.collections);

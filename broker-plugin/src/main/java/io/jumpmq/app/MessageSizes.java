@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How the heap limits {@code max_message_size}. A message may take a seventh of the heap: it is copied while it is
- * received, converted or sent to another node, and when it is read from disk it must fit into the memory that is set
- * aside for deliveries.
+ * Limits {@code max_message_size} to a seventh of the heap. A message needs several times its size: it is copied while
+ * it is received, converted or sent to another node. When it is read from disk, it must also fit into the memory that
+ * is set aside for deliveries.
  */
 final class MessageSizes {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
@@ -18,10 +18,10 @@ final class MessageSizes {
     private MessageSizes() {}
 
     /**
-     * How many bytes one connection must be able to buffer for the largest message. That includes the message's
-     * headers, which count towards a transaction's size too.
+     * How many bytes one connection must be able to buffer for the largest message. It allows extra space for the
+     * message's headers, because they count towards the memory of a transaction.
      *
-     * @param connectionMemoryBytes by default an eighth of the heap
+     * @param connectionMemoryBytes the memory for all connections' unread output; by default an eighth of the heap
      */
     static long bufferBytes(long configuredBytes, long connectionMemoryBytes) {
         return Math.min(configuredBytes + MIB, largestBytes(Math.min(connectionMemoryBytes, Long.MAX_VALUE / 8) * 8));

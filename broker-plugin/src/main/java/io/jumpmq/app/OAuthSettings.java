@@ -139,7 +139,9 @@ final class OAuthSettings {
     }
 
     /**
-     * The endpoint that serves the signing keys. With static keys, an issuer that is not a URL is only a name to check.
+     * The endpoint that serves the signing keys: the configured URL, or else the one discovered from the issuer. If
+     * static keys are configured and the issuer is not a URL, there is no endpoint; the issuer is then only checked
+     * against tokens.
      */
     private static Optional<KeyEndpoint> endpoint(Settings own) {
         return own.find(OAuthOptions.KEYS_URI)

@@ -41,8 +41,8 @@ final class RunningBroker implements AutoCloseable {
     private static final long STOP_MILLIS = 5_000;
 
     /**
-     * How many successive hops between event loops a shutdown waits for: enough for a delivery to reach a closing
-     * channel and return to its queue.
+     * How many times in succession a shutdown lets the event loops pass messages to each other before it goes on. That
+     * is enough for a delivery to reach a closing channel and return to its queue.
      */
     private static final int STOP_HOPS = 3;
 
@@ -176,7 +176,7 @@ final class RunningBroker implements AutoCloseable {
             node.broker().queues().interruptClients(true);
             shovels.setPaused(true);
             server.pause(reason + "; connect to another node");
-            // Logged last, since the log may be on a stalled disk.
+            // Log last, because writing the log may hang on a stalled disk.
             LOG.info("Closing and refusing client connections: {}", reason);
         }
 

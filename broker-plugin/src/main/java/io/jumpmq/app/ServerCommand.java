@@ -98,7 +98,7 @@ final class ServerCommand implements Callable<Integer> {
      * Runs a broker until a signal or an operator stops it, and returns the exit code.
      *
      * @param host the address for all listeners; null if each has its own
-     * @param role turns the builder into that of a router, or leaves it unchanged
+     * @param role adjusts the builder; {@code jumpmq router} uses it to make the broker a router
      */
     @SuppressWarnings("SystemOut") // Scripts wait for the banner.
     static int serve(Supplier<Settings> sources, @Nullable String host, UnaryOperator<JumpMq.Builder> role) {
@@ -135,13 +135,16 @@ final class ServerCommand implements Callable<Integer> {
         // land between them.
         System.out.print("JumpMQ is ready: " + String.join(", ", listening) + " ("
                 + (System.nanoTime() - started) / 1_000_000 + " ms)" + System.lineSeparator());
-        LOG.info("Server startup complete"); // Testcontainers and scripts wait for this line of RabbitMQ's.
+        LOG.info("Server startup complete"); // Testcontainers and scripts wait for this RabbitMQ log line.
         Systemd.notifyReady();
         MemoryRelease.start(broker::heldBytes);
         return process.serve(broker);
     }
 
-    /** Logs an uncaught exception, and exits the process on an {@link Error}. Pools replace their dead threads. */
+    /**
+     * Logs an uncaught exception, and exits the process on an {@link Error}. After other exceptions the process
+     * continues, because thread pools replace their dead threads.
+     */
     private static void onDeath(Thread thread, Throwable failure) {
         if (failure instanceof Error) {
             giveUp(failure);
@@ -201,7 +204,8 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     /**
-     * A builder with only what definitions can refer to: the default virtual host, the default user and the plugins.
+     * A builder with only the settings that imported definitions can depend on: the default virtual host, the default
+     * user and the plugins.
      */
     static JumpMq.Builder newBroker(Settings settings) {
         JumpMq.Builder builder = JumpMq.builder()
@@ -308,7 +312,7 @@ final class ServerCommand implements Callable<Integer> {
         return diskFree(share);
     }
 
-    /** Converts a share of the machine's memory to bytes. */
+    /** Converts a relative free disk space limit, which is a multiple of the machine's memory, to bytes. */
     static long diskFree(double share) {
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         return (long) (system.getTotalMemorySize() * share);

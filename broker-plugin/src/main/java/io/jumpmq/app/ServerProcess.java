@@ -28,7 +28,7 @@ final class ServerProcess {
         HangupSignal.handle(this::reload);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // A reload logs its failures.
+    @SuppressWarnings("FutureReturnValueIgnored") // A failed reload logs its own error.
     private void reload() {
         LOG.info("Received SIGHUP: reloading TLS certificates, if any are configured");
         start.thenAccept(JumpMq::reloadCertificates);

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a node out of service while it cannot serve its clients. It has its own thread, because a stalled disk blocks
- * the store's threads and the catalog's loop.
+ * Takes a node out of service while it cannot serve its clients, because its disk has stalled or it is cut off from its
+ * cluster. It has its own thread, because a stalled disk blocks the store's threads and the catalog's loop.
  */
 final class Watchdog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
@@ -83,9 +83,10 @@ final class Watchdog implements AutoCloseable {
     }
 
     /**
-     * Whether a channel has unacknowledged deliveries and consumes from a replicated queue that is elastic or has a
-     * single active consumer. The consumers of a classic queue do not count: they are cancelled anyway when this node
-     * loses its link to the queue's node.
+     * Whether a channel may be processing messages that must go to one consumer at a time, and that the cluster may
+     * give to another consumer while this node is cut off. That is so if the channel has unacknowledged deliveries, and
+     * consumes from a replicated queue that is elastic or has a single active consumer. The consumers of a classic
+     * queue do not count: they are cancelled anyway when this node loses its link to the queue's node.
      */
     private static boolean holdsKeys(ChannelInfo channel) {
         return channel.unacknowledged() > 0

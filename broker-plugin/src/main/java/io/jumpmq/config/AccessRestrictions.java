@@ -8,8 +8,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Checks RabbitMQ's settings that restrict access and that JumpMQ cannot enforce. Other unsupported settings get a
- * warning. Ignoring one of these would admit clients that the operator meant to keep out, so it stops the start.
+ * Refuses to start with a RabbitMQ setting that restricts access and that JumpMQ cannot enforce, because ignoring it
+ * would admit clients that the operator meant to keep out. Other unsupported settings only get a warning.
  */
 final class AccessRestrictions {
     private static final String UNCONFIGURED = "the OAuth 2 backend needs " + OAuthOptions.ID.key();

@@ -142,8 +142,9 @@ public final class ClusterOptions {
             file("cacertfile", "The CA certificates used to verify other nodes, in PEM format.");
 
     /**
-     * The TLS settings of the links. They accept a chain that ends at an intermediate CA by default: a cluster's own CA
-     * is often one, and listing its root would admit all of that root's certificates.
+     * The TLS settings of the links between nodes. By default they accept a certificate chain that ends at an
+     * intermediate CA. A cluster's own CA is often an intermediate one, and trusting its root instead would admit every
+     * certificate under that root.
      */
     public static final TlsTuning TLS = TlsTuning.under("cluster.ssl_options", true);
 

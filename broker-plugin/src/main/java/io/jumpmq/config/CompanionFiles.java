@@ -11,7 +11,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The files that RabbitMQ keeps beside rabbitmq.conf. They are read after all .conf files, which they override. */
+/**
+ * Reads the files that RabbitMQ keeps beside rabbitmq.conf. advanced.config is applied after all .conf files, and
+ * overrides them. rabbitmq.config and rabbitmq-env.conf are not applied; their settings are only reported.
+ */
 final class CompanionFiles {
     static final String ADVANCED_VARIABLE = "RABBITMQ_ADVANCED_CONFIG_FILE";
 

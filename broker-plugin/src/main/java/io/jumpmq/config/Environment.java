@@ -34,7 +34,10 @@ final class Environment {
             "JUMPMQ_USERNAME",
             "JUMPMQ_VERSION");
 
-    /** The variables that Kubernetes and Docker links inject into every container for a service with such a name. */
+    /**
+     * The variables that Kubernetes and Docker links inject into every container if a service is named, for example,
+     * jumpmq or rabbitmq. They look like settings, but are not.
+     */
     private static final Pattern INJECTED_NAME =
             Pattern.compile(".*_SERVICE_HOST|.*_SERVICE_PORT(_.*)?|.*_PORT_\\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?");
 
@@ -123,7 +126,8 @@ final class Environment {
     private void rabbitmq(String name, String value) {
         Option<?> option = rabbitMqSetting(name);
         if (option != null) {
-            // As in RabbitMQ, an empty variable counts as unset. But an empty password must not fall back to guest's.
+            // As in RabbitMQ, an empty variable counts as unset. The default user, password and virtual host are
+            // exceptions, so that an empty password does not silently become "guest".
             if (!value.isEmpty() || Options.SECRETS.contains(option)) {
                 settings.set(name, option.key(), value);
             }

@@ -14,7 +14,10 @@ import java.util.stream.Collectors;
  * property lists become dotted keys, and other lists become numbered keys.
  */
 final class ErlangParameter {
-    /** Patterns for the start of APPLICATION.PARAMETER, with their replacements. All are applied, in this order. */
+    /**
+     * The rules that turn APPLICATION.PARAMETER into a key of rabbitmq.conf: a pattern for its start, and the
+     * replacement. All are applied, in this order.
+     */
     private static final List<Map.Entry<String, String>> RENAMED = List.of(
             entry("rabbit\\.", ""),
             entry("rabbitmq_auth_backend_(\\w+)", "auth_$1"),
@@ -35,7 +38,7 @@ final class ErlangParameter {
             entry("log\\.file\\.file", "log.file"),
             entry("log\\.file\\.(date|size|count|compress)", "log.file.rotation.$1"));
 
-    /** The names of Erlang modules in rabbitmq.conf. */
+    /** Maps the names of Erlang modules to the words that rabbitmq.conf uses for them. */
     private static final Map<Term, Term> MODULES = Map.of(
             Term.of("rabbit_definitions_import_local_filesystem"), Term.of("local_filesystem"),
             Term.of("rabbit_classic_queue"), Term.of("classic"),
@@ -139,7 +142,10 @@ final class ErlangParameter {
         }
     }
 
-    /** Translates a list of names into one flag each. The default name is switched off unless it is listed. */
+    /**
+     * Translates a list of names into one entry {@code KEY.NAME = true} for each. The name that is on by default,
+     * {@code byDefault}, is set to false unless it is listed.
+     */
     private void names(String key, String byDefault, Term list) {
         replaced.add(key);
         values.put(key + "." + byDefault, FALSE);

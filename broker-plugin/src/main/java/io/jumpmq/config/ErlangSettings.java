@@ -68,8 +68,8 @@ final class ErlangSettings {
     }
 
     /**
-     * Reports the settings of a rabbitmq.config, if it exists, without applying them. RabbitMQ reads either that file
-     * or rabbitmq.conf.
+     * Reports the settings of a rabbitmq.config, if it exists, without applying them. RabbitMQ too reads only one of
+     * rabbitmq.config and rabbitmq.conf.
      */
     void skipFile(Path file) {
         String why = "this file is not read; rename it to advanced.config, or remove it";

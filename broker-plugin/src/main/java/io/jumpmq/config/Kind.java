@@ -42,8 +42,8 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
     }
 
     /**
-     * A limit. Configuration files use very large numbers to mean "unlimited", so a larger number counts as the
-     * maximum.
+     * A whole number that serves as a limit. A value above {@code max} is lowered to it instead of being refused,
+     * because configuration files use very large numbers to mean "unlimited".
      */
     static Kind<Integer> bound(int min, int max) {
         return new Kind<>(

@@ -29,7 +29,10 @@ final class Problems {
         notes.add(text);
     }
 
-    /** Records an unsupported setting whose effect the operator will miss. */
+    /**
+     * Records a setting that JumpMQ does not support, and whose absence changes the broker's behaviour. It becomes a
+     * warning.
+     */
     void missed(String where, String why) {
         missed.computeIfAbsent(why, unused -> new ArrayList<>()).add(where);
     }

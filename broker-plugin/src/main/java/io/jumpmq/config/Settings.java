@@ -120,8 +120,7 @@ public final class Settings {
             } catch (IllegalArgumentException e) {
                 String shown = Options.PASSWORDS.contains(option) ? "" : " = " + TextFile.visible(text);
                 String problem = (where.equals(key) ? key : where + ": " + key) + shown + ": " + e.getMessage();
-                // RabbitMQ accepts an invalid value for loopback_users and then restricts no user, so it is only a
-                // warning here.
+                // RabbitMQ starts with an invalid value for loopback_users, so here too it causes only a warning.
                 if (option.equals(Options.LOOPBACK_USERS)) {
                     problems.warning(problem + "; the line is ignored");
                 } else {
@@ -169,8 +168,8 @@ public final class Settings {
         }
 
         /**
-         * Builds the valid settings, so that they can be checked for further problems. {@link Settings#errors} lists
-         * the invalid ones.
+         * Builds the settings from the valid values, without throwing, so that the caller can check them for further
+         * problems. {@link Settings#errors} lists the invalid values.
          */
         public Settings buildLeniently() {
             companions.read("");

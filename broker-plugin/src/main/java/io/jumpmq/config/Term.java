@@ -48,12 +48,12 @@ record Term(Shape shape, @Nullable String text, List<Term> items) {
         return isTuple() && items.size() == 2 && items.get(0).text != null;
     }
 
-    /** Valid only for a {@linkplain #isProperty property}. */
+    /** The name in <code>{name, Value}</code>. Call it only if {@link #isProperty} is true. */
     String name() {
         return String.valueOf(items.get(0).text);
     }
 
-    /** Valid only for a {@linkplain #isProperty property}. */
+    /** The value in <code>{name, Value}</code>. Call it only if {@link #isProperty} is true. */
     Term value() {
         return items.get(1);
     }

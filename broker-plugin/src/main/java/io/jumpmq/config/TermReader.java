@@ -8,7 +8,10 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses Erlang terms. A syntax error is an {@link IllegalArgumentException} that gives the place but not the text. */
+/**
+ * Parses Erlang terms. A syntax error is an {@link IllegalArgumentException} that gives its location, but does not
+ * quote the input, which may hold passwords.
+ */
 final class TermReader {
     private static final int MAX_DEPTH = 32;
 

@@ -240,7 +240,9 @@ public final class DiskStore {
         recorder.begin(catalog);
         segments.delete(found.deletedQueues(catalog));
         Commit begun = segments.write();
-        if (begun != null) { // Flush before any delivery. Otherwise the log could still end with the last clean shutdown after a crash.
+        // Flush before any delivery. Otherwise, after a crash, the log could still end with the previous shutdown's
+        // record, and the crash would look like a clean shutdown.
+        if (begun != null) {
             begun.flush();
             segments.flushed(begun);
         }

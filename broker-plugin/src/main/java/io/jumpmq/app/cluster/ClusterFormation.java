@@ -16,13 +16,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forms a cluster for a new node. It looks up the other nodes until this node may found a cluster, or one of them
- * admits it. It runs on the thread that starts the node.
+ * Makes a new node found or join a cluster. It repeats peer discovery until this node may found a cluster, or another
+ * node admits it to an existing one. It runs on the thread that starts the node.
  */
 final class ClusterFormation {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
-    /** Without an expected size, a lookup counts as complete once it has not changed for this long. */
+    /**
+     * If no expected cluster size is configured, the list of discovered nodes counts as complete once it has not
+     * changed for this long.
+     */
     static final long SETTLE_MILLIS = 10_000;
 
     private static final long PAUSE_MILLIS = 500;
@@ -54,8 +57,8 @@ final class ClusterFormation {
 
     /**
      * Decides whether this node founds the cluster. It asks the other nodes until one has a cluster, or enough have
-     * answered that they have none. Even the first node must ask, because it may have lost its disk, and a node that
-     * does not answer may have a cluster.
+     * answered that they have none. Even the designated founder must ask: it may have lost its disk after founding a
+     * cluster, and a node that does not answer may be in that cluster.
      */
     boolean isToFound() throws IOException {
         Discovery discovery = settings.discovery();

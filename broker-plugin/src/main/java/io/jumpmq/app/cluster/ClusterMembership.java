@@ -60,7 +60,7 @@ public final class ClusterMembership implements Membership {
     private static final long RELEASE_MILLIS = 3_000;
 
     /**
-     * How long {@code ctl drain} waits for the next leader transfer to finish. A stopping node waits {@link
+     * How long {@code ctl drain} waits for each further leader transfer to finish. A stopping node waits {@link
      * #RELEASE_MILLIS} instead.
      */
     private static final long DRAIN_MILLIS = 10_000;
@@ -80,7 +80,10 @@ public final class ClusterMembership implements Membership {
     private final CompletableFuture<@Nullable Void> caughtUp = new CompletableFuture<>();
     private volatile boolean closed;
 
-    /** Serves the routers. It is null while the node starts, and if there is no secret to protect gossip with. */
+    /**
+     * Serves the cluster's routers. It is null while the node starts, and if there is no cluster secret, which gossip
+     * with routers requires.
+     */
     private volatile @Nullable RouterHost routers;
 
     /**
@@ -292,7 +295,8 @@ public final class ClusterMembership implements Membership {
 
     /**
      * Removes the transient objects, such as exclusive queues, that earlier incarnations of this node have left in the
-     * catalog. The command goes through the catalog's log, so the node has caught up once it completes.
+     * catalog. The removal is appended to the catalog's Raft log, so its completion also shows that this node has
+     * caught up with that log.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The waiting thread receives the outcome.
     private void release(Broker broker, long patienceMillis) throws IOException {
@@ -357,7 +361,10 @@ public final class ClusterMembership implements Membership {
         links.close();
     }
 
-    /** Hands the quorum queues and the catalog that this drained node leads to other nodes, and waits for that. */
+    /**
+     * Transfers the leadership of this node's quorum queues, and of the catalog, to other nodes, and waits for that.
+     * Called when the node enters maintenance mode.
+     */
     @Override
     public void handOver() {
         handOver(DRAIN_MILLIS);

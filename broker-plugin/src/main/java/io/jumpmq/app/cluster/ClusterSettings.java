@@ -134,7 +134,10 @@ public record ClusterSettings(
                         tags));
     }
 
-    /** Returns null, and adds the problem, if this part of the settings is refused. */
+    /**
+     * Reads one part of the settings. If that part is invalid, adds its error message to {@code problems} and returns
+     * null.
+     */
     private static <T> @Nullable T attempt(List<String> problems, Supplier<T> part) {
         try {
             return part.get();

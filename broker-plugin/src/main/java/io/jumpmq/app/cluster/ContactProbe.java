@@ -23,9 +23,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects to other nodes before this one changes its data, so that a wrong address, secret, certificate or version
- * costs nothing. It has its own links and a random identity, because the broker may be stopped or belong to another
- * cluster.
+ * Makes a trial connection to other nodes before this node changes its data, so that a wrong address, secret,
+ * certificate or version is found while nothing is lost yet. It uses its own links and a random node identity, because
+ * the broker may be stopped or belong to another cluster.
  */
 public final class ContactProbe implements LaneHandler {
     /** The catalog version of release 0.2.0. */

@@ -14,7 +14,10 @@ public interface Discovery {
      * @param answersNeeded how many of the others must first answer that they have no cluster
      */
     record Seeds(List<InetSocketAddress> others, boolean isFirst, int answersNeeded) {
-        /** Seeds with which founding a cluster needs answers from a majority of all nodes, this one included. */
+        /**
+         * Creates a result that lets this node found a cluster only once a majority of all nodes, this one included,
+         * are known to have none.
+         */
         static Seeds byMajority(List<InetSocketAddress> others, boolean isFirst) {
             return new Seeds(others, isFirst, (others.size() + 1) / 2);
         }
@@ -23,7 +26,7 @@ public interface Discovery {
     /** Looks up the other nodes. It may block on DNS, so do not call it on an event loop. */
     Seeds lookUp();
 
-    /** Whether any lookup can make this node the one that founds the cluster. */
+    /** Whether this node can ever be the one that founds the cluster. If not, it can only join one. */
     boolean mayFound();
 
     /** Whether nodes appear and disappear between lookups, so that a lookup may be incomplete. */

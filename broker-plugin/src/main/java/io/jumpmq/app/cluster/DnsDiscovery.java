@@ -45,8 +45,8 @@ record DnsDiscovery(String name, InetSocketAddress listen, String ownName, Resol
     }
 
     /**
-     * Returns this node's IP address if its host name has no domain, because other pods cannot resolve such a name. It
-     * prefers the address that the discovery name lists.
+     * Returns this node's IP address if its host name has no domain, because other hosts, such as Kubernetes pods,
+     * cannot resolve such a name. It prefers an address to which the discovery's DNS name resolves.
      */
     @Override
     public Optional<String> ownHost() {

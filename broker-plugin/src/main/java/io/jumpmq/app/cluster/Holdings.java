@@ -6,7 +6,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.node.NodeId;
 
 /**
- * What a node would give up by joining a cluster.
+ * Whether a node has anything to lose by joining a cluster, which discards its present state.
  *
  * @param hasData whether it has more than the one user and the one empty virtual host of a new node
  * @param hasPeers whether it is a member of a cluster with other nodes

@@ -52,7 +52,7 @@ public interface Membership extends AutoCloseable {
      */
     default void setDiskStalled(boolean isStalled) {}
 
-    /** Hands whatever this node leads to other nodes. */
+    /** Transfers the leadership of this node's queues, and of the catalog, to other nodes. */
     default void handOver() {}
 
     @Override

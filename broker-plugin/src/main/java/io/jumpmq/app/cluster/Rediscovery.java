@@ -8,9 +8,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Repeats discovery for a member, and exchanges addresses with the nodes that it finds. That finds members that have
- * moved, and makes the links log a warning if one of the nodes belongs to another cluster. It has its own thread,
- * because DNS may block.
+ * Repeats peer discovery on a node that is already a cluster member, and exchanges addresses with the nodes that it
+ * finds. That finds members whose address has changed. It also causes a warning in the log if a discovered node belongs
+ * to another cluster. It has its own thread, because DNS may block.
  */
 final class Rediscovery implements AutoCloseable {
     private static final long ROUND_MILLIS = 2_000;

@@ -113,7 +113,7 @@ public final class RouterMembership implements Membership {
     public void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
             throws IOException {
         broker.attach(router);
-        queues.serve(broker, name); // Needed for direct reply-to messages to this router's clients.
+        queues.serve(broker, name); // So that direct replies reach this router's clients.
         join(report);
         CompletableFuture<?> following = router.follow(connections, broker.clusterLoad(), queues);
         report.at(() -> "loading the catalog (" + router.lastFailure() + ")");

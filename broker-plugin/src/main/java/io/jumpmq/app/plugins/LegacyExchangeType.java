@@ -68,8 +68,8 @@ final class LegacyExchangeType implements ExchangeType {
     }
 
     /**
-     * The single object that represents a destination while it is bound, since legacy routers compare destinations by
-     * identity.
+     * The single object that represents a destination while it is bound, because a legacy exchange type compares
+     * destinations by identity.
      */
     private static final class Target implements Destination {
         final io.jumpmq.plugin.Destination destination;
@@ -122,8 +122,8 @@ final class LegacyExchangeType implements ExchangeType {
         }
 
         /**
-         * Removes a binding. If the router accepts only one binding per destination and the newest is removed, it is
-         * given the next newest, which the catalog still has.
+         * Removes a binding. Some legacy exchange types keep only the newest binding to each destination. If that one
+         * is removed, such a type is given the next newest, which still exists in the catalog.
          */
         @Override
         public void unbind(Binding binding) {

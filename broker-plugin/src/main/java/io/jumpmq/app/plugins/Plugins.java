@@ -54,8 +54,8 @@ public final class Plugins implements AutoCloseable {
             }
         }
         for (ExchangeType type : LegacyExchangeType.onClassPath()) {
-            // A jar that is built for several JumpMQ releases offers its type through both the legacy and the current
-            // interface.
+            // The name may be taken already: a jar that is built for several JumpMQ releases offers its type through
+            // both the legacy and the current interface.
             if (broughtBy.putIfAbsent(type.name(), "the class path") == null) {
                 types.add(type);
             }
@@ -63,8 +63,8 @@ public final class Plugins implements AutoCloseable {
     }
 
     /**
-     * Loads all jars of a directory, in the order of their names. All must be usable, because a start without one would
-     * leave its exchanges waiting for their plugin.
+     * Loads all jars of a directory, in the order of their names. One unusable jar fails the start, because the
+     * exchanges of its types could not route.
      *
      * @param directory null if there are no plugins
      * @throws IllegalArgumentException with one line for each problem
@@ -108,9 +108,9 @@ public final class Plugins implements AutoCloseable {
     }
 
     /**
-     * Whether other users cannot change a jar through this path, which is the jar or its directory. Kubernetes makes
-     * volumes world-writable and then mounts them read-only. Such a mount may be writable elsewhere, so the jar's owner
-     * is checked too.
+     * Checks that other users cannot change a jar through {@code path}, which is the jar or its directory, and records
+     * a problem if they can. A world-writable path is accepted on a read-only mount, which is how Kubernetes provides
+     * volumes. The volume may be writable elsewhere, so the jar must then have a trusted owner.
      */
     private boolean isGuarded(Path path, Path jar) throws IOException {
         PosixFileAttributeView view = Files.getFileAttributeView(path, PosixFileAttributeView.class);

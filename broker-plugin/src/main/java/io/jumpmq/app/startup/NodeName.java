@@ -24,9 +24,9 @@ public final class NodeName {
     }
 
     /**
-     * The node name for this machine in {@code cluster_formation.classic_config.nodes}, if that list is in use, has
-     * exactly one such entry, and no name is set. RabbitMQ's files list {@code rabbit@HOST} and rely on that being the
-     * default name.
+     * Takes this node's name from {@code cluster_formation.classic_config.nodes}. That happens only if no name is set,
+     * the list is in use, and exactly one entry names this machine. Files written for RabbitMQ list {@code
+     * rabbit@HOST}, and rely on that being each node's default name.
      */
     public static Optional<String> listed(Settings settings, String machine) {
         if (settings.isSet(Options.NODE_NAME)

@@ -22,7 +22,7 @@ final class ConsumerProperties {
 
     static int priority(Sender link) {
         Object priority = get(link, "rabbitmq:priority");
-        return priority instanceof Number number ? (int) number.doubleValue() : 0; // A value beyond the range of an int is clamped by the cast.
+        return priority instanceof Number number ? (int) number.doubleValue() : 0; // The cast clamps it.
     }
 
     static OptionalLong timeoutMillis(Sender link, QueueRecord queue) {

@@ -404,7 +404,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     public void explain(AmqpException failure) {
         engine.flush();
         engine.connection().setCondition(Conditions.of(failure));
-        engine.setCondition(engine.connection().getCondition()); // Otherwise Proton would send pending deliveries first.
+        engine.setCondition(engine.connection().getCondition()); // Or Proton would send pending deliveries first.
         sayClose();
     }
 

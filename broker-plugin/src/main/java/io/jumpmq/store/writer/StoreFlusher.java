@@ -65,8 +65,8 @@ final class StoreFlusher {
     }
 
     /**
-     * Whether the writing thread should pause briefly to collect more work, because little data waits for the next
-     * flush.
+     * Whether a short pause of the writing thread may pay off, by letting one flush cover more messages. It may if
+     * there is no flush interval and little data waits to be flushed.
      */
     boolean coalesces() {
         return every.isZero() && unflushedBytes.get() < LITTLE_BYTES;

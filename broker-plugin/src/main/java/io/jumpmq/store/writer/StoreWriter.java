@@ -34,7 +34,7 @@ final class StoreWriter {
      */
     private static final long COALESCING_NANOS = TimeUnit.MICROSECONDS.toNanos(400);
 
-    /** A round with more operations than this is flushed without pausing for more work. */
+    /** The number of operations per round above which pausing for more work gains nothing. */
     private static final long FULL_BATCH = 1_000;
 
     /**
@@ -224,8 +224,8 @@ final class StoreWriter {
         if (isLazy && context.nanoTime().getAsLong() - lazySince < TimeUnit.MILLISECONDS.toNanos(LAZY_MILLIS)) {
             return Next.WAIT;
         }
-        // The last flushed offset is recorded when the thread is idle, so that a later start can distinguish damage
-        // from a torn write.
+        // Once the thread is idle, write and flush everything. That includes the record of the last flushed offset, by
+        // which a later start can distinguish damage from a torn write.
         isAllWritten = lazyRounds == 0;
         pass(isAllWritten);
         maintenance.run();
