@@ -91,8 +91,8 @@ public final class JumpMqCommand {
     }
 
     /**
-     * Builds the command tree for these arguments. If they name one of {@code more}, it creates only that command, so
-     * that a server does not keep the classes of all commands in memory.
+     * Builds the command tree for these arguments. If the first one names a command in {@code more}, only that command
+     * is created, so that a long-running broker does not keep the classes of all other commands in memory.
      */
     private static CommandLine commandLineFor(Console console, Map<String, Supplier<?>> more, String[] arguments) {
         Supplier<?> named = arguments.length == 0 ? null : more.get(arguments[0]);

@@ -57,8 +57,8 @@ final class PluginsCommand {
     }
 
     /**
-     * Lists the plugins. The filters for explicitly and implicitly enabled plugins select all, because every installed
-     * plugin is enabled.
+     * Lists the plugins. The options {@code -E} and {@code -e} filter nothing out, because every installed plugin is
+     * enabled.
      */
     @Command(name = "list", description = "Lists plugins.", mixinStandardHelpOptions = true)
     @SuppressWarnings("UnusedVariable") // Scripts pass options that have no effect here but must be accepted.

@@ -47,7 +47,8 @@ public final class JumpMqExtension implements BeforeAllCallback, ParameterResolv
 
     /**
      * The broker of the running test class, for code that cannot take a parameter, such as Spring's {@code
-     * DynamicPropertySource}. A call before the class has begun starts its broker early.
+     * DynamicPropertySource}. If it is called before the test class has started, it starts the broker that the class
+     * will get.
      */
     public synchronized JumpMq broker() {
         return (current == null ? start() : current).broker;

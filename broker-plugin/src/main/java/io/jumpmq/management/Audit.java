@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The audit log {@code jumpmq.audit}: one line for each request of a logged-in user that could change something, with
- * its outcome. Refused requests are logged too. From a request's body, it logs only the values that are known not to be
- * secret.
+ * The audit log {@code jumpmq.audit}. It has one line, with the outcome, for each authenticated request that could
+ * change something. Refused requests are logged too. Of a request's body, only the values that are known not to be
+ * secret are logged.
  */
 final class Audit {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.audit");
@@ -80,7 +80,7 @@ final class Audit {
         }
     }
 
-    /** Drops the entry of a request whose route turns out to be read-only. */
+    /** Drops the entry of a request that changes nothing despite its HTTP method, such as a query sent by POST. */
     static void forget(HttpServerExchange exchange) {
         exchange.removeAttachment(KEY);
     }

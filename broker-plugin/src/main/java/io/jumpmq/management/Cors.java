@@ -25,7 +25,8 @@ public record Cors(Set<String> origins, int maxAgeSeconds) {
     private static final String ANY = "*";
 
     /**
-     * The CORS header names. They have their own class so that a broker without HTTP listeners runs without Undertow.
+     * The CORS header names. Their type belongs to Undertow, so they are in a class of their own: a broker without HTTP
+     * listeners can then use {@link Cors} without loading Undertow.
      */
     private static final class Names {
         static final HttpString ALLOW_ORIGIN = new HttpString("Access-Control-Allow-Origin");

@@ -33,8 +33,9 @@ final class Logins {
     private static final Set<String> TAGS = Set.of(User.ADMINISTRATOR, "management", "monitoring", "policymaker");
 
     /**
-     * Attached to requests that arrive at the local login port, through which commands on this machine work without a
-     * user. Its value is the only bearer token that the port accepts.
+     * Attached to requests that arrive at the local login port: a loopback port at which JumpMQ's command line on this
+     * machine authenticates with a secret instead of a user name. The value is that secret, the only bearer token that
+     * the port accepts.
      */
     static final AttachmentKey<String> SECRET = AttachmentKey.create(String.class);
 

@@ -166,9 +166,9 @@ public final class ManagementServer implements AutoCloseable {
     }
 
     /**
-     * Switches to the few routes of a stopped broker, such as the one that starts it again.
+     * Switches to the few routes that a stopped broker serves, such as the one that starts it again.
      *
-     * @param node a stand-in for the stopped node, which knows only its users
+     * @param node a placeholder for the stopped node, which has its users so that requests can still be authenticated
      */
     public void pause(Node node, Authenticator authenticator) {
         Broker stopping = site.node.broker();
@@ -219,7 +219,10 @@ public final class ManagementServer implements AutoCloseable {
         return HttpThreads.port(started);
     }
 
-    /** Listens at an address that admits no user, only an administrator with this bearer token. Returns the port. */
+    /**
+     * Listens at an address that accepts no user's credentials. A request there must carry this secret as its bearer
+     * token, and then runs as an administrator. Returns the port.
+     */
     public int listenForSecret(InetSocketAddress address, String secret) throws IOException {
         return listen(address, null, exchange -> {
             exchange.putAttachment(Logins.SECRET, secret);

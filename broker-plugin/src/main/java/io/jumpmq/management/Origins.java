@@ -11,8 +11,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects against cross-site request forgery: refuses changes that a page of another origin makes a browser request
- * with a remembered password.
+ * Protects against cross-site request forgery, in which another site's page makes a browser send a modifying request
+ * with the password that the browser remembers.
  *
  * <p>Each of the headers {@code Sec-Fetch-Site}, {@code Origin} and {@code Referer} must name this server if it is
  * present. A request without any of them may come from a tool, or from an old browser that was told to hide the

@@ -4,8 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The counters of one channel, or the totals of all channels on a loop. A channel adds each count to its loop's totals
- * too. The values only grow.
+ * The counters of one channel, or the totals of all channels on an event loop. A channel adds each count to its loop's
+ * totals too. The values only grow.
  */
 public final class ChannelCounters {
     /** The upper bounds of the message size histogram, in bytes. The last bucket has no bound. */

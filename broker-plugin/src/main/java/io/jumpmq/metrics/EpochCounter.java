@@ -3,9 +3,9 @@ package io.jumpmq.metrics;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A counter with two values: the total, and the count since the current epoch began. The epoch is a number that grows
- * with each change of the counted object, such as a ring. Any thread may count; an increment that names an outdated
- * epoch is added to the current one.
+ * A counter with two values: the total, and the count since the current epoch began. The caller supplies the epoch,
+ * such as that of the ring whose messages are counted. Any thread may count; an increment for an outdated epoch is
+ * added to the current one.
  */
 public final class EpochCounter {
     private final LongAdder total = new LongAdder();

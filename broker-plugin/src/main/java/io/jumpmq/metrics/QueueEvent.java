@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /** An event that a queue reports for the log. */
 public sealed interface QueueEvent {
     /**
-     * The queues that gained keys of an ordered ring have stopped waiting for the queue that lost them. The losing
-     * queue reports this.
+     * A ring wait has timed out: the queues that gained keys of an ordered ring have stopped waiting for the queue that
+     * lost them. The event is reported for the losing queue.
      *
      * @param isUnreachable true if the losing queue did not answer, false if it settled no message
      */
@@ -15,13 +15,15 @@ public sealed interface QueueEvent {
             implements QueueEvent {}
 
     /**
-     * As {@link WaitTimedOut}, for a chain of ring waits, in which the awaited queue itself waits for another. A second
-     * queue of the chain has timed out, which has also ended all later waits of the chain.
+     * As {@link WaitTimedOut}, for a chain of ring waits, in which an awaited queue itself waits for another. The first
+     * timeout in a chain ends only one wait. This event reports the second, which ends all remaining waits of the
+     * chain.
      */
     record ChainTimedOut(String exchange, String queue, boolean isUnreachable) implements QueueEvent {}
 
     /**
-     * The queue was deleted with unacknowledged deliveries, which the newer messages of an ordered ring may overtake.
+     * A queue of an ordered ring was deleted while it had unacknowledged deliveries. Other queues now deliver newer
+     * messages of the same keys, which may be processed before those deliveries.
      */
     record DeliveriesOvertaken(String exchange) implements QueueEvent {}
 

@@ -3,8 +3,8 @@ package io.jumpmq.metrics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The traffic of one connection's socket, or the totals of all sockets on a loop. A connection adds each count to its
- * loop's totals too, so the totals include closed connections. The values only grow.
+ * The traffic of one connection's socket, or the totals of all sockets on an event loop. A connection adds each count
+ * to its loop's totals too, so the totals include closed connections. The values only grow.
  */
 public final class SocketCounters {
     private final @Nullable SocketCounters loop;

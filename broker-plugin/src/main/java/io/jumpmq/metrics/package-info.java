@@ -1,4 +1,7 @@
-/** Counters and statistics. Each counter has one writer; any thread may read a recent value. */
+/**
+ * Counters and statistics. A counter has one writing thread, unless its class says otherwise. Any thread may read a
+ * recent value.
+ */
 @NullMarked
 package io.jumpmq.metrics;
 

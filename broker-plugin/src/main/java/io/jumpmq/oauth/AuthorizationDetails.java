@@ -18,7 +18,10 @@ final class AuthorizationDetails {
 
     private AuthorizationDetails() {}
 
-    /** The scopes, without a prefix, that the requests of one type grant on one resource server. */
+    /**
+     * Translates the entries of a token's {@code authorization_details} claim that have this type, and that apply to
+     * this resource server. The scopes have no prefix.
+     */
     static Stream<String> scopes(Map<String, Object> claims, String server, String type) {
         if (!(claims.get("authorization_details") instanceof List<?> details)) {
             return Stream.empty();

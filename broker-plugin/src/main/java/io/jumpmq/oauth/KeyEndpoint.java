@@ -53,7 +53,7 @@ public final class KeyEndpoint {
     }
 
     /**
-     * Creates an endpoint.
+     * Creates an endpoint that fetches the keys directly from this URL.
      *
      * @throws IllegalArgumentException if the URL is not secure
      */
@@ -62,7 +62,7 @@ public final class KeyEndpoint {
     }
 
     /**
-     * Creates an endpoint.
+     * Creates an endpoint that looks up the keys' URL in the issuer's discovery document, which is at {@code path}.
      *
      * @throws IllegalArgumentException if the URL is not secure
      */

@@ -42,7 +42,10 @@ public record ResourceServer(
     private static final String TAG = "tag:";
     private static final int MAX_NAME_BYTES = 255;
 
-    /** Matches a claim variable in a scope. It skips <code>{vhost}</code>, which the scope resolves at each check. */
+    /**
+     * Matches a variable in a scope that stands for a claim, such as <code>{sub}</code>. It does not match
+     * <code>{vhost}</code>, which is replaced later, at each permission check.
+     */
     private static final Pattern VARIABLE = Pattern.compile("\\{(?!vhost})([^{}]*)}");
 
     /** What the claims of a verified token grant. */

@@ -50,7 +50,7 @@ public final class Assignment {
     public record Member(String id, int weight, boolean named, boolean present, long leftAtMillis) {
         public Member {
             Ring.requireWeight(weight);
-            byte[] unused = DestinationCodec.TEXT.encode(id); // Refuses an id that could not be recorded later.
+            byte[] unused = DestinationCodec.TEXT.encode(id); // Refuses an id that encode() could not write.
         }
     }
 
@@ -239,8 +239,8 @@ public final class Assignment {
     }
 
     /**
-     * The owners as a ring, which is empty while no member is present. Look keys up by {@link ElasticHash}, not by the
-     * ring's own hash.
+     * The owners as a {@link RingState} with the same buckets, which is empty while no member is present. Find a key's
+     * bucket with {@link ElasticHash}, not with that state's own hash algorithm.
      */
     public RingState<String> table() {
         RingState<String> known = table;
@@ -312,7 +312,7 @@ public final class Assignment {
             return this;
         }
 
-        /** Removes a member, present or absent, and its claim to its buckets. */
+        /** Removes a member, present or absent. It is no longer the home of any bucket. */
         public Edit forget(String id) {
             wanted.remove(id);
             return this;

@@ -19,9 +19,9 @@ import java.util.stream.Stream;
  * <i>level</i> is its load divided by its fair share of the total load.
  *
  * <ol>
- * <li>A member is overloaded if its level exceeds {@value #START_LEVEL}, and is {@value #ERRORS} standard errors above
- *     1. Once it has given or taken buckets, {@value #ERRORS_AFTER_MOVES} suffice, so that moves based on an early,
- *     rough estimate are corrected soon.
+ * <li>A member is overloaded if its level exceeds {@value #START_LEVEL}, and also exceeds 1 by {@value #ERRORS}
+ *     standard errors of the load estimate. Once the member has given or taken buckets, {@value #ERRORS_AFTER_MOVES}
+ *     standard errors suffice, so that moves based on an early, rough estimate are corrected soon.
  * <li>The busiest overloaded member gives a bucket to another member. The bucket is chosen to minimize the higher of
  *     their two levels.
  * <li>A member stops giving at level {@value #STOP_LEVEL}, or when no move helps. One call moves at most 1 % of the
@@ -112,7 +112,8 @@ public final class Balancer {
     }
 
     /**
-     * One round of moves. A pure function, which returns {@code assignment} itself if nothing moves.
+     * Returns the assignment after one batch of moves, or {@code assignment} itself if nothing moves. It has no side
+     * effects.
      *
      * @param working the ids of the members that may give and take buckets
      * @throws IllegalArgumentException if assignment and traffic differ in their number of buckets
@@ -143,8 +144,9 @@ public final class Balancer {
     }
 
     /**
-     * Finds the best move of a bucket away from an overloaded member. It tries two takers, because a hot bucket may fit
-     * a member of high weight better than the idlest one.
+     * Finds the best move of a bucket away from an overloaded member. It considers two receivers: the member with the
+     * lowest level, and the one whose level would be lowest with the giver's busiest bucket. They can differ, because a
+     * bucket raises the level of a member of high weight less.
      */
     private Optional<Move> bestMove(Member giver) {
         if (giver.level() <= STOP_LEVEL || giver.buckets.isEmpty()) {

@@ -105,7 +105,7 @@ final class Buckets<D> {
             } else if (chunk < original.length && current == original[chunk]) {
                 chunks[chunk] = Arrays.copyOf(current, Math.max(current.length, room));
             } else if (current.length < room) {
-                chunks[chunk] = Arrays.copyOf(current, CHUNK); // Many short runs may follow; done() trims the excess.
+                chunks[chunk] = Arrays.copyOf(current, CHUNK); // More appends may follow; done() trims the excess.
             }
             return chunks[chunk];
         }

@@ -33,7 +33,10 @@ public final class Movement<D> {
      */
     private final long whole;
 
-    /** The counts for buckets that exist in both states and change their owner. */
+    /**
+     * For each pair of old and new owner, the keys that move because their bucket exists in both states and changes its
+     * owner. The values are counts, as described at {@link #whole}.
+     */
     private final Map<Pair<D>, Long> handedOver;
 
     /**

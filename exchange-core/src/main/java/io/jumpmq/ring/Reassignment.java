@@ -84,7 +84,10 @@ final class Reassignment {
         return counts;
     }
 
-    /** Rounds each share down, and gives the spare buckets to the members for which that avoids a move. */
+    /**
+     * Computes how many buckets each member is to own. Each exact share is rounded down, and the buckets left over go
+     * first to the members that already have more than that, since this avoids a move.
+     */
     private void setQuotas() {
         int[] owned = countByMember(formerOwners, members.size());
         List<Integer> roundedDown = new ArrayList<>();
@@ -154,9 +157,9 @@ final class Reassignment {
     }
 
     /**
-     * Whether a member stays the home of buckets that it no longer owns. An absent member does. So does a present one
-     * that lost a bucket only because its share is rounded differently while others are absent: otherwise their return
-     * would not restore the former owners.
+     * Whether a member stays the home of buckets that it no longer owns. An absent member does. While any member is
+     * absent, so does a present one that is the home of no more buckets than its share, rounded up. If it loses a
+     * bucket, that is only through rounding, and it must get the bucket back when the absent members return.
      */
     private boolean keepsItsHomes(int member) {
         return !members.get(member).present()

@@ -172,7 +172,7 @@ public final class Ring<D> {
                 D mover = edit.get(last);
                 edit.set(slot, mover);
                 BucketSet moversBuckets = ownedBy(mover);
-                moversBuckets.removeHighest(); // The array's last bucket is this owner's highest.
+                moversBuckets.removeHighest(); // The last bucket was the highest one of its owner.
                 moversBuckets.add(slot);
             }
             edit.removeLast();

@@ -1,13 +1,17 @@
 package io.jumpmq.ring;
 
 /**
- * An estimate of each bucket's share of the messages, and of its error. Immutable.
+ * An estimate of each bucket's share of an elastic queue's messages, with its standard error. Immutable.
  *
- * <p>Messages are counted in rounds. A share is a moving average, which needs many rounds to be precise. So that it
- * still follows a key that turns hot or cold, a bucket's average restarts when several rounds in a row contradict it.
+ * <p>Messages are counted in periods of some seconds, called <i>rounds</i> here. A share is a moving average, which
+ * needs many rounds to be precise. To follow a key that turns hot or cold quickly all the same, a bucket's average
+ * restarts when several rounds in a row are far above it, or far below it.
  */
 public final class Traffic {
-    /** A round lasts at least this long, so that a burst of one key counts as noise. */
+    /**
+     * A round lasts at least this long, so that a short burst of one key cannot fill several rounds and pass for a
+     * lasting change.
+     */
     private static final long ROUND_MILLIS = 5_000;
 
     /** A round has at least this many messages, so a slow queue averages over a longer time. */
@@ -17,7 +21,9 @@ public final class Traffic {
     private static final double DECAY = Math.pow(0.5, 1.0 / HALF_LIFE_ROUNDS);
 
     /**
-     * The threshold for an outlier: three standard deviations of the square root of a Poisson count, whatever its mean.
+     * A bucket's count in a round is an outlier if its square root differs from that of the expected count by more than
+     * this. That is three standard deviations, since the square root of a Poisson count has one of about 0.5, whatever
+     * its mean.
      */
     private static final double OUTLIER = 1.5;
 
@@ -32,7 +38,9 @@ public final class Traffic {
      */
     private final float[] samples;
 
-    /** By bucket, how many rounds in a row were outliers: positive above its share, negative below. */
+    /**
+     * For each bucket, in how many rounds in a row its count was an outlier: positive if too high, negative if too low.
+     */
     private final byte[] outliers;
 
     private Traffic(long rounds, int buckets) {
@@ -128,7 +136,10 @@ public final class Traffic {
         return shares[bucket];
     }
 
-    /** The standard error of {@link #share}. A single round does not show how bursty keys are, so it is 1 then. */
+    /**
+     * The standard error of {@link #share}. It is 1 until there are two rounds, because a single round does not show
+     * how much the counts vary.
+     */
     public double error(int bucket) {
         return rounds < 2 ? 1 : Math.sqrt(variances[bucket]);
     }

@@ -89,7 +89,7 @@ class AssignmentPropertiesTest {
     }
 
     @Test
-    void theMovementAndTheEpochMatchTheMovedBuckets() {
+    void theReportedShareMatchesTheMovedBucketsAndTheEpochRisesOnlyIfAnyMoved() {
         forEachChange(1_100, true, (before, after) -> {
             int moved = after.forEachMove(before, (bucket, from, to) -> {});
             assertThat(after.movementFrom(before).total()).isEqualTo(moved / 1_100.0);
@@ -122,7 +122,10 @@ class AssignmentPropertiesTest {
         }
     }
 
-    /** A preview cannot know the ids of future members, and may run on a decoded copy. */
+    /**
+     * A preview of membership changes runs on a copy and must invent the ids of future members, so neither may affect
+     * the result.
+     */
     @Test
     void aDecodedCopyWithOtherMemberIdsMovesTheSameBuckets() {
         new RandomCommands<>(steps(true), steps -> {

@@ -51,7 +51,7 @@ class AssignmentTest {
     }
 
     @Test
-    void aNewMemberTakesBorrowedBucketsFirst() {
+    void aNewMemberTakesTheBucketsOfAnAbsentMemberFirst() {
         Assignment twelve = named(4_096, 12);
 
         Assignment replaced = twelve.leave("m5", 1).join("new", 1, false);
@@ -61,7 +61,7 @@ class AssignmentTest {
     }
 
     @Test
-    void forgettingAnAbsentMemberMovesNoBucketAndEndsItsClaimToThem() {
+    void forgettingAnAbsentMemberMovesNoBucketAndItIsNoLongerTheirHome() {
         Assignment absent = named(64, 4).leave("m1", 10).leave("m2", 20);
 
         Assignment after = absent.edit().forgetAbsentSince(10).apply();

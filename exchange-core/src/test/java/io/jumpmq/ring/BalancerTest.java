@@ -9,12 +9,14 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the balancer and its overrides with exact counts. The statistical targets are in stats-tests. */
+/**
+ * Tests the {@link Balancer} with fixed message counts. The tests with random traffic are in the module stats-tests.
+ */
 class BalancerTest {
     private static final int BUCKETS = 120;
     private static final Set<String> ALL = Set.of("a", "b", "c");
 
-    /** Bucket 0 belongs to a. */
+    /** Three members of equal weight. Bucket 0, whose load the tests vary, belongs to member "a". */
     private static final Assignment EVEN = Assignment.empty(BUCKETS)
             .edit()
             .join("a", 1, true)
@@ -59,7 +61,7 @@ class BalancerTest {
     }
 
     @Test
-    void loadsFollowWeights() {
+    void aHotBucketMovesToAMemberWhoseWeightMatchesItsLoad() {
         Traffic traffic = steady(100_000);
         Assignment after = settled(EVEN.join("c", 8, true), traffic, ALL);
         assertThat(after.ownerOf(0)).isEqualTo("c");
@@ -79,7 +81,7 @@ class BalancerTest {
     }
 
     @Test
-    void oneBurstMovesNothing() {
+    void aSingleBurstOfMessagesMovesNoBucket() {
         assertThat(settled(EVEN, Traffic.none(BUCKETS).plus(round(900_000)), ALL))
                 .isSameAs(EVEN);
         assertThat(settled(EVEN, steady(1_000).plus(round(900_000)), ALL)).isSameAs(EVEN);
@@ -94,7 +96,7 @@ class BalancerTest {
     }
 
     @Test
-    void overridesSurviveEncodingAndARollingRestartAndCanBeUndone() {
+    void theBalancersMovesSurviveEncodingAndARollingRestartOfMembersAndCanBeUndone() {
         Assignment balanced = settled(EVEN, steady(100_000), ALL);
         Assignment restarted = Assignment.decode(balanced.encode());
         assertThat(restarted).isEqualTo(balanced);
@@ -108,7 +110,7 @@ class BalancerTest {
     }
 
     @Test
-    void aNewMemberGetsItsShareAndNothingElseMoves() {
+    void afterBalancingAMembershipChangeMovesOnlyThatMembersBuckets() {
         Assignment balanced = settled(EVEN, steady(100_000), ALL);
         Assignment joined = balanced.join("d", 1, false);
         assertThat(moves(balanced, joined)).isEqualTo(joined.bucketsOf("d")).isEqualTo(30);

@@ -132,9 +132,12 @@ class MovementTest {
         return flows;
     }
 
-    /** Shared chunks, and runs that cross chunk borders, must not change the result. */
+    /**
+     * Two states of a large ring share the unchanged chunks of their bucket arrays. Neither that, nor a destination
+     * whose buckets span several chunks, may change the result.
+     */
     @Test
-    void largeRingsAreCountedLikeSmallOnes() {
+    void theMovementIsTheSameWhetherOrNotTwoStatesShareMemory() {
         Ring<String> ring = new Ring<>(HashAlgorithm.JUMP);
         for (int i = 0; i < 10; i++) {
             ring.bind("q" + i, 1_000);
@@ -144,7 +147,7 @@ class MovementTest {
         ring.bind("q9", 2_100);
         ring.remove("q5");
         RingState<String> after = ring.state();
-        // The same arrays without a shared chunk.
+        // An equal state that shares no chunk with "before".
         RingState<String> copy =
                 RingSnapshot.decode(RingSnapshot.encode(after, DestinationCodec.TEXT), DestinationCodec.TEXT);
         Movement<String> movement = Movement.between(before, after);

@@ -52,7 +52,7 @@ class RingPlanTest {
     }
 
     @Test
-    void swappingWeightsMovesNoMoreThanTheDifference() {
+    void swappingTwoWeightsMovesOnlyTheKeysOfTheirDifference() {
         RingPlan<String> plan = RingPlan.of(ring(6, 10, 4).state(), Map.of("q0", 4, "q2", 6));
         assertThat(plan.change().movement().total()).isEqualTo(2 / 20.0);
     }
@@ -75,7 +75,7 @@ class RingPlanTest {
     }
 
     @Test
-    void onlyAddedBucketsCountTowardsTheRingsLimit() {
+    void aWeightIsStillRaisedFirstIfThatFillsTheRingExactly() {
         Ring<String> ring = new Ring<>(HashAlgorithm.JUMP);
         for (int i = 0; i < Ring.MAX_BUCKETS / Ring.MAX_WEIGHT; i++) {
             ring.bind("q" + i, Ring.MAX_WEIGHT);

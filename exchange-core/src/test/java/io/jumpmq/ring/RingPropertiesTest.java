@@ -12,13 +12,13 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Compares the ring with a naive model, which implements the design on a plain list. */
+/** Compares the ring with a naive reference implementation, which keeps its buckets in a plain list. */
 class RingPropertiesTest {
     private static final int DESTINATIONS = 7;
 
     private static RingCommand<String> command(SplittableRandom random) {
         String destination = "q" + random.nextInt(DESTINATIONS);
-        // An occasional weight spans several chunks of buckets.
+        // Now and then, use a weight so large that its buckets span several chunks of the ring's array.
         int weight = random.nextInt(40) == 0 ? 1 + random.nextInt(2_500) : 1 + random.nextInt(6);
         return switch (random.nextInt(6)) {
             case 0, 1, 2 -> new RingCommand.Bind<>(destination, weight);
@@ -29,7 +29,7 @@ class RingPropertiesTest {
 
     /** Tens of thousands of commands in total, in long and in short runs. */
     @Test
-    void theRingDoesWhatTheNaiveModelDoes() {
+    void randomCommandsGiveTheSameRingAsANaiveImplementation() {
         new RandomCommands<>(RingPropertiesTest::command, RingPropertiesTest::compareWithModel)
                 .check(20_261_120, 120, 400);
         new RandomCommands<>(RingPropertiesTest::command, RingPropertiesTest::compareWithModel).check(42, 3_000, 12);

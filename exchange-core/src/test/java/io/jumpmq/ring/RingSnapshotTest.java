@@ -39,7 +39,7 @@ class RingSnapshotTest {
 
     /** Existing files depend on the format, so these bytes come from its description and not from the encoder. */
     @Test
-    void theBytesAreThoseOfVersionOne() {
+    void theEncodingMatchesTheDocumentedFormatVersionOne() {
         byte[] body = body(
                 "4a524e47 01 0000000000000003",
                 "04 6a756d70",

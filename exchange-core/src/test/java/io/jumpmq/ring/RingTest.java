@@ -38,7 +38,7 @@ class RingTest {
     }
 
     @Test
-    void aLargerWeightAppendsTheDifference() {
+    void bindingAgainWithALargerWeightAppendsTheMissingBuckets() {
         ring.bind("a", 1);
         ring.bind("b", 1);
         ring.bind("a", 3);
@@ -47,7 +47,7 @@ class RingTest {
     }
 
     @Test
-    void aSmallerWeightFreesTheHighestBuckets() {
+    void bindingAgainWithASmallerWeightFreesTheHighestBuckets() {
         ring.bind("a", 3);
         ring.bind("b", 1);
         ring.bind("c", 1);
@@ -57,7 +57,7 @@ class RingTest {
     }
 
     @Test
-    void theSameWeightLeavesTheRingAlone() {
+    void bindingAgainWithTheSameWeightChangesNothing() {
         ring.bind("a", 2);
         RingState<String> before = ring.state();
         RingChange<String> change = ring.bind("a", 2);
@@ -260,7 +260,7 @@ class RingTest {
     }
 
     @Test
-    void aStateCanBeBuiltFromRuns() {
+    void aStateCanBeBuiltFromRunsOfConsecutiveBuckets() {
         ring.bind("a", 2);
         ring.bind("b", 1);
         ring.bind("a", 3_000);
@@ -270,7 +270,7 @@ class RingTest {
     }
 
     @Test
-    void runsThatBreakALimitAreRefused() {
+    void aStateWithAnInvalidEpochWeightOrBucketCountIsRefused() {
         assertThatThrownBy(() -> RingState.of(HashAlgorithm.JUMP, -1, List.of()))
                 .hasMessage("an epoch cannot be negative: -1");
         assertThatThrownBy(() -> RingState.of(HashAlgorithm.JUMP, 0, List.of(new RingState.Run<>("a", 0))))

@@ -20,7 +20,8 @@ class RandomCommandsTest {
     /** Some commands can be removed only after others have been. */
     @Test
     void shrinkingRepeatsUntilNoCommandCanBeRemoved() {
-        // Fails while the list has every number up to its largest, so numbers can be removed only from the top down.
+        // This property fails only for a list that has every number from 0 to its largest. The list therefore keeps
+        // failing only if its numbers are removed from the largest down.
         RandomCommands<Integer> property = new RandomCommands<>(random -> random.nextInt(6), commands -> {
             int largest = commands.stream().mapToInt(Integer::intValue).max().orElse(-1);
             for (int i = 0; i < largest; i++) {

@@ -7,9 +7,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Escapes the control characters that a terminal would obey, so that a name cannot move the cursor or change the
- * screen, and Unicode's bidirectional controls, so that it cannot reorder a line. Tabs, line ends and the joiners that
- * emoji and some scripts need pass. The escapes are JSON's, so a JSON document keeps its values.
+ * A writer that makes untrusted text, such as a queue name, safe to print on a terminal. It escapes control characters,
+ * which could move the cursor or change the screen, and Unicode's bidirectional controls, which could reorder a line.
+ * It lets through tabs, line ends, and the joiners that emoji and some scripts need. It uses JSON's escapes, so a JSON
+ * document keeps its values.
  */
 public final class InertWriter extends Writer {
     private static final String BIDI_CONTROL = "[\\x{61c}\\x{200e}\\x{200f}\\x{202a}-\\x{202e}\\x{2066}-\\x{2069}]";

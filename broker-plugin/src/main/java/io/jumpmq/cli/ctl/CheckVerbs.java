@@ -120,8 +120,8 @@ final class CheckVerbs {
     }
 
     /**
-     * Whether the node has a listener for this port or protocol. It asks the node's health check, which also accepts
-     * the other names of a protocol.
+     * Whether the node has a listener for this port or protocol. It uses the node's health check, because that also
+     * understands alternative names for a protocol.
      */
     private static boolean listens(CtlCommand ctl, String field, String wanted) {
         try {

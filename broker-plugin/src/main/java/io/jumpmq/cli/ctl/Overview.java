@@ -17,7 +17,7 @@ record Overview(JsonNode document) {
         return document.path("node").asText();
     }
 
-    /** Fetches the node's own document. */
+    /** Fetches the answering node's document from {@code /api/nodes}. */
     JsonNode details(CtlCommand ctl) {
         return ctl.client().get(ManagementClient.path("nodes", node()));
     }

@@ -53,8 +53,8 @@ final class ParameterVerbs {
         } catch (CtlException quotingTheValue) {
             throw CtlException.usage("the value must be a valid JSON object");
         }
-        // The empty declared_by lets the shovel run whatever the permissions of the user who runs this command, as with
-        // rabbitmqctl.
+        // A shovel normally acts with the permissions of the user in declared_by. Leave that empty, so that the shovel
+        // is not limited by the permissions of the user who runs this command, as with rabbitmqctl.
         ctl.client().put(path(ctl, arguments.get(0), arguments.get(1)), Map.of("value", value, "declared_by", ""));
     }
 

@@ -196,7 +196,10 @@ final class ReplicaVerbs {
         await(command, () -> List.of(command.client().get(path)), isDone);
     }
 
-    /** Waits for the queues whose change a report lists as accepted. */
+    /**
+     * Waits until {@code isDone} holds for every queue whose change the broker has accepted, according to its report on
+     * a request for many queues.
+     */
     private static void awaitAll(QueuesCommand command, JsonNode report, Predicate<JsonNode> isDone)
             throws InterruptedException {
         Set<List<JsonNode>> accepted = new HashSet<>();

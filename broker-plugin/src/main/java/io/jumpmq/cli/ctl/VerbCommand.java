@@ -47,14 +47,14 @@ public abstract class VerbCommand implements Callable<Integer> {
     static final long POLL_MILLIS = 200;
 
     /**
-     * The API's error names that get the exit code for invalid data, although their HTTP statuses, which match
-     * RabbitMQ's, would give another code.
+     * The values of an API response's {@code error} field that give the exit code for invalid data. Otherwise only a
+     * 404 gives that code, and these errors have other statuses in order to match RabbitMQ.
      */
     private static final Set<String> INVALID_DATA = Set.of("unknown_node", "invalid_pattern");
 
     /**
-     * The verbs that health checks and shutdown hooks use. They prefer the node's local login, so that they work
-     * whichever users exist.
+     * The verbs that health checks and shutdown hooks use. They prefer to authenticate with the secret that a node on
+     * this machine keeps in a file ({@code LocalLogin}), so that they work whichever users exist.
      */
     private static final Pattern NEEDS_NO_USER = Pattern.compile(
             "(check|await)_.*|ping|status|cluster_status|node_health_check|alarms|listeners|drain|revive");
@@ -131,7 +131,10 @@ public abstract class VerbCommand implements Callable<Integer> {
         spec.addPositional(verbParameter).addPositional(argumentsParameter);
     }
 
-    /** After a verb, a word such as 'set' is a queue's name, not a subcommand. */
+    /**
+     * Stops the parser from recognizing subcommands once it has read a verb. After a verb, a word such as 'set' is an
+     * argument, for example a queue's name.
+     */
     private boolean endSubcommands(CommandSpec spec) {
         subcommands = List.copyOf(spec.subcommands().keySet());
         subcommands.forEach(spec::removeSubcommand);
@@ -203,7 +206,8 @@ public abstract class VerbCommand implements Callable<Integer> {
     }
 
     /**
-     * Refuses a node option that names another member, so that a RabbitMQ script cannot drain or stop the wrong node.
+     * Refuses {@code --node} if it names a cluster node other than the one that answers. That option does not select
+     * the node here, so a script written for RabbitMQ could otherwise drain or stop the wrong one.
      */
     private void requireNoOtherNode() {
         if (node == null) {

@@ -13,9 +13,10 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * {@code jumpmq demo balance}: an elastic queue with {@code x-balance=load} gets the same uneven sample of messages
- * again and again. The broker measures for ten seconds before it moves a bucket, so the first sample shows the load
- * without balancing, and other demonstrations can run in the meantime.
+ * {@code jumpmq demo balance}: shows how an elastic queue with {@code x-balance=load} evens out its consumers' load.
+ * The queue gets the same set of messages with hot keys, the <i>sample</i>, again and again. The broker measures for
+ * ten seconds before it moves a bucket, so the first sample shows the load without balancing, and other demonstrations
+ * can run in the meantime.
  */
 final class BalanceDemo {
     private static final int CONSUMERS = 12;

@@ -45,7 +45,8 @@ public final class DemoCommand implements Callable<Integer> {
     private static final int DEFAULT_MESSAGES = 150_000;
 
     /**
-     * The tolerance for a predicted share of keys, in standard deviations. Chance exceeds it once in 15 million runs.
+     * By how many standard deviations the observed share of moved keys may differ from the prediction. Chance exceeds
+     * this once in 15 million runs.
      */
     private static final double DEVIATIONS = 5.5;
 

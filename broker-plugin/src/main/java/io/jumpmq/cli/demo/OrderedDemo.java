@@ -16,7 +16,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/** {@code jumpmq demo ordered}: two ring changes under a backlog, without and with {@code x-ordered}. */
+/**
+ * {@code jumpmq demo ordered}: changes a ring twice while its queues have a backlog, and counts the messages that are
+ * processed out of key order. It does so once without {@code x-ordered} and once with it.
+ */
 final class OrderedDemo {
     private static final int KEYS = 300;
     private static final int BATCH = 3_000;
@@ -64,7 +67,7 @@ final class OrderedDemo {
         publish();
         channel.queueBind(queues.get(0), exchange, "2");
         publish();
-        Collections.reverse(queues); // The new queue's consumer has no older work, so it starts first.
+        Collections.reverse(queues); // Start the new queue's consumer first, as it has no older backlog.
         for (String queue : queues) {
             channel.basicConsume(queue, false, (tag, delivery) -> process(delivery), tag -> {});
         }

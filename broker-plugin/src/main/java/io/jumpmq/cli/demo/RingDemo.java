@@ -49,7 +49,7 @@ final class RingDemo {
     /** By message, the number of the queue that received it; -1 until it arrives. */
     private volatile AtomicIntegerArray owners = new AtomicIntegerArray(0);
 
-    /** Counts this step's messages that have not arrived yet. */
+    /** Counts the messages that were published after the latest ring change and have not arrived yet. */
     private volatile CountDownLatch arrivals = new CountDownLatch(0);
 
     private final List<Map<String, Object>> steps = new ArrayList<>();

@@ -50,7 +50,10 @@ final class TroubledFleet implements KeyedWorkload.Handler {
      */
     private final int[] publishedAtFailure = new int[CONSUMERS + 1];
 
-    /** For each consumer, a message number. Messages below it have waited while the consumer failed twice in a row. */
+    /**
+     * For each consumer, how many messages had been published at the first of its latest two consecutive failures. A
+     * message with a lower number that it processes later has waited through both.
+     */
     private final int[] heldUpBelow = new int[CONSUMERS + 1];
 
     private int published;

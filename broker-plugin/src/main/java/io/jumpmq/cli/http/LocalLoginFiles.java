@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files in which nodes write their {@link LocalLogin} and commands find it. Each management listener has a file
- * that is named after its address, so a command never reaches the wrong node.
+ * Locates the files in which nodes write their {@link LocalLogin}, for commands to read. Each management listener has a
+ * file that is named after its address, so a command never reaches the wrong node.
  *
  * @param exclusive whether the directory belongs to a single node. A command without a URI then uses that node,
  *     whatever its address

@@ -53,7 +53,10 @@ final class DrainWait {
         }
     }
 
-    /** Refuses a change that the command could not wait for, before the change is made. */
+    /**
+     * Checks, before a ring change is made, that waiting for it will be possible: only queues may lose keys, and all
+     * nodes must respond.
+     */
     void check(LiveRing ring, RingChange<String> change) {
         if (!wanted || !change.changed()) {
             return;
@@ -74,8 +77,8 @@ final class DrainWait {
     }
 
     /**
-     * Finds the latest ring change to the weight of one of these destinations, and waits until the queues that lost
-     * keys in it have no messages from before it. Returns the exit code.
+     * Waits until the queues that lost keys in a ring change have no messages from before it, and returns the exit
+     * code. The change is the latest one that altered the weight of one of these destinations.
      *
      * @param upToEpoch later changes do not count
      */

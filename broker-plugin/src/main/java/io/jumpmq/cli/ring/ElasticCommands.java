@@ -34,8 +34,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code jumpmq queues members | locate | preview | set}. These commands follow the conventions of {@code jumpmq ring},
- * not those of rabbitmq-queues.
+ * {@code jumpmq queues members | locate | preview | set}: the commands that show and change how an elastic queue
+ * spreads its keys. Their options and output follow {@code jumpmq ring}, not rabbitmq-queues.
  */
 public final class ElasticCommands {
     private ElasticCommands() {}

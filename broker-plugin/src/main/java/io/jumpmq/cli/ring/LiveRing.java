@@ -34,7 +34,9 @@ public final class LiveRing {
         return exchange;
     }
 
-    /** The ring as it is now. Destinations that are exchanges have the names that {@link RingFile} gives them. */
+    /**
+     * The ring as it is now. A destination that is an exchange has a prefix before its name; see {@link RingFile#name}.
+     */
     public RingState<String> state() {
         return RingFile.parse(document());
     }
@@ -140,7 +142,10 @@ public final class LiveRing {
                 path("weights") + "?await=all" + pauses(ignoresPauses), Map.of("weights", wanted, "if_epoch", ifEpoch));
     }
 
-    /** Replaces the ring, bucket by bucket, with a ring file's, if it still has this epoch. */
+    /**
+     * Replaces the ring with the one in a ring file, bucket by bucket, unless the ring's epoch is no longer {@code
+     * ifEpoch}.
+     */
     void restore(JsonNode file, long ifEpoch, boolean ignoresPauses) {
         client.put(
                 ManagementClient.path("rings", vhost, exchange) + "?if_epoch=" + ifEpoch + pauses(ignoresPauses), file);

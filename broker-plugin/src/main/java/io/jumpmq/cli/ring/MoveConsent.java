@@ -48,7 +48,10 @@ final class MoveConsent {
         return console.confirms(question);
     }
 
-    /** Asks whatever the share of keys is. Without a terminal it refuses instead. */
+    /**
+     * Asks the user this question, however few keys move, unless {@code --yes} was given. Throws if there is no
+     * terminal to ask on.
+     */
     boolean given(Console console, String question) {
         if (!yes && !console.interactive()) {
             throw new UsageException(question + " There is no terminal to confirm it; use --yes");

@@ -22,7 +22,8 @@ final class RabbitMqRingState {
     }
 
     /**
-     * The ring that routes every key as the broker does. Only JumpMQ's version of the command names an algorithm.
+     * Builds the ring that the output describes. It uses RabbitMQ's hash algorithm unless the output names another, as
+     * that of JumpMQ's version of the command can.
      *
      * @throws IllegalArgumentException when the document is an error report, or lacks a bucket
      */

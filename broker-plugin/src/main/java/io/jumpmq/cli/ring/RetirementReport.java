@@ -34,7 +34,8 @@ final class RetirementReport {
     }
 
     /**
-     * The sentences of a preview that say whether the retirement keeps keys in order.
+     * Describes, for the preview of a retirement, the keys that move between the remaining queues and whether they keep
+     * their order. Empty if there are none.
      *
      * @param otherShare the share of all keys that move between the remaining queues
      */

@@ -38,7 +38,10 @@ final class RingDrainCommand implements Callable<Integer> {
     private static final long POLL_MILLIS = 500;
     private static final long LOG_SECONDS = 10;
 
-    /** How long the broker may be unavailable during a move; as long as clients wait for a failover. */
+    /**
+     * How long the broker may be unavailable while the queues' messages are moved. Clients wait equally long for a
+     * failover.
+     */
     private static final long OUTAGE_SECONDS = 30;
 
     private final Console console;
@@ -97,7 +100,7 @@ final class RingDrainCommand implements Callable<Integer> {
         } else if ((move && !confirmUnbound(ring, before)) || !remove(ring, before)) {
             return ExitCodes.NO;
         }
-        console.flush(); // The wait may be long, and the user may interrupt it.
+        console.flush(); // Show the output now: the user may interrupt the long wait.
         startNanos = System.nanoTime();
         boolean isComplete = !move || awaitMoves(ring);
         for (String name : isComplete ? queues : List.<String>of()) {
@@ -167,7 +170,10 @@ final class RingDrainCommand implements Callable<Integer> {
                                 + (delete ? ", and delete each emptied queue?" : "?"));
     }
 
-    /** Names a queue with its message count. A queue whose node is down can still retire, so that is no error. */
+    /**
+     * Formats a queue's name and message count. If the messages cannot be counted, it shows the reason instead of
+     * failing, because a queue whose node is down can still be retired.
+     */
     private static String backlog(LiveRing ring, String name) {
         String count;
         try {
@@ -253,7 +259,8 @@ final class RingDrainCommand implements Callable<Integer> {
     }
 
     /**
-     * Deletes the queue if the user asked for that. Returns false if a message has arrived by another route meanwhile.
+     * Deletes an emptied queue if the user asked for that. Returns false if the queue has received a message meanwhile,
+     * for example through another binding.
      */
     private boolean gone(LiveRing ring, String name) {
         if (!delete) {

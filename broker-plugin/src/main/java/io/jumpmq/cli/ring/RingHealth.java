@@ -92,7 +92,10 @@ final class RingHealth {
         return state(name).equals("running") ? "" : "  " + state(name).toUpperCase(Locale.ROOT);
     }
 
-    /** A line for each kind of outage, and for each ignored setting. */
+    /**
+     * Warning lines for the destinations that are down or impaired, one for each kind of problem, and a line for each
+     * ignored setting.
+     */
     String banner() {
         StringBuilder text = new StringBuilder();
         if (!inState("down").isEmpty()) {

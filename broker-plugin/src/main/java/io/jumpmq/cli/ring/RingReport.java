@@ -49,7 +49,9 @@ public final class RingReport {
         return text.append(health.table()).toString();
     }
 
-    /** The observed shares of each destination. */
+    /**
+     * A table of each destination's expected share, and its observed shares of the messages and of the sampled keys.
+     */
     private static String observed(JsonNode uniformity) {
         StringBuilder text = new StringBuilder();
         List<String> names = new ArrayList<>();

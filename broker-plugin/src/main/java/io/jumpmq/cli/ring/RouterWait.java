@@ -77,8 +77,9 @@ final class RouterWait {
     }
 
     /**
-     * The queried node's catalog index, computed as a router's applied index plus its lag. It takes the lowest such
-     * sum, because a router may be ahead of the node.
+     * How far the queried node has applied the catalog's log. The API reports that only indirectly, as each router's
+     * applied index plus its lag behind the node. The lowest sum is used, because the sum is too high for a router that
+     * is ahead of the node.
      */
     private static long newestIndex(JsonNode routers) {
         long index = Long.MAX_VALUE;

@@ -104,7 +104,10 @@ final class LiveUniformity {
         return exchange != null;
     }
 
-    /** Runs the requested steps. Returns null if they included no analysis. */
+    /**
+     * Does what {@code --load}, {@code --analyze} and {@code --reset} ask for. Returns the test's result, or null for
+     * {@code --reset} alone.
+     */
     @Nullable Uniformity run(Console console, double alpha) {
         if (load == null && !analyze && !reset) {
             throw new UsageException("--exchange requires --keys FILE, --load N, --analyze or --reset");
@@ -167,7 +170,8 @@ final class LiveUniformity {
             String weight = queue.getValue().toString();
             channel.queueBind(queue.getKey(), exchange, weight);
             if (!"JumpMQ".equals(String.valueOf(product))) {
-                // RabbitMQ ignores the weight of a second binding, but any unbind takes the queue off the ring.
+                // If the queue was bound already, RabbitMQ has ignored the new weight. There, an unbind with any weight
+                // takes the queue off the ring, so unbind it and bind it again.
                 channel.queueUnbind(queue.getKey(), exchange, weight);
                 channel.queueBind(queue.getKey(), exchange, weight);
             }

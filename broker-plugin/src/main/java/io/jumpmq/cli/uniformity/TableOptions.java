@@ -84,8 +84,9 @@ final class TableOptions {
     }
 
     /**
-     * Prints a note if a file that is read as a plain list may be a table, or refuses it if that could falsify the load
-     * check. Keys may contain any character, so only clear signs make a file a table.
+     * Prints a note if a file that is read as a plain list of keys may really be a table. If the command checks message
+     * counts and the file may have a column of counts, it refuses the file instead. It does not guess, because keys may
+     * contain any character, including delimiters.
      */
     private static void noteDoubts(TableShape shape, List<String> lines, boolean judgesLoad, Console console) {
         if (shape.width() > 1) {

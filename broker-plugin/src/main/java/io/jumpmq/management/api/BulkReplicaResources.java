@@ -23,9 +23,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Grow, shrink and rebalance, which each make one change to many quorum queues. A refusal for one queue does not affect
- * the others. As in RabbitMQ, the response has no body, unless a change was refused or {@code ?report=true} asks for
- * each queue's result.
+ * The routes that grow, shrink and rebalance many quorum queues at once. A refusal for one queue does not affect the
+ * others. As in RabbitMQ, the response has no body, unless a change was refused or {@code ?report=true} asks for each
+ * queue's result.
  */
 final class BulkReplicaResources {
     private static final String ON_NODE = "/queues/quorum/replicas/on/{node}";
@@ -89,8 +89,8 @@ final class BulkReplicaResources {
             if (successor != null) {
                 leads.add(new LeaderBalance.Lead<>(queue, successor, List.of()));
             } else if (preferred != null && candidates.contains(preferred)) {
-                // Transfer the queue to its preferred leader now. Otherwise that transfer would happen by itself after
-                // the rebalance, and upset the balance.
+                // The queue is due to move to another leader, such as the one that it had before a failover. Make that
+                // transfer now: otherwise it would happen by itself after the rebalance, and upset the balance.
                 plan.put(queue, preferred);
                 leads.add(new LeaderBalance.Lead<>(queue, preferred, candidates));
             } else {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterDocuments {
     private ClusterDocuments() {}
 
-    /** A member's state, as the responding node sees it. */
+    /** The state of a cluster node, as the responding node sees it. */
     static Map<String, @Nullable Object> member(MemberState state) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("name", state.member().name());
@@ -39,7 +39,7 @@ final class ClusterDocuments {
     }
 
     /**
-     * The member with this name.
+     * The cluster node with this name.
      *
      * @throws HttpError 404 if there is none
      */
@@ -63,7 +63,7 @@ final class ClusterDocuments {
         return map;
     }
 
-    /** The names of the members that are currently unreachable. */
+    /** The names of the cluster nodes that are currently unreachable. */
     static List<String> unreachable(Cluster cluster) {
         return cluster.members().stream()
                 .filter(member -> !member.isReachable())

@@ -28,8 +28,8 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /connections}, {@code /channels} and {@code /consumers}. A user without the monitoring tag sees only that
- * user's own.
+ * {@code /connections}, {@code /channels} and {@code /consumers}. Users without the monitoring tag see only their own
+ * connections, channels and consumers.
  */
 final class ConnectionResources {
     private static final String NAME = "name";
@@ -132,8 +132,8 @@ final class ConnectionResources {
     }
 
     /**
-     * The names that a list's filter matches: the object's own names, and the connection name that the client has
-     * given.
+     * The names against which a list's name filter is matched: {@code own}, which name the listed connection or
+     * channel, and the client-provided connection name.
      */
     private static List<String> names(ConnectionInfo connection, String... own) {
         List<String> names = new ArrayList<>(List.of(own));

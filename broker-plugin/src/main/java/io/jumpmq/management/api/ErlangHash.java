@@ -7,8 +7,10 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Erlang's {@code phash2(Term, 1 bsl 32)} of a term that starts with a tuple. The caller passes the term's parts in the
- * order in which Erlang prints them. The ring has a separate implementation for flat keys, which allocates nothing.
+ * Computes Erlang's {@code phash2(Term, 1 bsl 32)} of a term that starts with a tuple, as RabbitMQ does for the
+ * arguments in a binding's {@link PropertiesKey}. The caller passes the term's parts in the order in which Erlang
+ * prints them. Message keys are hashed by a separate implementation, which allocates nothing but handles no nested
+ * terms.
  */
 final class ErlangHash {
     private static final int GOLDEN_RATIO = 0x9e3779b9;
@@ -16,7 +18,7 @@ final class ErlangHash {
     private static final long SMALL_INTEGER_LIMIT = 1 << 27;
     private static final int[][] MIX_SHIFTS = {{13, 8, 13}, {12, 16, 5}, {3, 10, 15}};
 
-    // The seed of each type.
+    // The constant that phash2 mixes in for each type of Erlang term.
     private static final int SMALL_INTEGER = seed(1);
     private static final int LIST_END = seed(2);
     private static final int ATOM = seed(3);

@@ -10,14 +10,17 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * {@code /feature-flags}: tools read them to learn what a RabbitMQ supports, and enable them all before an upgrade. In
- * JumpMQ, every listed flag is always enabled.
+ * {@code /feature-flags}. Tools read the flags to learn what a RabbitMQ broker supports, and enable them all before an
+ * upgrade. In JumpMQ, every listed flag is always enabled.
  */
 final class FeatureFlagResources {
     private static final String ENABLED = "enabled";
     private static final String UNAVAILABLE = "unavailable";
 
-    /** These migrate RabbitMQ's own data structures. Playbooks enable them by name, and fail if one is not listed. */
+    /**
+     * The flags that only migrate RabbitMQ's own data structures. They are listed because Ansible playbooks enable them
+     * by name, and fail if one is missing.
+     */
     private static final List<String> INTERNAL = List.of(
             "classic_queue_type_delivery_support",
             "direct_exchange_routing_v2",

@@ -13,9 +13,10 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads the user's identity in a request that one node forwards to another. A user who logged in with a
- * token is not in the catalog, so the request carries the token's grants. Such a request omits the field {@code user},
- * because a node of an earlier release would answer with the rights of a catalog user of that name.
+ * Writes and reads the user's identity in a request that one node forwards to another. A user who logged in with an
+ * OAuth 2 token is not in the catalog, so the request carries the token's name, tags and scopes. Such a request omits
+ * the field {@code user}, because a node of an earlier release would answer with the rights of a catalog user of that
+ * name.
  */
 final class ForwardedUser {
     private static final String USER = "user";

@@ -32,8 +32,8 @@ public final class IgnoredSettingsLog implements BrokerListener {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
     private static final int MAX_REMEMBERED = 4_096;
 
-    // The limits on warnings per minute. Lines are counted per argument or policy key, so that many warnings about one
-    // key do not suppress those about another.
+    // The limits per minute: how many warnings are logged about one argument or policy key, and about how many
+    // different ones. Each is counted separately, so that many warnings about one do not suppress those about another.
     private static final int MAX_LINES_PER_KEY = 10;
     private static final int MAX_KEYS = 100;
 

@@ -13,7 +13,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A message key in the API: {@code key} is its text, or {@code hex} its bytes. */
+/**
+ * Reads and writes a message's key in API requests and responses. The field {@code key} has it as text, and the field
+ * {@code hex} as hexadecimal bytes.
+ */
 final class KeyFields {
     /** The text that is shown instead of a hot key if the user may not read its messages. */
     static final String HIDDEN = "(hidden)";
@@ -48,8 +51,8 @@ final class KeyFields {
     }
 
     /**
-     * Parses a body that may have only a key and these other fields. If a misspelt field were ignored, the request
-     * could do more than intended.
+     * Parses a request's body, and refuses any field except {@code key}, {@code hex} and {@code others}. If a misspelt
+     * field were ignored, the request could do more than intended.
      */
     static Fields body(Call call, String... others) {
         List<String> known =

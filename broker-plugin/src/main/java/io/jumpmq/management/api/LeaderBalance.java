@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Balances the leaders of queues, until no queue could move to a node that leads at least two queues fewer than its
- * present leader.
+ * Plans leader transfers that spread queue leaders evenly over the nodes. It moves a queue as long as one of its
+ * candidate nodes leads at least two queues fewer than its present leader does.
  */
 final class LeaderBalance {
     private LeaderBalance() {}
@@ -22,7 +22,7 @@ final class LeaderBalance {
         leads.forEach(lead -> counts.merge(lead.leader(), 1, Integer::sum));
         Comparator<N> byCount = Comparator.comparingInt(node -> counts.getOrDefault(node, 0));
         Map<Q, N> plan = new LinkedHashMap<>();
-        // Each transfer lowers the sum of the squared counts, so this ends.
+        // The loop ends, because each transfer lowers the sum of the squares of the nodes' leader counts.
         for (boolean changed = true; changed; ) {
             changed = false;
             for (Lead<Q, N> lead : leads) {

@@ -82,8 +82,8 @@ final class LeaderRequests {
     }
 
     /**
-     * Repeats a request while leaders change, and returns the first complete result, or else the last one before the
-     * timeout.
+     * Calls {@code again} repeatedly, for example during a change of leader, until a result is complete. Returns that
+     * result, or the last incomplete one after the timeout.
      */
     <R> R retry(R first, Supplier<R> again, Predicate<R> isComplete, long timeoutMillis) {
         long deadline = node.clock().nowMillis() + timeoutMillis;

@@ -33,7 +33,10 @@ final class Listing {
     /** A page size that is larger than any list. */
     private static final int ALL = 1 << 30;
 
-    /** The query parameter that marks a request from another node. Such a request may exceed the largest page size. */
+    /**
+     * The query parameter that marks a request for one node's items of a cluster-wide list. Such a request may exceed
+     * the largest page size, because it covers several pages.
+     */
     private static final String PART = "part";
 
     private static final long BYTES_PER_FIELD = 64;
@@ -201,7 +204,7 @@ final class Listing {
     }
 
     /**
-     * Merges the nodes' parts into the requested list.
+     * Merges the items that the nodes have returned, then sorts and pages them as the request asks.
      *
      * @param order the fields to sort by if the request has no {@code sort}
      */

@@ -118,8 +118,8 @@ public final class MemberResources {
     }
 
     /**
-     * Checks the same permissions as for a ring's weights: read access to the source of the messages, and write access
-     * to their destinations.
+     * Requires read and write permission on the queue. This mirrors a change of a ring's weights, which needs read
+     * permission on the exchange and write permission on its destinations.
      */
     private static void requireChangeable(Call call) {
         VirtualHost vhost = call.vhost();

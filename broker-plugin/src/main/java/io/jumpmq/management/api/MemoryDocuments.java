@@ -10,8 +10,8 @@ import java.util.Map;
 /** A node's memory use, in JumpMQ's categories and in RabbitMQ's. */
 final class MemoryDocuments {
     /**
-     * The reported memory calculation strategy: the memory alarm counts messages and connections, not the rest of the
-     * process.
+     * The value reported as {@code mem_calculation_strategy}. It is "counted" because the memory alarm counts only the
+     * memory of messages and connections, not that of the whole process.
      */
     static final String STRATEGY = "counted";
 

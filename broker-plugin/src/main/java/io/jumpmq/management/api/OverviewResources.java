@@ -97,7 +97,7 @@ final class OverviewResources {
         return Listing.of(call, List.of(node), Node::name, unused -> node(call));
     }
 
-    /** Lists all members. As in RabbitMQ, those that do not respond appear without statistics. */
+    /** Lists all cluster nodes. As in RabbitMQ, those that do not respond appear without statistics. */
     private Answer withTheAbsent(Call call, List<ScatterGather.Part> parts) {
         return Listing.merged(
                 call,

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /** Shows a message without delivering it, so that neither its position nor its delivery count changes. */
 final class PeekResources {
     /**
-     * The deepest position that may be requested. There is a limit because finding a message reads all earlier ones.
+     * How far from the head of a queue a message may be peeked at, counted in messages. There is a limit because
+     * finding a message reads all earlier ones.
      */
     private static final int MAX_POSITION = KeyOperations.MAX_SEARCHED;
 
@@ -62,8 +63,8 @@ final class PeekResources {
     }
 
     /**
-     * Refuses a user who may not read the queue. For a delayed exchange's holding queue, it checks read permission on
-     * that exchange instead.
+     * Refuses a user who may not read the queue. For the internal queue in which a delayed exchange keeps its pending
+     * messages, it checks read permission on that exchange instead.
      */
     private static void requireRead(Call call) {
         QueueRecord queue = call.vhost().queue(call.at("name"));
@@ -90,7 +91,7 @@ final class PeekResources {
 
     /**
      * Responds with the first message of the requested key. In a plain queue, it prefers a message of that key whose
-     * deliveries keep failing, since the skip operation would remove that one.
+     * deliveries keep failing, because that is the message that an operator would remove by skipping the key.
      */
     private Answer first(Call call, QueueRecord queue) {
         requireRead(call);
@@ -113,8 +114,8 @@ final class PeekResources {
     }
 
     /**
-     * Whether the key is the message's routing key or, for a dead letter, the key by which a redrive (a return to the
-     * queue where it died) would select it.
+     * Whether {@code key} is the message's routing key. A dead letter also matches the value that its original queue or
+     * ring hashes, such as a header, since a redrive selects dead letters by that key.
      */
     private static boolean hasKey(VirtualHost vhost, QueueRecord queue, Message message, byte[] key) {
         ReturnRoute route = ReturnRoute.of(vhost, queue.name(), message);

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /** {@code /policies} and {@code /operator-policies}. */
 public final class PolicyResources {
     /**
-     * With {@code ha-mode: nodes}, this key is a list of node names. A policy holds it as one string, which every
-     * release can store and replicate.
+     * With {@code ha-mode: nodes}, the value of this policy key is a list of node names. A {@link Policy} has no list
+     * values, so it holds them as one comma-separated string, which earlier releases can store and replicate too.
      */
     private static final String MIRRORS = "ha-params";
 

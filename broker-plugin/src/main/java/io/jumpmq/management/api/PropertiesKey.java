@@ -23,7 +23,10 @@ final class PropertiesKey {
         return format(routingKey, arguments, PropertiesKey::erlangHash);
     }
 
-    /** The key that JumpMQ builds up to commit d75d6c42 gave the binding. */
+    /**
+     * The binding's key in an earlier format, which hashes the arguments differently from RabbitMQ. JumpMQ used it up
+     * to commit d75d6c42, and tools may have stored such keys.
+     */
     static String legacy(String routingKey, FieldTable arguments) {
         return format(routingKey, arguments, PropertiesKey::checksum);
     }

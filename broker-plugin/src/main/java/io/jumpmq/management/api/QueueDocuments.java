@@ -79,8 +79,9 @@ final class QueueDocuments {
     }
 
     /**
-     * Completes the document of a queue on another node. It adds what only this node knows, and the fields that a node
-     * of an earlier release omits.
+     * Completes a queue's document if it came from another node. It adds {@code lag}, which describes this node's
+     * publishes that are still waiting for the queue's leader. It also adds the replica fields if the other node runs
+     * an earlier release that omits them.
      */
     private Map<String, @Nullable Object> completed(
             QueueRecord queue, Map<String, @Nullable Object> document, ReplicaHealth health) {

@@ -186,7 +186,7 @@ final class QueueResources {
     private static Answer act(Call call) {
         String action = call.json().requiredText("action");
         if (action.equals("sync") || action.equals("cancel_sync")) {
-            return Answer.done(); // There are no mirrors to wait for.
+            return Answer.done(); // Classic queues have no mirrors to synchronize.
         }
         throw HttpError.badRequest("unknown action '" + action + "'");
     }

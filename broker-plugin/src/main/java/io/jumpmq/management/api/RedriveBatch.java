@@ -114,7 +114,8 @@ final class RedriveBatch {
             throw new LeaderRequests.LeaderChanging(source);
         }
         QueueReply<Long> safe = leaders.send(source, QueueLeader::checkpoint).get();
-        // Not being the leader any more is no error: the leader transfer has replicated this batch's removals.
+        // Wait until the removal of the redriven messages is safe. NotLeader is no error here, because a leader
+        // transfer has then replicated the removal already.
         if (!(safe instanceof QueueReply.NotLeader<Long>)) {
             safe.orThrow(source);
         }

@@ -41,8 +41,8 @@ final class ReplicaDocuments {
     }
 
     /**
-     * Adds the fields to a queue's document. All come from one version of the replica set, so a finished leader
-     * transfer never shows the former leader.
+     * Adds the fields to a queue's document. All are read from one version of the replica set, so the document cannot
+     * show a leader transfer as finished and still name the former leader.
      */
     void addTo(Map<String, @Nullable Object> map) {
         String leader = health.name(set.leader().node());

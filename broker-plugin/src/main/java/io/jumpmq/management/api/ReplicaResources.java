@@ -87,7 +87,10 @@ final class ReplicaResources {
         return Answer.done();
     }
 
-    /** Accepts only {@code promotable} and {@code voter}, because every replica is promoted once it is in sync. */
+    /**
+     * Checks the field {@code membership} of a request to add a replica. Only {@code promotable} and {@code voter} are
+     * accepted, because JumpMQ has no permanent non-voters: every replica counts fully once it is in sync.
+     */
     static void requireMembership(Fields body) {
         String membership = body.text("membership", "promotable");
         if (!membership.equals("promotable") && !membership.equals("voter")) {

@@ -9,7 +9,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Warns of new queues and policies that ask for replicas which they do not get. */
+/**
+ * Logs a warning when a new queue or policy asks for replicas that it will not get, for example through classic queue
+ * mirroring.
+ */
 public final class ReplicationLog implements BrokerListener {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.replication");
     private static final int MAX_QUEUES_A_MINUTE = 10;
@@ -23,7 +26,10 @@ public final class ReplicationLog implements BrokerListener {
         this.node = node;
     }
 
-    /** Checks a command that a request has carried out. Thread-safe. */
+    /**
+     * Logs the warning for a policy that an API request has just set, if it needs one. Ignores other commands.
+     * Thread-safe.
+     */
     static void carriedOut(Call call, Command command) {
         if (command instanceof Command.SetPolicy set) {
             MissingReplicas.of(set.policy(), call.cluster().members().size())

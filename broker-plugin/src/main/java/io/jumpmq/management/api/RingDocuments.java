@@ -127,7 +127,7 @@ public final class RingDocuments {
         return map;
     }
 
-    /** A ring's state in the form that the restore command takes. */
+    /** A ring's state in the form that the catalog command to restore a ring takes. */
     public static Command.RingArray array(RingState<RingMember> state) {
         List<Command.Weight> runs = new ArrayList<>();
         state.forEachRun((member, length) -> runs.add(new Command.Weight(

@@ -29,9 +29,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports when the queues that lost keys in a ring change have settled the messages from before the change. The client
- * keeps the state: it fetches a <i>mark</i> for each queue, a position above all those messages, and then polls with
- * the marks.
+ * Lets a client wait until the queues that lost keys in a ring change have settled their messages from before the
+ * change. The broker keeps no state for this. The client first fetches a <i>mark</i> for each queue, which is a
+ * position above all those messages. It then polls with the marks until no message remains below them.
  *
  * <p>Every node must contribute to a mark, because each may have publishes in flight. Routers need not: once a queue's
  * node has applied the change, it refuses messages that a router has routed by an older ring.
@@ -79,7 +79,8 @@ final class RingDrainResources {
         RingChange<RingMember> change = RingResources.changeAt(call, RingResources.router(call));
         RingMemory.reserveFlows(call, change);
         Set<String> queues = losers(change);
-        // A node that has not applied the ring change in time reports that in its response below.
+        // The nodes that have not applied the ring change in time can be ignored here: each of them answers the request
+        // below with an error.
         List<String> unused = call.awaitAll();
         byte[] request = Json.write(Map.of(
                 "epoch",
@@ -119,7 +120,10 @@ final class RingDrainResources {
         return queues;
     }
 
-    /** This node's marks by queue. A queue that does not answer is left out. */
+    /**
+     * For each requested queue, a position above all messages that this node has routed to it. A queue that does not
+     * answer is left out.
+     */
     private Answer ownMarks(Call call) {
         Fields request = call.json();
         long epoch = Call.await(node.broker()
@@ -165,8 +169,9 @@ final class RingDrainResources {
     }
 
     /**
-     * A queue's drain state, as the API reports it. If the leader's next position is below the mark, the mark is
-     * outdated: that leader has restarted, or has been replaced without knowing it.
+     * A queue's drain state, as the API reports it. The mark is outdated if the queue's next message would get a
+     * position below it. That happens when the queue's leader has restarted or been replaced since it gave out the
+     * mark.
      */
     private static String state(@Nullable Remainder remainder, long mark) {
         if (remainder == null) {
@@ -193,8 +198,8 @@ final class RingDrainResources {
     }
 
     /**
-     * What remains in a queue, according to the node that reports the highest next position; null if no node has
-     * answered for it. During a failover, two nodes may answer for one queue.
+     * The messages that remain in a queue; null if no node has answered for it. During a failover, two nodes may answer
+     * for one queue, and the one that reports the higher position for the next message is believed.
      */
     private static @Nullable Remainder newest(List<ScatterGather.Part> parts, String queue) {
         return parts.stream()
@@ -210,7 +215,7 @@ final class RingDrainResources {
         return ((Number) Objects.requireNonNull(document.get(field))).longValue();
     }
 
-    /** The older messages that remain in each queue that this node leads. */
+    /** For each requested queue that this node leads, the number of its messages and the range of their positions. */
     private Answer ownRemainders(Call call) {
         VirtualHost vhost = call.visibleVhost();
         Map<String, CompletableFuture<Map<String, Long>>> asked = new LinkedHashMap<>();

@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates what a ring change does to the ring's traffic. It reads the ring's status document, so the command line can
- * also preview queues that do not exist yet.
+ * Estimates what a ring change does to the ring's traffic. It works on the ring's JSON status document and not on the
+ * broker's objects, so that the command line can use it too, even for queues that do not exist yet.
  *
  * @param <D> how the change identifies a destination
  */
@@ -82,8 +82,8 @@ public final class RingForecast<D> {
     }
 
     /**
-     * The fields of a preview. Each hot key's messages move with that key; the other messages are assumed to move in
-     * proportion to the keys.
+     * The forecast as JSON fields, for the preview of a change. To estimate the share of messages that move, it looks
+     * up each hot key's old and new destination. For the other messages it assumes the share of keys that move.
      */
     public Map<String, @Nullable Object> document() {
         List<Map<String, @Nullable Object>> movedKeys = new ArrayList<>();
@@ -140,8 +140,9 @@ public final class RingForecast<D> {
      */
     List<Map<String, @Nullable Object>> movedPausedKeys() {
         List<Map<String, @Nullable Object>> moved = new ArrayList<>();
-        // Caches whether a key with an unknown hash may move, by the destinations that lead to its queue. Computing
-        // that examines every pair of destinations between which keys move.
+        // Caches whether a paused key with an unknown hash may move. That depends only on which of the ring's
+        // destinations lead to the key's queue, and is expensive to compute: it examines every pair of destinations
+        // between which keys move.
         Map<JsonNode, Boolean> withoutHash = new HashMap<>();
         for (JsonNode paused : status.path(RingPauses.FIELD)) {
             boolean isCertain = paused.hasNonNull("hash");

@@ -8,8 +8,8 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the messages of a ring follow its weights. Distinct keys can spread evenly while a few busy ones overload a
- * destination.
+ * Whether a ring's messages are spread over its destinations in proportion to their weights. Even if the distinct keys
+ * are, a few busy keys can overload a destination.
  *
  * @param busiest the index of the destination that is furthest above its share
  * @param share that destination's share of the messages
@@ -19,7 +19,7 @@ public record RingLoad(Verdict verdict, int busiest, double share, double ratio)
     /** The highest {@code ratio} at which the load counts as even. */
     private static final double MAX_RATIO = 1.25;
 
-    /** An excess below this many standard deviations may be chance. */
+    /** A destination's excess of messages may be chance if it is below this many standard deviations. */
     private static final double MIN_DEVIATIONS = 4;
 
     public enum Verdict {
@@ -50,10 +50,10 @@ public record RingLoad(Verdict verdict, int busiest, double share, double ratio)
     }
 
     /**
-     * Returns an uneven verdict if one hot key alone overloads its destination, unless this verdict is worse. The
-     * message counts can miss that: they restart at each ring change and never decay, whereas the sample of hot keys
-     * outlasts changes and favours recent messages. The sampled shares are rough, so the key must have more than twice
-     * its destination's share.
+     * Takes a hot key into account: if that key alone overloads its destination, returns the worse of this result and
+     * an uneven one for that destination. The message counts can miss such a key, because they restart at each ring
+     * change and weigh old and new messages alike. The sample of hot keys survives ring changes and favours recent
+     * messages. It is rough, so the key must have more than twice its destination's share.
      */
     RingLoad withHotKey(int destination, double keyShare, double expectedShare) {
         double keyRatio = keyShare / expectedShare;

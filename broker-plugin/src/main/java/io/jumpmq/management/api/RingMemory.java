@@ -17,7 +17,7 @@ import java.util.Set;
  * of destinations between which keys move.
  */
 final class RingMemory {
-    /** Each bucket needs a reference in the new ring, and one in the index that is used to change it. */
+    /** Each bucket takes one entry in the new ring's array, and one in the index of each destination's buckets. */
     private static final long BYTES_PER_BUCKET = 8;
 
     private static final long BYTES_PER_FLOW = 450;

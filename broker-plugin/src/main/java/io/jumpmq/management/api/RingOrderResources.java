@@ -129,8 +129,9 @@ final class RingOrderResources {
     }
 
     /**
-     * Counts the messages that remain in the awaited queues that this node leads, and those that its full waiting
-     * queues hold back.
+     * Returns this node's message counts for a ring's waits, from the queues that it leads. For each wait, that is how
+     * many older messages the keys' old queue must still settle. For each waiting queue at its length limit, it is the
+     * number of ready messages.
      */
     private Answer ownCounts(Call call) {
         Map<String, Long> messages = new HashMap<>();
@@ -155,8 +156,8 @@ final class RingOrderResources {
     }
 
     /**
-     * Records that an operator has moved messages out of a queue during a ring wait for that queue, which can break the
-     * per-key order.
+     * Records that an operator has moved messages out of a queue while other queues of an ordered ring were waiting for
+     * it to settle them. That can break the per-key order.
      */
     static void recordMove(Call call, QueueRecord queue, List<RingWait> awaited) {
         LOG.warn(
@@ -172,7 +173,10 @@ final class RingOrderResources {
         }
     }
 
-    /** Releases the waiting queues. The user needs the same permissions as for changing their weights. */
+    /**
+     * Ends the ring's waits, so that the waiting queues deliver the moved keys at once. The user needs the same
+     * permissions as for changing those queues' weights.
+     */
     private Answer release(Call call) {
         VirtualHost vhost = call.vhost();
         String exchange = call.at("exchange");

@@ -49,7 +49,9 @@ final class RingPauses {
     private static final String CONSENT = "ignore_pauses";
     private static final int MAX_LISTED = 1_000;
 
-    /** The field of a node's response that names the elastic queues for which it has listed all paused keys. */
+    /**
+     * In a node's response, the field that names the elastic queues whose paused keys the response covers completely.
+     */
     private static final String ANSWERED = "answered";
 
     /** A queue that has not answered after this time counts as down. */
@@ -257,8 +259,8 @@ final class RingPauses {
         RingState<RingMember> now = ring.state();
         List<RingState<RingMember>> earlier =
                 ring.history().stream().map(entry -> entry.change().before()).toList();
-        // Caches the routing by the key's hash. All keys whose hash is unknown share one entry, which is expensive to
-        // compute because it examines every earlier state of the ring.
+        // Caches the routing by the key's hash. All keys whose hash is unknown have the same routing, which is
+        // expensive to compute because it examines every earlier state of the ring.
         Map<OptionalLong, Routing> routings = new HashMap<>();
         for (byte[] key : keys) {
             RingKey routed = RingKey.of(ring, queue, entrances, key);

@@ -25,7 +25,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which destinations of rings this node can reach, as of the moment of construction. It asks no other node, so that
+ * Tells which ring destinations this node could reach when the object was created. It asks no other node, so that
  * lists, previews and metrics are not slowed down by the outage that they report. Not thread-safe.
  */
 public final class RingReachability {

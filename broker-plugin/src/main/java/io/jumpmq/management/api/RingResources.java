@@ -115,7 +115,8 @@ final class RingResources {
         View view = Call.await(node.broker()
                 .commands()
                 .look(unused -> new View(router(call).state(), node.cluster().appliedIndex())));
-        // The ring's digest is computed here, so that it does not occupy the catalog's loop.
+        // head() computes the ring's digest. Call it on this thread, so that the hashing does not hold up the catalog's
+        // loop.
         Map<String, @Nullable Object> map = RingDocuments.head(view.ring);
         map.put("applied_index", view.appliedIndex);
         return Answer.of(map);
@@ -337,8 +338,9 @@ final class RingResources {
     }
 
     /**
-     * Finds a command's own change in the history since an epoch, ignoring changes by others, such as clients that
-     * bind. The result is an empty change if the ring already had the requested state.
+     * Finds the ring change that a request's command has made, among the history's entries since an epoch. Others may
+     * have changed the ring meanwhile, such as clients that bind, so {@code isIts} identifies the entry. Returns an
+     * empty change if the ring already had the requested state.
      */
     private static RingChange<RingMember> made(
             ConsistentHashRouter router, long since, Predicate<RingHistory.Entry> isIts) {

@@ -220,7 +220,7 @@ final class RingStatus {
         try {
             test = ChiSquared.of(sampled, weights);
         } catch (IllegalArgumentException e) {
-            // There are too few keys or destinations for the test, which the verdict reports.
+            // There are too few keys or destinations for a chi-squared test. The document's verdict says so.
         }
         map.put("chi_squared", test == null ? null : test.statistic());
         map.put("degrees_of_freedom", test == null ? null : test.degreesOfFreedom());

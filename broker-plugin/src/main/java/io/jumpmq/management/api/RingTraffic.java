@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a ring has routed on all nodes together. Each node counts the messages of its own publishers and reports them as
- * a {@link #part}; an instance is the sum of the parts. Not thread-safe.
+ * The messages and keys that a ring has routed, summed over all nodes. Each node counts the messages of its own
+ * publishers, and reports them with {@link #part}. Not thread-safe.
  */
 final class RingTraffic {
     private static final HexFormat HEX = HexFormat.of();

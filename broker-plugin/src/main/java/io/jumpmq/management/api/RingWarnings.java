@@ -21,8 +21,8 @@ public final class RingWarnings<D> {
     private static final int MAX_NAMES = 5;
 
     /**
-     * A change gets no warning if it moves at most this multiple of the least share of keys that the new weights
-     * require. Removing a destination moves up to about twice that share.
+     * A change gets a warning if it moves more than this multiple of the smallest share of keys that must move to reach
+     * the new weights. An ordinary removal of a destination moves up to about twice that minimum.
      */
     private static final double USUAL_MULTIPLE = 2;
 

@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Forwards a management request to the routers. They may be many and distant, so both the number that is asked and the
- * time to wait are limited. Thread-safe.
+ * Forwards a management request to the routers. They may be many and distant, so it asks only a limited number of them
+ * and waits only a limited time. Thread-safe.
  */
 final class RouterRequests {
     static final int MAX_ROUTERS = 100;
@@ -47,8 +47,8 @@ final class RouterRequests {
         return reply.thenApply(answer -> {
                     silent.remove(router);
                     return answer;
-                    // Time out a copy, so that the callback above still runs for a late reply, which shows that the
-                    // router responds.
+                    // Apply the timeout to a copy of the future. A late reply then still runs the callback above, which
+                    // records that the router responds again.
                 })
                 .copy()
                 .orTimeout(silent.contains(router) ? RETRY_TIMEOUT_MILLIS : TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)

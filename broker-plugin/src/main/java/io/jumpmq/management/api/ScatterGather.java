@@ -32,9 +32,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds responses from the parts that all nodes of a cluster contribute. The node that receives a request forwards it
- * to the others on behalf of the same user, and merges their responses with its own. A single node simply responds by
- * itself.
+ * Builds an API response from partial responses, called parts, that all nodes of a cluster contribute. The node that
+ * receives a request forwards it to the others on behalf of the same user, and merges their responses with its own. A
+ * single node simply responds by itself.
  *
  * <p>The threads that answer forwarded requests never ask other nodes, so nodes cannot deadlock by waiting for each
  * other.

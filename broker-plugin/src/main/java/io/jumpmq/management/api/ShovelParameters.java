@@ -51,8 +51,8 @@ public final class ShovelParameters {
     }
 
     /**
-     * Whether a URI logs in as guest with the default password. Only the restriction to localhost protects that login,
-     * and a shovel can connect from localhost.
+     * Whether a URI logs in as guest with the default password. That login is safe only because it is restricted to
+     * localhost, and a shovel could bypass the restriction by connecting from the broker's own machine.
      */
     private static boolean usesDefaultLogin(ShovelUri uri) {
         return (uri.password() != null || !uri.isLocal())

@@ -60,8 +60,8 @@ final class VerdictDocument {
     }
 
     /**
-     * Names the verdict's hot key. It names only the key's bucket if sampling has not found the key yet, or if the user
-     * may not read it.
+     * Names the hot key that the verdict is about. It gives only the key's bucket number if the broker's sampling of
+     * keys has not found the key yet, or if the user may not read the queue.
      */
     private static String hotKey(Verdict verdict, ElasticSnapshot now) {
         return now.load().hotKeys().stream()

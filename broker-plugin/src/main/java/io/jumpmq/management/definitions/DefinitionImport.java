@@ -72,7 +72,8 @@ final class DefinitionImport {
     private final ImportReport report = new ImportReport();
 
     /**
-     * The queues and exchanges that were skipped, as their virtual host, kind and name: their bindings are skipped too.
+     * The skipped queues and exchanges, each as a list of its virtual host, kind and name. Their bindings are skipped
+     * too.
      */
     private final Set<List<String>> skipped = new HashSet<>();
 
@@ -85,7 +86,7 @@ final class DefinitionImport {
     /** The virtual hosts of the file. */
     private final Set<String> vhosts = new HashSet<>();
 
-    /** The shovels of the broker and of the file, as their virtual host and name. */
+    /** The shovels that exist already or that the file adds, each as a list of its virtual host and name. */
     private final Set<List<String>> shovels = new HashSet<>();
 
     private boolean isJumpMqExport;
@@ -243,9 +244,9 @@ final class DefinitionImport {
     }
 
     /**
-     * Whether this exchange-to-exchange binding would be refused once one of the file's policies has made its source an
-     * ordered ring. Only such bindings are created before the policies. The others keep the file's order, because that
-     * order determines a ring's buckets if the file does not list them.
+     * Whether this is an exchange-to-exchange binding from an exchange that one of the file's policies may make an
+     * ordered ring. An ordered ring refuses such a binding, so it is created before the policies. All other bindings
+     * keep the file's order, because that order determines a ring's buckets if the file does not list them.
      */
     private boolean isForbiddenByOrdering(Command.Bind bind) {
         return bind.kind() == DestinationKind.EXCHANGE
@@ -341,8 +342,9 @@ final class DefinitionImport {
     }
 
     /**
-     * Adds a global parameter. A name that begins with "internal" is imported only from a JumpMQ export, which has only
-     * what users have set. In RabbitMQ's exports, such names hold internal state such as the cluster's id.
+     * Adds a global parameter. One whose name begins with "internal" is imported only from a JumpMQ export, where it
+     * can only have been set by a user. In RabbitMQ's exports, such parameters hold internal state such as the
+     * cluster's id.
      */
     private void addGlobalParameter(Element element, Fields fields) {
         String name = fields.requiredText("name");

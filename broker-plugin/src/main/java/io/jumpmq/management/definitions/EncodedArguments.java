@@ -20,9 +20,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the arguments that JSON would change, such as byte arrays and timestamps, through an export. They appear
- * twice: in {@code arguments}, for people and for RabbitMQ, and in a further field as an AMQP 0-9-1 field table in
- * Base64.
+ * Preserves the argument values that JSON cannot represent exactly, such as byte arrays and timestamps, through an
+ * export and import. They are exported twice: in {@code arguments}, for people and for RabbitMQ, and in a further field
+ * as an AMQP 0-9-1 field table in Base64.
  */
 final class EncodedArguments {
     private static final String FIELD = "encoded_arguments";
@@ -45,8 +45,9 @@ final class EncodedArguments {
     }
 
     /**
-     * Whether a value is unchanged after a round trip through JSON. JSON widens every integer to 64 bits, but that
-     * matters only in an array, where a headers exchange compares widths.
+     * Whether a value is unchanged after a round trip through JSON. Every integer comes back with 64 bits. That counts
+     * as a change only inside an array, because only there does a headers exchange distinguish integers of different
+     * widths.
      */
     private static boolean survivesJson(@Nullable Object value) {
         if (value instanceof FieldTable table) {

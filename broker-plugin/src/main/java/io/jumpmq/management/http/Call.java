@@ -258,8 +258,8 @@ public record Call(
     }
 
     /**
-     * Waits until the other nodes have applied all that this node has, and returns the names of those that have not in
-     * time.
+     * Waits until the other nodes have applied all catalog changes that this node has applied. Returns the names of the
+     * nodes that have not done so in time.
      */
     public List<String> awaitAll() {
         return await(cluster.awaitApplied(cluster.appliedIndex(), ALL_MILLIS));

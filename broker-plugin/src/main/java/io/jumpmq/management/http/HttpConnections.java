@@ -32,8 +32,8 @@ public final class HttpConnections {
     private final Set<StreamConnection> strangers = new LinkedHashSet<>();
 
     /**
-     * When each connection was accepted, until it has completed its TLS handshake and sent the headers of its first
-     * request.
+     * The connections that have not yet completed their TLS handshake and sent the headers of their first request, each
+     * with the time at which it was accepted.
      */
     private final Map<StreamConnection, Long> newcomers = new LinkedHashMap<>();
 

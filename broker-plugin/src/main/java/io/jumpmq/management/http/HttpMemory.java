@@ -65,7 +65,8 @@ public final class HttpMemory {
         /**
          * Reserves more bytes.
          *
-         * @throws HttpError 503 while memory is short; 413 for work that would not fit even if it ran alone
+         * @throws HttpError 503 while memory is short; in the {@link HttpMemory#forWork} budget, 413 if the request
+         *     would exceed the limit even if it ran alone
          */
         public void add(long more) {
             long limit = user == null ? capacity : capacity / 4 * 3;

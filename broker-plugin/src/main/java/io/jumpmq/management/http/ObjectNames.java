@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Removes line breaks from the names of queues and exchanges, as AMQP 0-9-1 does, so that its clients find them. */
+/**
+ * Removes line breaks from the queue and exchange names in API requests. The broker removes them from names in AMQP
+ * 0-9-1 methods too, so AMQP clients could not reach an object whose name has one.
+ */
 public final class ObjectNames {
     private static final Pattern ROUTES = Pattern.compile("/api/(queues|exchanges|bindings|rings)/");
     private static final List<String> PARAMETERS = List.of("name", "exchange", "source", "destination");

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shares a few threads among users. A free thread serves the user who has the fewest requests running, and such users
- * take turns. One user who is not an administrator gets at most half of the threads and half of the waiting requests.
- * Thread-safe.
+ * Runs API requests on a few threads, which it shares fairly among users. A free thread serves the user who has the
+ * fewest requests running; users with equally few take turns. A user who is not an administrator gets at most half of
+ * the threads, and half of the places for waiting requests. Thread-safe.
  */
 public final class RequestScheduler {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.management");

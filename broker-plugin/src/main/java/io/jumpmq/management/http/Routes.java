@@ -85,7 +85,7 @@ public final class Routes {
         return add(Methods.DELETE, path, new Route(gate, SMALL_BODY, false, true, answer));
     }
 
-    /** A route that ignores any body. It has no gate, so its handler must check the user's permissions. */
+    /** A route that ignores any body. It checks no permissions in advance, so its handler must check them. */
     private static Route withoutBody(Function<Call, Answer> answer, boolean cheap, boolean changes) {
         return new Route(call -> {}, SMALL_BODY, cheap, changes, answer);
     }

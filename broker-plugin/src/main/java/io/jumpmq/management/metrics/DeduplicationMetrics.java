@@ -6,7 +6,7 @@ import io.jumpmq.management.node.Node;
 import java.util.Comparator;
 import java.util.List;
 
-/** Metrics of the deduplication windows of the queues that this node leads. */
+/** Metrics of message deduplication, for the queues that this node leads. */
 record DeduplicationMetrics(Node node) {
     /**
      * The most queues that get their own series. The oldest queues are chosen, so that the set is stable between

@@ -4,7 +4,10 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.node.Node;
 
-/** Metrics of the pending messages of the delayed exchanges whose holding queues run on this node. */
+/**
+ * Reports how many pending messages each delayed exchange has. An exchange keeps them in an internal queue, and only
+ * the node that runs that queue reports them.
+ */
 record DelayMetrics(Node node) {
     void addTo(MetricFamilies families) {
         int left = ObjectMetrics.MAX_OBJECTS;

@@ -38,8 +38,8 @@ final class GcMetrics implements MeterBinder {
     @Override
     public void bindTo(MeterRegistry registry) {
         ManagementFactory.getGarbageCollectorMXBeans().forEach(collector -> bind(collector, registry));
-        // This gauge also keeps this binder from being collected: Micrometer holds a gauge's supplier strongly, but a
-        // counter's object only weakly.
+        // This gauge also keeps this object from being garbage-collected: Micrometer holds a gauge's supplier by a
+        // strong reference, but a counter's object only by a weak one.
         Gauge.builder("jvm.gc.live.data.size", this::liveBytes)
                 .description("Size of the old generation after its latest collection")
                 .baseUnit(BaseUnits.BYTES)

@@ -79,8 +79,8 @@ final class ReplicationMetrics {
     }
 
     /**
-     * Adds RabbitMQ's Raft metrics, for its dashboard. JumpMQ's queues do not use Raft, so a leader epoch is reported
-     * as a term, and each batch of records that the leader writes as a log entry.
+     * Adds RabbitMQ's Raft metrics, so that its dashboard works. JumpMQ's queues do not use Raft, so a leader epoch is
+     * reported as a Raft term, and each batch of records that the leader writes is counted as one Raft log entry.
      */
     private static void addRaft(MetricFamilies families, long epoch, Batches batches, String... labels) {
         long committed = batches.committed();

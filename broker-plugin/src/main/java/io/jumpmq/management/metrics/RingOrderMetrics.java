@@ -68,8 +68,9 @@ final class RingOrderMetrics {
     }
 
     /**
-     * For each waiting queue and each queue that it waits for, the older messages that the latter must still settle. If
-     * several ring changes link the same pair, the largest count is used, because it includes the others.
+     * For each pair of a waiting queue and a queue that it waits for, how many older messages the latter must still
+     * settle. If several ring changes have made the same queue wait for the same other one, the largest count is used,
+     * because it includes the others.
      */
     private Map<Pair, Long> messages(VirtualHost vhost, List<ReportedWait> waits) {
         Map<Pair, Long> counts = new LinkedHashMap<>();

@@ -3,8 +3,9 @@ package io.jumpmq.management.node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a node serves clients. It does not while it has a fault, is drained, or is paused in a minority. These three
- * causes are independent: ending one does not end another. Thread-safe; readers never block.
+ * Whether a node serves clients. It serves none while it has a fault such as a stalled disk, is in maintenance mode, or
+ * is paused because it is in a minority partition. These three causes are independent: ending one does not end another.
+ * Thread-safe; readers never block.
  */
 public final class Availability {
     /** Applies changes of availability to the node. */

@@ -59,7 +59,10 @@ public record Node(
         return given == null ? name : Json.node(given).asText();
     }
 
-    /** A copy of this node for another broker, without connections. */
+    /**
+     * A copy of this node with another broker and no connections. It serves as the placeholder while the real broker is
+     * stopped.
+     */
     public Node with(Broker other) {
         return new Node(
                 name,

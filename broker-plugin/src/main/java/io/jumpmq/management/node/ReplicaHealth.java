@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Judges the replicas of queues by this node's catalog and by the nodes that it could reach at construction. It asks no
- * other node, so health checks, metrics and lists are not slowed down by the outage that they report.
+ * Tells which replicas of a queue are available, and whether they are enough. It uses this node's catalog, and the
+ * nodes that were reachable when the object was created. It asks no other node, so health checks, metrics and lists are
+ * not slowed down by the outage that they report.
  */
 public final class ReplicaHealth {
     private final Node node;

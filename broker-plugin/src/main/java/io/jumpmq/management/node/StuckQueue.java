@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The failing and paused keys of a queue that this node leads. Any thread may read them; the values may be slightly out
- * of date.
+ * A queue that this node leads, with the statistics of its stuck keys. Any thread may read them; the values may be
+ * slightly out of date.
  */
 public record StuckQueue(QueueRecord queue, StuckFigures figures, long oldestMillis) {
     /** The queue's stuck keys; empty if this node does not lead the queue. */

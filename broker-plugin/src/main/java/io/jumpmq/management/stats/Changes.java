@@ -3,7 +3,8 @@ package io.jumpmq.management.stats;
 import java.util.Arrays;
 
 /**
- * A time series of several numbers, stored as the times at which they changed and their new values. Not thread-safe.
+ * The history of a fixed group of numbers, such as one queue's counters. It stores a row only when one of them changes,
+ * with the time and the new values. Not thread-safe.
  */
 final class Changes {
     /** The length of a row: a time and the values. */

@@ -44,8 +44,8 @@ final class ConnectionSurvey {
     }
 
     /**
-     * Runs a task after the loop has next polled its sockets. A task that is merely submitted could run in the same
-     * turn as the previous batch.
+     * Runs a task after the loop has next polled its sockets, so that client traffic is handled between two batches.
+     * With a plain {@code submit}, the task could run in the same turn as the previous batch.
      */
     private static void runBehindSockets(Loop loop, Runnable task) {
         loop.submit(later -> loop.schedule(later, 0), task);

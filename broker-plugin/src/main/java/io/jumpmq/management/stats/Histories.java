@@ -8,10 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last hour of statistics of queues, exchanges, connections and channels, for charts. The last ten minutes have
- * every sample, and the rest one per minute. Only changes are stored, so an idle object needs neither samples nor
- * further memory. At the memory limit, existing histories get shorter and new objects get none. One thread writes, and
- * any thread may read.
+ * The last hour of statistics of queues, exchanges, connections and channels, for charts. The last ten minutes keep
+ * every sample, and the rest one sample per minute. Only changes are stored, so an idle object need not be sampled and
+ * uses no further memory. When the histories reach their memory limit, existing ones get shorter and new objects get
+ * none. One thread writes, and any thread may read.
  */
 final class Histories {
     private static final long FINE_MILLIS = 5_000;
@@ -71,7 +71,8 @@ final class Histories {
     }
 
     /**
-     * Adds samples of each number to its {@code …_details}, if the request asks for samples and there are any.
+     * Adds the history of each of an object's numbers to the document's field {@code NAME_details}, if the request asks
+     * for samples and there are any.
      *
      * @param names the names of the numbers that were passed to {@link #add}, in the same order
      */

@@ -27,8 +27,8 @@ final class History {
     }
 
     /**
-     * Adds the samples of each number to its {@code …_details}, the newest first, with their average and their average
-     * rate.
+     * Adds the samples of each number to the document's field {@code NAME_details}, the newest first, with their
+     * average and their average rate.
      *
      * @param age how far back the samples go, in seconds; null for no samples
      * @param increment the interval between samples, in seconds
@@ -66,8 +66,8 @@ final class History {
     }
 
     /**
-     * Adds the samples of a number to its {@code …_details}, the newest first, with their average and their average
-     * rate.
+     * Adds one number's samples to the document's field {@code NAME_details}, the newest first, with their average and
+     * their average rate.
      */
     static void describe(Map<String, @Nullable Object> document, String name, List<Map<String, Long>> samples) {
         Map<String, @Nullable Object> details = new LinkedHashMap<>();

@@ -31,7 +31,10 @@ final class QueueSamples {
             "deliver_get",
             "get_empty");
 
-    /** The key under which a queue's depths are sampled. Its counters are sampled under the queue's record. */
+    /**
+     * Identifies the time series of a queue's depths. The series of its counters is identified by the {@link
+     * QueueRecord} itself.
+     */
     private record DepthsOf(QueueRecord queue) {}
 
     /** A queue's contribution to its virtual host's totals of ready and unacknowledged messages. */

@@ -108,7 +108,10 @@ final class Rates {
         return perSecond.length == 0 ? 0 : perSecond[index];
     }
 
-    /** When an object's numbers last changed, in epoch milliseconds; null if the last two samples differ. */
+    /**
+     * When an object's numbers last changed, in epoch milliseconds; null if they changed in the latest sample, or were
+     * never sampled.
+     */
     @Nullable Long idleSince(Object key) {
         Series known = series.get(key);
         return known == null || !isIdle(known) ? null : Long.valueOf(known.changedMillis);

@@ -47,7 +47,7 @@ public final class Statistics {
             "deliver_get",
             "get_empty");
 
-    /** The further message counters that only the node has. */
+    /** The message counters that are reported only for the whole node, in addition to {@link #MESSAGES}. */
     private static final List<String> DISK = List.of("disk_reads", "disk_writes");
 
     static final List<String> DEPTHS = List.of("messages", "messages_ready", "messages_unacknowledged");

@@ -122,7 +122,7 @@ class HashAlgorithmTest {
 
     /** Compares with the paper's recurrence in arbitrary-precision integers, beyond the golden rows. */
     @Test
-    void jumpIsExactAtEverySize() {
+    void jumpHashMatchesExactArithmeticForAnyBucketCount() {
         SplittableRandom random = new SplittableRandom(12);
         for (int i = 0; i < 2_000; i++) {
             long key = random.nextLong();
@@ -167,7 +167,7 @@ class HashAlgorithmTest {
 
     @ParameterizedTest
     @EnumSource
-    void aKeyStaysOrMovesToTheNewBucket(HashAlgorithm algorithm) {
+    void whenABucketIsAddedAKeyStaysOrMovesToTheNewBucket(HashAlgorithm algorithm) {
         SplittableRandom random = new SplittableRandom(13);
         for (int i = 0; i < 300; i++) {
             long hash = algorithm.hash(random.nextLong());
