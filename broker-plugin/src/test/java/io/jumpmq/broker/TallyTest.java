@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
-/** A count never exceeds its limit, and a name whose count is zero takes no memory. */
+/** Tests {@link Tally}, the named counters that enforce limits such as the connections per user. */
 class TallyTest {
     private final Tally tally = new Tally();
 

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a simulated cluster does with the queues and exchanges of a node that crashes, is cut off or stops. */
+/**
+ * What a simulated cluster does with the queues and exchanges of a node that crashes, is cut off or stops. An
+ * <i>eviction</i> deletes the exclusive and temporary queues of a node that stays unreachable; see {@link Evictions}.
+ */
 class AbsentNodeTest {
     private final ClusterOfBrokers cluster = new ClusterOfBrokers(new SplittableRandom(1), Flaw.none());
     private final ClusteredNode first;
@@ -152,7 +155,10 @@ class AbsentNodeTest {
         assertThat(queues(next)).doesNotContain("exclusive");
     }
 
-    /** After 200 changes the log is compacted, so the node learns from a snapshot. */
+    /**
+     * If 200 catalog changes follow the eviction, the catalog's log is compacted, so the returning node learns of the
+     * eviction from a snapshot.
+     */
     @ParameterizedTest
     @ValueSource(ints = {0, 200})
     void aReturningNodeClosesOnlyConnectionsWhoseExclusiveQueuesWereDeleted(int laterChanges) {
@@ -230,7 +236,7 @@ class AbsentNodeTest {
     }
 
     @Test
-    void noQueueIsReleasedOrEvictedWhileAMemberIsTooOldForThoseCommands() {
+    void theQueuesOfAnAbsentNodeAreKeptUntilAllNodesAreUpgraded() {
         cluster.nodes()
                 .forEach(
                         node -> catalog(node).apply(new Change.CatalogVersionRaised(ClusterRecord.NODE_LIFECYCLE - 1)));
@@ -241,7 +247,7 @@ class AbsentNodeTest {
     }
 
     @Test
-    void aConnectionThatClosesDuringAPartitionIsReleasedAfterIt() {
+    void anExclusiveQueueWhoseConnectionClosesDuringAPartitionIsDeletedAfterThePartition() {
         cutOff(third);
         cluster.run(10_000);
         clients.open.remove(owner);
@@ -270,7 +276,7 @@ class AbsentNodeTest {
     }
 
     @Test
-    void aNodeThatRestartsWithoutALeaderShowsAllVoters() throws IOException {
+    void aNodeThatRestartsAloneStillListsAllThreeNodesAsVoters() throws IOException {
         cluster.nodes().forEach(ClusteredNode::crash);
         cluster.start(third);
         cluster.run(2_000);

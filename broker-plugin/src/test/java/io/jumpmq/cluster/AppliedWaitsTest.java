@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/** Tests how a node waits until the other reachable nodes have applied the catalog's log up to an index. */
 class AppliedWaitsTest implements AppliedWaits.Members, LoopThread {
     private static final Member QUICK = new Member(NodeId.of(1, 1), "quick", "quick", 1, "test");
     private static final Member SLOW = new Member(NodeId.of(2, 2), "slow", "slow", 1, "test");
@@ -25,7 +26,7 @@ class AppliedWaitsTest implements AppliedWaits.Members, LoopThread {
     private final AppliedWaits waits = new AppliedWaits(new Loop(0, this), this);
 
     @Test
-    void lateMemberIsSkippedUntilItHasCaughtUp() {
+    void aNodeThatMissedATimeoutIsNotAwaitedAgainUntilItHasCaughtUp() {
         CompletableFuture<?> first = waits.propagation(1, 900);
         report(QUICK, 2);
         pass(899);
@@ -42,7 +43,7 @@ class AppliedWaitsTest implements AppliedWaits.Members, LoopThread {
     }
 
     @Test
-    void aWaitForAllIncludesLateMembersAndReturnsTheirNames() {
+    void aWaitForAllNodesAlsoAwaitsThoseThatMissedATimeoutAndNamesThem() {
         report(QUICK, 2);
         assertThat(waits.propagation(1, 900)).isNotDone();
         pass(901);

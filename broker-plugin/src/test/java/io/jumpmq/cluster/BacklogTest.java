@@ -46,7 +46,7 @@ class BacklogTest {
 
     @ParameterizedTest(name = "on the same node: {0}")
     @ValueSource(booleans = {false, true})
-    void expiredMessagesStayOnDiskWhileTheirDeadLettersHaveNoCredit(boolean isLocal) {
+    void expiredMessagesStayOnDiskWhileTheDeadLetterQueuesNodeHasAMemoryAlarm(boolean isLocal) {
         ClusteredNode target = isLocal ? home : other;
         fillToExpireInto(target);
         memory(target).limit(0);
@@ -106,7 +106,7 @@ class BacklogTest {
     }
 
     @Test
-    void messagesStillExpireWhenAllThatWasLoadedHasBeenFetched() throws IOException {
+    void messagesOnDiskStillExpireAfterAGetHasTakenTheOnlyOneInMemory() throws IOException {
         declare(home, "q", Map.of("x-message-ttl", TTL_MILLIS));
         publish(1);
         cluster.run(5_000);

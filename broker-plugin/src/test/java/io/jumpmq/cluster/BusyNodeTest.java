@@ -61,7 +61,10 @@ class BusyNodeTest extends ReplicationScenario {
         assertThat(cluster.leader(queue)).isSameAs(leader);
     }
 
-    /** Only this node has stalled, so the others have no stall of their own that would extend their timeout. */
+    /**
+     * A node that has stalled extends its own heartbeat timeouts. Here only the queue's leader has stalled, so the
+     * other nodes must extend theirs on its behalf.
+     */
     @Test
     void aNodeThatWasJustBusyMayBeSilentForLongerThanTheTimeout() throws IOException {
         start(3);
@@ -98,7 +101,7 @@ class BusyNodeTest extends ReplicationScenario {
     }
 
     @Test
-    void aNodeThatHangsInOneChangeIsDeclaredDown() throws IOException {
+    void aNodeThatHangsWhileApplyingOneCatalogChangeIsDeclaredDown() throws IOException {
         start(3);
         importOnSlowLeader(1, 2_500);
         assertThat(cluster.leader(queue)).isNotSameAs(leader);
@@ -111,7 +114,8 @@ class BusyNodeTest extends ReplicationScenario {
         QueueClient publisher = send(follower);
         cluster.run(500);
 
-        // The store's report of the flush waits for 4 s behind these messages, while timers and links get their turns.
+        // The tasks submitted here keep the queue's loop busy for 4 s, and the store's report of the flush waits behind
+        // them. Timers and links still run between the tasks.
         Loop loop =
                 leader.broker().broker().queues().loopOf(leader.broker().vhost().requireQueue(queue.name));
         for (int i = 1; i <= 40 * 64; i++) {

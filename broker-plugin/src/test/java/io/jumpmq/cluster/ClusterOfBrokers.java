@@ -16,7 +16,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated cluster of whole brokers, on one thread and one seed. */
+/**
+ * A simulated cluster of complete brokers. They all run on the test's thread, and one seed decides every random choice.
+ */
 final class ClusterOfBrokers {
     private static final int STEP_MILLIS = 20;
 
@@ -29,8 +31,8 @@ final class ClusterOfBrokers {
     private final LogHistory history = new LogHistory();
 
     /**
-     * The log entries between two snapshots. The default is small, so that a node that was down catches up by a
-     * snapshot.
+     * The number of Raft log entries between two snapshots. The default is small, so that a node that was down has to
+     * catch up from a snapshot.
      */
     private final int commitsPerSnapshot;
 
@@ -160,8 +162,8 @@ final class ClusterOfBrokers {
     }
 
     /**
-     * Advances the clock slightly and runs at most this many steps, so that a fault can strike in the middle of the
-     * work.
+     * Advances the clock slightly and runs at most this many tasks of the simulated threads, so that a fault can strike
+     * in the middle of their work.
      */
     void runPartly(int steps) {
         simulation.advance(random.nextInt(STEP_MILLIS), steps);

@@ -115,7 +115,7 @@ class ClusterOfBrokersTest {
     @Test
     void aNewMemberAndTheOthersListEachOtherAsSoonAsItHasStarted() throws IOException {
         for (int size = 4; size <= 6; size++) {
-            cluster.run(170); // Each node joins at a different time between two ticks.
+            cluster.run(170); // Vary when a node joins, relative to the other nodes' periodic timers.
             ClusteredNode joiner = cluster.add();
             cluster.await("it has begun", 20_000, joiner::hasBegun);
             assertThat(joiner.cluster().members()).hasSize(size);
@@ -137,9 +137,12 @@ class ClusterOfBrokersTest {
         assertThat(first.cluster().members()).allMatch(member -> member.alarms().isEmpty());
     }
 
-    /** A restart that finds a later entry partly applied must not recompute an earlier entry's ring digest. */
+    /**
+     * A refused command ends a request of several commands, so its log entry is only partly applied. A node that
+     * restarts after such an entry must not compute the ring digest of an earlier entry again, from the newer ring.
+     */
     @Test
-    void aNodeRestartsWithoutDivergingAfterAPartlyRefusedCommandSequence() throws IOException {
+    void aNodeRestartsWithoutDivergingAfterAPartlyRefusedMultiCommandRequest() throws IOException {
         await(bind(first, "q1", 10));
         cluster.run(2_000);
         Broker broker = second.broker().broker();
@@ -164,7 +167,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void awaitAllAnswersWhenAllNodesHaveTheChange() {
+    void aWaitForAllNodesEndsWhenTheyAllHaveTheChange() {
         for (int i = 0; i < 20; i++) {
             String name = "all-" + i;
             CompletableFuture<?> declared = declare(third, name, AWAIT_ALL);
@@ -181,7 +184,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void awaitAllNamesTheNodesThatAreBehind() {
+    void aWaitForAllNodesNamesThoseThatAreBehind() {
         cutOff(third);
         CompletableFuture<?> declared = declare(first, "q", AWAIT_ALL);
         cluster.await("an answer", 15_000, declared::isDone);
@@ -210,7 +213,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void aMinorityDoesNotConfirmTheRemovalOfAnObjectThatItDoesNotKnow() {
+    void aNodeInTheMinorityRefusesToRemoveABindingThatItHasNotHeardOf() {
         cutOff(third);
         cluster.run(8_000);
         await(bind(first, "q1", 10));
@@ -228,7 +231,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void aNodeThatReachesAllButTheLeaderNamesThatInItsRefusal() {
+    void aNodeThatIsCutOffOnlyFromTheLeaderRefusesChangesAndGivesThatReason() {
         cluster.run(1_000); // This lets all nodes learn who the voters are.
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
         ClusteredNode other = leader == second ? third : second;
@@ -401,7 +404,7 @@ class ClusterOfBrokersTest {
                     .findFirst()
                     .orElseThrow();
             await(leaving.cluster().forget(leaving.id()));
-            leaving.crash(); // The real process also stops as soon as it has the answer.
+            leaving.crash(); // A real node also stops as soon as its request to leave is answered.
             nodes.remove(leaving);
             cluster.run(5_000);
             await(declare(nodes.get(0), "of " + nodes.size(), FieldTable.EMPTY));

@@ -63,8 +63,8 @@ final class ClusterStory extends Story {
     private final Map<String, Long> answeredMillis = new HashMap<>();
 
     /**
-     * The queues that were declared within a sequence of commands, and whether that succeeded. No other event touches
-     * them.
+     * The queues that {@link #askEach} has declared in its pipelined commands, each with whether the declaration
+     * succeeded. Nothing else in the simulation uses these queues.
      */
     private final Map<String, Boolean> inSequence = new HashMap<>();
 
@@ -108,7 +108,7 @@ final class ClusterStory extends Story {
         counts.add("entries", cluster.invariants().applied());
     }
 
-    // Events.
+    // Random client requests and faults.
 
     private ClusteredNode any() {
         return cluster.nodes().get(random.nextInt(cluster.nodes().size()));
@@ -216,8 +216,8 @@ final class ClusterStory extends Story {
     }
 
     /**
-     * Whether a node is down or sees at least three voters. All nodes are asked, because one node's view may not be
-     * committed yet.
+     * Whether a node is down or sees at least three voters. The caller checks every node, because the membership that a
+     * single node sees may not be committed yet.
      */
     private static boolean seesThreeVotes(ClusteredNode node) {
         return !node.isUp()
@@ -385,8 +385,8 @@ final class ClusterStory extends Story {
     }
 
     /**
-     * Binds a queue to a further exchange, so that its deletion removes several bindings. Their order must be the same
-     * on every node.
+     * Binds a queue to a further exchange, so that deleting the queue removes several bindings. Every node must remove
+     * them in the same order.
      */
     private static Command bindTo(String exchange, String queue, Broker broker) {
         return new Command.Bind(

@@ -100,7 +100,7 @@ final class ClusteredNode {
         return run != null && run.begun;
     }
 
-    /** Registers a pending answer, which is failed if this process ends. */
+    /** Registers the future of a request to this node, so that it fails if the node's process ends first. */
     void owes(CompletableFuture<?> answer) {
         running().owed.add(answer);
     }
@@ -141,7 +141,7 @@ final class ClusteredNode {
         loops = count;
     }
 
-    /** Sets the internal limits from the next start on. */
+    /** Sets the batch sizes and windows of replication, and the store's segment size, from the next start on. */
     void limits(TransferLimits newLimits, long newSegmentBytes) {
         limits = newLimits;
         segmentBytes = newSegmentBytes;
@@ -192,8 +192,8 @@ final class ClusteredNode {
     }
 
     /**
-     * Whether another node has all of this one's Raft log. If none has, this node must be told when it is restored from
-     * a copy of its disks.
+     * Whether another node has flushed all of this one's Raft log. Unless all other nodes have, restoring this node
+     * from a backup is safe only after {@code store mark-restored}.
      */
     boolean isLogCoveredBy(ClusteredNode other) {
         return raftStore.isCoveredBy(other.raftStore);
@@ -300,7 +300,10 @@ final class ClusteredNode {
         }
     }
 
-    /** The node's disks, with the cluster's log in place of the standalone journal. */
+    /**
+     * The node's storage. It sends catalog changes through the cluster's Raft log, where a standalone node would use
+     * its local journal.
+     */
     private final class Storage implements NodeStorage {
         private final NodeStorage opened;
         private final Links its;

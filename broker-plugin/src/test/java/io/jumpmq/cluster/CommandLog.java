@@ -50,7 +50,7 @@ final class CommandLog implements StateMachine {
         this.flaws = flaws;
     }
 
-    /** The size of the log that the next snapshot replaces. */
+    /** The number of log entries applied since the last snapshot. */
     int entriesSinceSnapshot() {
         return entriesSinceSnapshot;
     }

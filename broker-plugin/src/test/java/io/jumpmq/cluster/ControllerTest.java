@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the controller of a simulated cluster does when nodes fail, drain and join. All times are simulated. */
+/**
+ * How a simulated cluster moves queue leaders and adds replicas when nodes fail, enter maintenance mode and join. That
+ * is the work of each node's {@code Controller}. All times are simulated.
+ */
 @Tag("slow")
 class ControllerTest {
     private ClusterOfBrokers cluster;
@@ -154,7 +157,7 @@ class ControllerTest {
     }
 
     @Test
-    void anIdleClusterProposesNothing() throws IOException {
+    void anIdleClusterProposesNoCatalogChanges() throws IOException {
         startThree(1);
         declare(second, "q", "quorum");
         cluster.run(2_000);
@@ -181,7 +184,7 @@ class ControllerTest {
     }
 
     @Test
-    void aDrainWithoutAMajorityDoesNotWait() throws IOException {
+    void aNodeThatIsDrainedWithoutAMajorityDoesNotWaitForLeaderTransfers() throws IOException {
         startThree(1);
         declare(first, "q", "quorum");
         second.crash();

@@ -15,8 +15,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Which nodes serve while links are cut or nodes stall. n1 leads the catalog, and "12" cuts the direction from n1 to
- * n2.
+ * Which nodes keep serving clients while links are cut or nodes stall. When a link is cut, the node at one of its ends
+ * <i>leaves service</i>, so that its clients must use another node. The first node, n1, leads the catalog. In the
+ * parameters, "12" cuts the direction from n1 to n2.
  */
 class CutLinkTest extends ReplicationScenario {
     private ClusteredNode node(int number) {
@@ -101,7 +102,8 @@ class CutLinkTest extends ReplicationScenario {
     @Tag("slow")
     @ParameterizedTest
     @CsvSource({"21, 1, 1, 3", "12 21, 1, 3, 3", "23 32, 2, 1, 1", "23 32, 3, 3, 1"})
-    void theEndWithAFullDiskLeavesService(String ways, int full, int queueLeader, int witness) throws IOException {
+    void ofTheTwoEndsOfACutLinkTheOneWithAFullDiskLeavesService(String ways, int full, int queueLeader, int witness)
+            throws IOException {
         cluster.start(3, node -> {});
         queue = cluster.declare(node(queueLeader), "q", Map.of("x-queue-type", "quorum"));
         cut(ways);
@@ -151,7 +153,7 @@ class CutLinkTest extends ReplicationScenario {
     @Test
     void aPeerThatIsSlowToNoticeAFrozenNodeTakesNoNodeOutOfService() throws IOException {
         start(3);
-        faults.pause(node(2)); // The pause extends its heartbeat timeouts.
+        faults.pause(node(2)); // After a pause, n2 allows its peers a longer silence for a while.
         cluster.run(4_500);
         faults.resume(node(2));
         cluster.run(500);
@@ -194,7 +196,7 @@ class CutLinkTest extends ReplicationScenario {
     void theQueuesOfANodeThatIsListedAsUpAreReachable() throws IOException {
         cluster.start(3, node -> {});
         queue = cluster.declare(node(2), "classic", Map.of());
-        for (int round = 0; round < 8; round++) { // Each round lengthens the pauses before lanes reopen.
+        for (int round = 0; round < 8; round++) { // Each break lengthens the backoff before the lanes reopen.
             faults.breakLanes(node(2), node(3));
             cluster.tick(1);
             cluster.await("n2 is listed", () -> listsAllAsUp(node(3)));

@@ -27,7 +27,7 @@ class DrainProbeTest extends ReplicationScenario {
     }
 
     @Test
-    void theReportedEndOfAQueueCoversPublishesThatAreResentToTheNextLeader() throws IOException {
+    void thePositionThatADrainWaitsForCoversPublishesThatAreResentToTheNextLeader() throws IOException {
         start(3);
         cluster.followers(queue).forEach(faults::stallDisk);
         faults.cut(leader, follower);

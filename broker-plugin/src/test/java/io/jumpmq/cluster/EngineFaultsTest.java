@@ -34,7 +34,8 @@ class EngineFaultsTest {
         append(first, 1, 20);
         cluster.run(1500);
 
-        // The other three continue without these two, which then lose their entries.
+        // The other three nodes elect a new leader. Its log then replaces the new entries of the old leader and of that
+        // follower.
         others.subList(1, 4).forEach(node -> cluster.network().cutBoth(late.name(), node.name()));
         cluster.network().cut(first.name(), late.name());
         SimulatedNode second = cluster.await(node -> others.contains(node) && node.isLeader());
@@ -59,7 +60,7 @@ class EngineFaultsTest {
     }
 
     @Test
-    void theGuardKeepsTwoOfFourVotersFromCommitting() {
+    void theWorkaroundKeepsTwoOfFourVotersFromCommitting() {
         assertThatThrownBy(() -> halfOfFourVoters(EnumSet.of(Flaw.HALF_COMMITS)))
                 .hasMessageContaining("lacks entry");
         halfOfFourVoters(Flaw.none());
@@ -76,7 +77,7 @@ class EngineFaultsTest {
         cluster.network().isolate(first.name());
         first.change(others.get(0).name(), MembershipChangeMode.REMOVE_MEMBER);
 
-        // The others elect a leader. With one more node, it has half of the four voters.
+        // The others elect a second leader. It and its one remaining follower are half of the four voters.
         SimulatedNode second = cluster.await(node -> others.contains(node) && node.isLeader());
         SimulatedNode voter = others.stream()
                 .filter(node -> node != second && node != others.get(0))
@@ -86,13 +87,14 @@ class EngineFaultsTest {
         append(second, 2, 5);
         cluster.run(1000);
 
-        // The first leader believes that it needs two of three, and has the other half.
+        // The first leader counts only three voters, because of the removal that it began. So one vote besides its own
+        // elects it again, although those two are only the other half of the four.
         cluster.network().mendBoth(first.name(), voter.name());
         cluster.await(node -> node == first && node.isLeader());
     }
 
     @Test
-    void aNonVoterCountsItsOwnVoteUnlessItsRequestsAreDropped() {
+    void aNonVoterCanWinWithItsOwnVoteUnlessItsVoteRequestsAreDropped() {
         assertThatThrownBy(() -> candidateThatIsNoVoter(EnumSet.of(Flaw.LEADER_LEAVES, Flaw.STRANGE_CANDIDATES)))
                 .hasMessageContaining("another operation at Position[index=3, term=2]");
         candidateThatIsNoVoter(EnumSet.of(Flaw.LEADER_LEAVES));
@@ -115,8 +117,8 @@ class EngineFaultsTest {
         leaving.change(leaving.name(), MembershipChangeMode.REMOVE_MEMBER);
         cluster.run(100);
 
-        // Both believe that two of three votes suffice. Each finds a second vote, although one of them is not among the
-        // three.
+        // The old leader and the informed node both believe that two votes of the three remaining members suffice. Each
+        // counts its own vote and finds one more, although the old leader is not among those three.
         cluster.network().isolate(leaving.name());
         cluster.network().isolate(voterToo.name());
         cluster.run(10_000);
@@ -185,7 +187,7 @@ class EngineFaultsTest {
     }
 
     @Test
-    void chunksOfTwoLeadersAreCombinedUnlessStaleRequestsAreDropped() {
+    void snapshotChunksOfTwoLeadersGetMixedUnlessStaleChunkRequestsAreDropped() {
         assertThat(installsWholeSnapshot(EnumSet.of(Flaw.STALE_CHUNK_REQUESTS))).isFalse();
         assertThat(installsWholeSnapshot(Flaw.none())).isTrue();
     }
@@ -207,7 +209,7 @@ class EngineFaultsTest {
         behind.start();
         cluster.await(node -> node == behind && collectsInTermOf(node, first));
 
-        // It arrives when the second leader has begun to send the same snapshot.
+        // That request arrives when the second leader has begun to send its own snapshot of the same index.
         first.transferLeadership(second.name());
         cluster.await(node -> node == second && node.isLeader());
         cluster.await(node -> node == behind && collectsInTermOf(node, second));

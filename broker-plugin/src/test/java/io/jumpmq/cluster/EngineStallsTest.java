@@ -50,8 +50,8 @@ class EngineStallsTest {
         SimulatedNode first = cluster.awaitLeader();
         SimulatedNode second = others(cluster, first).get(0);
 
-        // After a restart the node has no entries before its snapshot, but its next snapshot would claim to keep a
-        // hundred.
+        // After a restart the node has no log entries from before its snapshot. But at its next snapshot, MicroRaft
+        // would assume that the log still has the last hundred entries.
         appendSlowly(cluster, first, 1, 10);
         second.start();
         appendSlowly(cluster, first, 2, 10);
@@ -91,7 +91,7 @@ class EngineStallsTest {
         cluster.run(4000);
         candidate.kill();
 
-        // The other two nodes have continued, and one of them is left.
+        // The other two nodes continue in a lower term and append an entry. Then only one of them stays up.
         SimulatedNode third = others(cluster, first).stream()
                 .filter(node -> node != candidate)
                 .findFirst()
@@ -135,7 +135,7 @@ class EngineStallsTest {
         SimulatedNode target = others(cluster, leader).get(0);
         cluster.run(1500);
 
-        // The transfer waits for the command.
+        // The leadership transfer cannot begin before this command is committed.
         leader.append(new Command(1, 1), Answer.ignored());
         leader.transferLeadership(target.name());
         leader.change(target.name(), MembershipChangeMode.REMOVE_MEMBER);

@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
+/** Tests {@link Engine}, which runs MicroRaft in a node, by passing it single Raft messages. */
 class EngineTest {
     private static final NodeId LEADER = NodeId.of(1, 1);
     private static final NodeId FOLLOWER = NodeId.of(2, 2);
@@ -146,8 +147,8 @@ class EngineTest {
     }
 
     /**
-     * A majority had committed the applied entries, so a leader without them comes from a cluster that was restored
-     * from a backup.
+     * Applied entries were committed by a majority. So a leader whose log contradicts them must belong to a cluster
+     * that was restored from a backup.
      */
     @Test
     void appliedEntriesAreNotReplacedByAnotherLog() {
@@ -166,7 +167,10 @@ class EngineTest {
         assertThat(sent).hasSize(3);
     }
 
-    /** The leader would otherwise count this node for entries that it has never compared, or does not have. */
+    /**
+     * Otherwise the leader would count this follower towards a majority for entries that the follower lacks, or has
+     * never compared with the leader's.
+     */
     @Test
     void followerAcknowledgesNoMoreThanTheRequestCovers() {
         Engine engine = follower();

@@ -142,7 +142,7 @@ class FailoverClientsTest extends ReplicationScenario {
         QueueHistory dead = cluster.declare(otherFollower, "dead", Map.of("x-queue-type", "quorum"));
         publish(leader, 1);
         QueueClient consumer = hold(leader, 1);
-        otherFollower.broker().stallDisk(1_700); // This is longer than the wait for resumptions.
+        otherFollower.broker().stallDisk(1_700); // Outlasts a new leader's wait for resumptions.
         consumer.reject(consumer.held().get(0));
         handOver(follower);
         cluster.run(3_000);
@@ -175,7 +175,10 @@ class FailoverClientsTest extends ReplicationScenario {
         cluster.await("the cancellation", 3_000, () -> !consumer.isOpen());
     }
 
-    /** The catalog commits the move before it records the node's restart, and the node serves its queue meanwhile. */
+    /**
+     * The queue's node restarts while it is cut off. So the catalog commits the queue's move before it learns of that
+     * restart, and the node accepts a transient message meanwhile.
+     */
     @Test
     void aMoveThatIsCommittedBeforeARestartIsRecordedKeepsTransientMessages() throws IOException {
         cluster.start(3, node -> {});

@@ -37,7 +37,10 @@ final class Faults {
     private static final int MAX_NODES = 8;
     private static final int MAX_WEIGHT = 5;
 
-    /** With large entries, each node takes a snapshot by size after fewer entries than this. */
+    /**
+     * To simulate large log entries, each node gets a random limit below this number. It takes a snapshot whenever it
+     * has applied more entries than its limit since the last one.
+     */
     private static final int MAX_LOG_SIZE = 30;
 
     private final SimulatedCluster cluster;

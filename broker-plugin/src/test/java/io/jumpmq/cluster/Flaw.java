@@ -35,8 +35,8 @@ enum Flaw {
     /** An entry is committed when only half of an even number of voters have it. */
     HALF_COMMITS,
     /**
-     * After a restart, a node takes whether it is a voter from MicroRaft's stored endpoint state, even if its snapshot
-     * says otherwise.
+     * A restarting node trusts the voter flag that MicroRaft stores separately, even if the member list in its snapshot
+     * contradicts that flag.
      */
     VOTER_BESIDE_SNAPSHOT;
 

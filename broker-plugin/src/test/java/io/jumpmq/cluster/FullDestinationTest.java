@@ -24,8 +24,8 @@ class FullDestinationTest {
     private final SimulatedClient client;
 
     /**
-     * Sets up two paths to {@code amq.direct}: from {@code later} after a delay, and from {@code amq.fanout} as a dead
-     * letter.
+     * Sets up two paths to {@code amq.direct}. A message published to the exchange {@code later} arrives after its
+     * delay. One published to {@code amq.fanout} expires in a quorum queue, and arrives as a dead letter.
      */
     FullDestinationTest() throws IOException {
         cluster.addThree();

@@ -4,8 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Checks the clients' answers for linearizability: an operation takes effect after all that had been answered when it
- * began. An append is at a position and a read is between two, so one number describes how far any client has seen.
+ * Checks the clients' answers for linearizability: an operation takes effect after all operations that had been
+ * answered when it began. An append returns its position in the {@link CommandLog}, and a read returns that log's size.
+ * So a single number, the highest of these, describes what the clients have seen.
  */
 final class History {
     private final RaftInvariants invariants;

@@ -85,11 +85,12 @@ final class KeyedWorkStory extends Story {
     private final long timeoutMillis = pick(List.of(0, 0, 2_000, 10_000));
     private boolean keepsOrder = timeoutMillis == 0;
 
-    /** The queue whose consumers process nothing. */
+    /** The queue whose consumers currently process nothing, so that it builds a backlog; empty for none. */
     private String slowQueue = "";
 
     /**
-     * Whether the ring has {@code retire-after}, and a deployment leaves its queue without consumers until the next.
+     * Whether the ring has the policy key {@code retire-after}, which retires queues without consumers. If so, a queue
+     * whose consumers are redeployed gets no new ones until the next deployment.
      */
     private final boolean retiresAbandonedQueues;
 
@@ -228,7 +229,10 @@ final class KeyedWorkStory extends Story {
         }
     }
 
-    /** Returns queues to their preferred leaders now. The controllers would do so only after most runs have ended. */
+    /**
+     * Transfers the leadership of each queue back to its preferred leader now. The cluster does that by itself only
+     * after a delay that is longer than most runs.
+     */
     private void returnLeads(ClusteredNode node) {
         List<ReplicaRequest> requests = new ArrayList<>();
         for (QueueRecord queue : node.broker().vhost().queuesInOrder()) {
@@ -240,7 +244,7 @@ final class KeyedWorkStory extends Story {
         ask(node, new Command.ChangeReplicas(requests));
     }
 
-    // Nodes.
+    // Faults of nodes.
 
     private void crash(ClusteredNode node) {
         counts.add("crashes during a retirement", retirements().findAny().isPresent() ? 1 : 0);
@@ -273,7 +277,8 @@ final class KeyedWorkStory extends Story {
 
     /**
      * Kills a node, and unbinds its classic queues one by one, as an operator would. The other nodes must serve every
-     * key without it. It returns only if it has classic queues, so that their messages can be accounted for.
+     * key without it. The node is started again only if it has classic queues, so that their messages can be accounted
+     * for.
      */
     private void loseNode(ClusteredNode lost) throws IOException {
         await("all nodes have started", () -> serving().count() == 3);
@@ -312,12 +317,13 @@ final class KeyedWorkStory extends Story {
         heal();
     }
 
-    // Operators.
+    // What operators do.
 
     private void changeRing(ClusteredNode node, String kept) {
         counts.add("ring changes");
         List<String> changed = QUEUES.stream()
-                .filter(queue -> !isRetiring(queue) || oneIn(30)) // A weight interrupts a retirement.
+                // Giving a retiring queue a weight ends its retirement.
+                .filter(queue -> !isRetiring(queue) || oneIn(30))
                 .toList();
         if (changed.contains(kept)) {
             counts.add("ring changes during a retirement", changed.size() < QUEUES.size() ? 1 : 0);
@@ -438,8 +444,8 @@ final class KeyedWorkStory extends Story {
     }
 
     /**
-     * Deletes a queue with its backlog, and declares another. The cluster is healed first, so that a node counts the
-     * drops.
+     * Deletes a queue with its backlog, and declares a new one with the same name. All faults end first, so that the
+     * queue's leader is up to count the deleted messages as dropped.
      */
     private void replace(ClusteredNode node, String name) throws IOException {
         heal();
@@ -479,7 +485,7 @@ final class KeyedWorkStory extends Story {
         throw new AssertionError("the cluster keeps refusing " + command);
     }
 
-    // Clients.
+    // What clients do.
 
     private void publish() {
         serving().forEach(node -> {

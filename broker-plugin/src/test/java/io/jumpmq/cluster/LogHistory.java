@@ -24,7 +24,11 @@ final class LogHistory {
     private final Map<RequestId, Decided> requests = new HashMap<>();
     private final Map<String, Integer> positions = new HashMap<>();
 
-    /** The position of a client's ring change among all applied requests; -1 if it was not applied. */
+    /**
+     * The place of a client's ring change in the order of all applied requests; -1 if it was not applied.
+     *
+     * @param mark the client's name in the ring's history entry
+     */
     int position(String mark) {
         return positions.getOrDefault(mark, -1);
     }
@@ -78,8 +82,8 @@ final class LogHistory {
     }
 
     /**
-     * Whether these changes install a snapshot. Only then is the list without ring history entries the same object as
-     * the list with them.
+     * Whether this decision installs a snapshot. A decision lists its changes twice, with and without ring history
+     * entries, and only a snapshot's uses the same list object for both.
      */
     @SuppressWarnings("ReferenceEquality") // Equal lists could also mean that a request added no ring history.
     private static boolean isDifference(CatalogLog.Decision decision) {

@@ -41,8 +41,8 @@ record MajorityCheck(ReplicatedCluster cluster, List<ClusteredNode> faulty, Even
     }
 
     /**
-     * Whether the queue has confirmed a publish through any healthy node. One suffices, because the cluster may have
-     * excluded the healthy end of a cut link.
+     * Whether the queue has confirmed a publish through any healthy node. One node suffices, because a healthy node may
+     * refuse clients while its link to a faulty one is cut.
      */
     private boolean serves(QueueHistory queue, Map<ClusteredNode, QueueClient> publishers) {
         publishers.values().removeIf(client -> !client.isOpen());

@@ -8,8 +8,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a consumer's deliveries go to no other consumer until its node has resumed at the leader or is declared
- * down.
+ * Tests that a consumer's unsettled deliveries go to no other consumer after a leader change or a broken lane. The
+ * leader must wait until the consumer's node has sent its resumption, or is declared down.
  */
 class OneHolderTest extends ReplicationScenario {
     private ClusteredNode origin;
@@ -117,7 +117,8 @@ class OneHolderTest extends ReplicationScenario {
     }
 
     /**
-     * By the time that the leader starts, loops without work for the queue have stopped their own attempts to resume.
+     * The new leader starts late, because its disk stalls. By then, the event loops that have nothing to send to the
+     * queue have stopped trying to resume, so the leader must ask them to.
      */
     @Test
     void aLeaderThatStartsLateRequestsTheResumptions() throws IOException {

@@ -114,7 +114,7 @@ class OrderedRingTest extends SimulatedRing {
     }
 
     @Test
-    void releasingTheRingEndsAllItsWaits() throws IOException {
+    void anOperatorsReleaseCommandEndsAllWaitsOfTheRing() throws IOException {
         start(Map.of());
         moveTo("b");
         moveTo("c");
@@ -147,7 +147,7 @@ class OrderedRingTest extends SimulatedRing {
     }
 
     @Test
-    void publishesWaitUntilAQueueHasRestoredItsEpochInTheCatalog() throws IOException {
+    void publishesWaitUntilAQueueHasRestoredItsCountOfRingChangesThatTheCatalogLost() throws IOException {
         start(Map.of());
         moveTo("b");
         ack(consume("a"), "old");

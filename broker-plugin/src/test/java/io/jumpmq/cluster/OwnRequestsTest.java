@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
+/** Tests the resends, timeouts and outcomes of the catalog requests that a node has sent to the catalog's leader. */
 class OwnRequestsTest {
     private static final Outcome UNKNOWN = new Outcome.Unknown("too late");
 
@@ -34,7 +35,7 @@ class OwnRequestsTest {
     @Test
     void aLargeRequestHasLongerResendAndAnswerTimeouts() {
         ask(1, false);
-        ask(5_000, false); // The request has more than half a million bytes, which add ten seconds.
+        ask(5_000, false); // Its half a million bytes add ten seconds to the timeouts.
         requests.hand(1, 0, handed -> {});
         assertThat(handedAgain(2_100)).isEqualTo(1);
         requests.giveUp(100, UNKNOWN);

@@ -133,7 +133,7 @@ class ParkedKeysOnRingsTest extends SimulatedRing {
     }
 
     @Test
-    void aNewLeaderDoesNotWarnOfAPausedKeyThatHasReturned() throws IOException {
+    void aNewLeaderDoesNotWarnOfAPausedKeyThatMovedAwayAndBack() throws IOException {
         declare(0, ELASTIC, Map.of());
         moveTo("b");
         moveTo("a");

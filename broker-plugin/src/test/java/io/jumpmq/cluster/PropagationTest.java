@@ -15,7 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** By default, a change is answered when every reachable node has applied it. All times are simulated. */
+/**
+ * By default, a catalog change such as a declaration is answered only when every reachable node has applied it. All
+ * times are simulated.
+ */
 class PropagationTest {
     private final ClusterOfBrokers cluster = new ClusterOfBrokers(new SplittableRandom(1), Flaw.none());
     private final ClusteredNode leader;
@@ -114,7 +117,7 @@ class PropagationTest {
     }
 
     @Test
-    void pipelinedDeclarationsShareOneEntryAndOneWait() {
+    void pipelinedDeclarationsShareOneLogEntryAndOneWaitForTheOtherNodes() {
         cluster.run(2_000);
         long before = follower.cluster().appliedIndex();
         CompletableFuture<List<Outcome>> answer = pipeline(follower, "q", 200);
@@ -150,7 +153,7 @@ class PropagationTest {
     }
 
     @Test
-    void aLargeRequestThatItsLaneHasLostIsSentAgainAtOnce() {
+    void aLargeRequestThatIsLostWithABrokenLaneIsSentAgainAtOnce() {
         FieldTable large = FieldTable.of(Map.of("note", "x".repeat(1_000_000)));
         cluster.network().cut(follower.place(), leader.place());
         CompletableFuture<?> answer = administer(follower, "large", large);
@@ -171,7 +174,7 @@ class PropagationTest {
     }
 
     @Test
-    void awaitSelfDoesNotWaitForOtherNodes() {
+    void aDeclarationWithXAwaitSelfDoesNotWaitForOtherNodes() {
         stallThird();
         assertThat(millisUntil(administer(follower, "q", FieldTable.of(Map.of("x-await", "self")))))
                 .isLessThan(300);

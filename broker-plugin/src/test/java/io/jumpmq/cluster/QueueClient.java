@@ -18,7 +18,9 @@ final class QueueClient implements SimulatedClient.Listener {
     /** A body is the message's name, this character, and padding. */
     static final char END_OF_NAME = '|';
 
-    /** A part of the reason with which a node behind a cut link disconnects its clients. */
+    /**
+     * Part of the reply text with which a node closes its clients' connections when its link to another node is cut.
+     */
     private static final String CUT_LINK = "a queue is unreachable, and this node's link";
 
     private static final int CHANNEL = 1;
@@ -241,7 +243,7 @@ final class QueueClient implements SimulatedClient.Listener {
                 cluster.nowMillis(),
                 cluster.ledger.confirmed().contains(name));
         cluster.delivered(this, delivery);
-        if (name.startsWith(queue.name + "-")) { // A dead letter is a new message with an old name.
+        if (name.startsWith(queue.name + "-")) { // Skip dead letters, which keep the name from their first queue.
             account.delivered(name, queue.keyOf(name), redelivered);
         }
         deliveries.add(delivery);

@@ -19,8 +19,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * What the catalogs and the clients of a simulated cluster have seen of one queue. Checks that each epoch has one
- * leader.
+ * What the catalogs and the clients of a simulated cluster have seen of one queue. Checks that each leader epoch has
+ * one leader.
  */
 final class QueueHistory {
     /** The header that holds a message's {@link #keyOf key} in an elastic queue. */
@@ -65,7 +65,7 @@ final class QueueHistory {
         this.trace = trace;
     }
 
-    // The catalog.
+    // What the catalogs have seen.
 
     /** Checks and records the queue's state, as a node has it after a log entry. */
     void observe(QueueRecord queue) {
@@ -146,7 +146,7 @@ final class QueueHistory {
         return set() == null ? home.node() : set().leader().node();
     }
 
-    // The clients.
+    // What the clients have seen.
 
     /** A message's key, within which order must hold. All messages of a plain queue have the same key. */
     String keyOf(String message) {
@@ -190,7 +190,10 @@ final class QueueHistory {
         }
     }
 
-    /** Allows all messages to be missing, including those published before the purge is answered. */
+    /**
+     * Notes that a client has sent a purge. Any message that was published so far, or is published before the purge is
+     * answered, may be missing from now on.
+     */
     void purgeBegan() {
         purges++;
         published.forEach(this::release);

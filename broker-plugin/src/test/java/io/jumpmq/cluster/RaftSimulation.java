@@ -25,8 +25,8 @@ final class RaftSimulation {
         SplittableRandom random = new SplittableRandom(seed);
         int founders = new int[] {1, 3, 3, 3, 5, 5}[random.nextInt(6)];
         SimulatedNetwork.Kind kind = new SimulatedNetwork.Kind(random.nextBoolean(), random.nextBoolean());
-        // A snapshot keeps the last commitsPerSnapshot / 10 entries. With the larger values, that is more than lie
-        // between two of the early snapshots that large entries cause.
+        // After a snapshot, the log keeps its last commitsPerSnapshot / 10 entries. Large entries cause snapshots ahead
+        // of schedule. With the larger values here, the kept entries reach back beyond the previous such snapshot.
         int commitsPerSnapshot = random.nextInt(3) > 0 ? 5 + random.nextInt(40) : 100 + random.nextInt(400);
         cluster = new SimulatedCluster(founders, commitsPerSnapshot, random.split(), kind, flaws);
         history = new History(cluster.invariants());

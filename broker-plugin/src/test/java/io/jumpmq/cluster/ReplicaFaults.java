@@ -72,7 +72,10 @@ final class ReplicaFaults {
         lastTroubleMillis = cluster.nowMillis();
     }
 
-    /** Ends the stalls that are over, and records the current time for the faults that still last. */
+    /**
+     * Brings the faults up to date with the clock. It ends the stalls that are over, reports long disk stalls to their
+     * nodes, and notes whether any fault still lasts.
+     */
     void note() {
         stalledDisks.forEach(
                 (node, since) -> node.clusterNode().setDiskStalled(cluster.nowMillis() - since >= WATCHDOG_MILLIS));
@@ -95,7 +98,10 @@ final class ReplicaFaults {
         return last + AFTERMATH_MILLIS < millis;
     }
 
-    /** Whether the queue may have been down for as long as its clients wait. */
+    /**
+     * Whether faults may have kept the queue down for as long as its clients wait for a leader, so that the broker may
+     * refuse a client.
+     */
     boolean excuseRefusal(QueueHistory queue) {
         long waited = queue.isQuorum ? FAILOVER_TIMEOUT_MILLIS : 0;
         return firstFaultMillis != NEVER
@@ -241,8 +247,8 @@ final class ReplicaFaults {
     }
 
     /**
-     * Flips a bit in a message's record. It does nothing if the record is in the last flush, because after a power loss
-     * the store could not tell that damage from a torn write.
+     * Flips a bit in a message's record on a node's disk. It leaves the record intact if that was part of the last
+     * flush, because after a power loss the store could not tell such damage from a torn write.
      *
      * @return whether it damaged the record
      */
@@ -295,7 +301,10 @@ final class ReplicaFaults {
         node.restore(image);
     }
 
-    /** Whether a node was restored and has not started since, so that the catalog cannot know what it lacks. */
+    /**
+     * Whether a node was restored from a backup and has not rejoined since. The catalog may then still list its
+     * replicas as in sync, although they lack messages.
+     */
     boolean isRestored(ClusteredNode node) {
         return restored.contains(node);
     }

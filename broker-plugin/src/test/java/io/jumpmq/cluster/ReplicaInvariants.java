@@ -113,8 +113,9 @@ final class ReplicaInvariants {
     }
 
     /**
-     * Discards the deletions and delivery counts that were recorded as safe just before a replica joined the in-sync
-     * set. They may not have been safe: the leader waits for a joining replica before any catalog shows it as in sync.
+     * Stops checking the deletions and delivery counts that this class took for safe just before a replica joined the
+     * in-sync set. They may not have been safe, because the leader already waits for a joining replica's flushes before
+     * any catalog shows that replica as in sync.
      */
     private void forgetWhatANewcomerDelayed(List<Replica> inSync) {
         Set<NodeId> now = new HashSet<>();

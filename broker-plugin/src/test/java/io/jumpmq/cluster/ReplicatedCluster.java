@@ -283,8 +283,8 @@ final class ReplicatedCluster {
     }
 
     /**
-     * Whether a quorum queue's client must still hold a delivery: its node was not declared down since, and the queue
-     * has had no long outage.
+     * Whether a quorum queue must still regard a delivery as held by this client. That is so unless the client's node
+     * was declared down after the delivery, or the queue has had a long outage.
      */
     private boolean staysUp(QueueClient client, QueueClient.Delivery since) {
         return client.queue.isQuorum
@@ -368,7 +368,7 @@ final class ReplicatedCluster {
             await(client + " has all answers", () -> client.isAnswered() || !client.isOpen());
         }
         clients.forEach(QueueClient::close);
-        run(1_200); // A new leader has no consumers until it has waited for their resumptions.
+        run(1_200); // A new leader reports no consumers while it still waits for resumptions.
         for (QueueHistory queue : queues.keySet()) {
             await(queue.name + " has taken back all deliveries", 10_000, () -> isUnused(queue));
         }
@@ -395,7 +395,9 @@ final class ReplicatedCluster {
                 && running.figures().consumers() == 0;
     }
 
-    /** Consumes until the replicas are empty and a last message has come through. */
+    /**
+     * Consumes until the replicas are empty, and until one more message that this method publishes has been delivered.
+     */
     private void drain(QueueHistory queue) {
         boolean isReachable = queue.isQuorum || faults.wasCalmSince(queue, nowMillis());
         ClusteredNode node = isReachable ? nodes().get(random.nextInt(nodes().size())) : leader(queue);
@@ -435,8 +437,8 @@ final class ReplicatedCluster {
     }
 
     /**
-     * Whether no replica has a message on disk, and all transient messages were consumed. In an elastic queue, the last
-     * message may overtake those.
+     * Whether no replica has a message on disk, and all transient messages were consumed. The second check is needed
+     * for an elastic queue, in which the final message that {@link #drain} publishes may overtake transient ones.
      */
     private boolean isEmpty(QueueHistory queue) {
         return queue.owed.stream().noneMatch(queue::isTransient)

@@ -11,12 +11,18 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a replicated queue does about each kind of failure, and how soon. */
+/**
+ * What a replicated queue does about each kind of failure, and how soon. In the test names, a follower that is
+ * <i>removed</i> leaves the in-sync set, but keeps its replica.
+ */
 @Tag("slow")
 class ReplicationFailuresTest extends ReplicationScenario {
     private static final int LARGE_BYTES = 50_000;
 
-    /** The most unsent bytes: the window for one follower plus the publishers' window. */
+    /**
+     * The most bytes that may wait to be sent: the flow control window of one follower (16 MiB) plus that of the
+     * publishers (4 MiB).
+     */
     private static final long MAX_WAITING_BYTES = (16 + 4) << 20;
 
     @Test
@@ -28,7 +34,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
-    void aFollowerThatIsSlowAgainMustKeepUpForTwiceAsLong() throws IOException {
+    void aFollowerThatIsSlowAgainMustKeepUpForTwiceAsLongToRejoinTheInSyncSet() throws IOException {
         start(3);
         for (long probation : List.of(5_000L, 10_000L)) {
             dropBehind(follower);
@@ -146,7 +152,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
-    void aFollowerWithAFullDiskIsRemovedAndASecondOneBlocksPublishers() throws IOException {
+    void oneFollowerWithAFullDiskLeavesTheInSyncSetAndTwoBlockPublishers() throws IOException {
         start(3);
         QueueClient publisher = cluster.connect(leader, queue);
         faults.fillDisk(follower);

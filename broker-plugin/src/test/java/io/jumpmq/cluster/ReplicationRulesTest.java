@@ -24,7 +24,7 @@ class ReplicationRulesTest extends ReplicationScenario {
     /** A wait that is too short for a slow follower to be removed from the in-sync set. */
     private static final long MOMENT_MILLIS = 300;
 
-    // A record is safe when every replica in sync has flushed it, and there are at least the minimum of them.
+    // A record is safe when every replica in sync has flushed it, provided that the in-sync set has its minimum size.
 
     @Test
     void aConfirmWaitsForEveryFollowerInSync() throws IOException {
@@ -141,7 +141,8 @@ class ReplicationRulesTest extends ReplicationScenario {
         assertThat(queue.set().epoch()).isGreaterThan(epoch);
     }
 
-    // A removal from the in-sync set takes effect when it is applied, but an addition as soon as it is proposed.
+    // The leader stops waiting for a follower only when the catalog has applied its removal from the in-sync set. But
+    // it starts waiting for one as soon as it proposes its addition.
 
     @Test
     void theLeaderWaitsForAFollowerUntilItsRemovalIsApplied() throws IOException {
@@ -153,11 +154,11 @@ class ReplicationRulesTest extends ReplicationScenario {
     }
 
     /**
-     * Otherwise the follower would hold confirmed messages without knowing of the removal, which a leader restored from
-     * a backup has forgotten.
+     * Otherwise the remaining follower could hold confirmed messages without knowing that the other one has left the
+     * in-sync set. If the leader were then restored from a backup, neither of the two would know of that removal.
      */
     @Test
-    void aRemovalCountsOnlyOnceAMajorityOfReplicasHasFlushedIt() throws IOException {
+    void aRemovalFromTheInSyncSetCountsOnlyOnceAMajorityOfReplicasHasFlushedIt() throws IOException {
         start(5);
         ClusteredNode catalogLeader = bystanders().get(0);
         var unused = catalogLeader.cluster().transferLeadership(catalogLeader.id());
@@ -251,7 +252,8 @@ class ReplicationRulesTest extends ReplicationScenario {
         assertThat(cluster.flushed(queue, otherFollower)).doesNotContain(late);
     }
 
-    // A new leader treats nothing as safe until the replicas in sync have compared with it and flushed.
+    // A new leader treats nothing as safe until the replicas in sync have compared their logs with its own, and have
+    // flushed what they lacked.
 
     @Test
     void aNewLeaderConfirmsAnInheritedMessageOnlyWhenItsFollowersHaveIt() throws IOException {
@@ -271,10 +273,10 @@ class ReplicationRulesTest extends ReplicationScenario {
         awaitConfirms(publisher);
     }
 
-    // A replica that may have lost data gets a new generation and leaves the in-sync set.
+    // A replica that may have lost data leaves the in-sync set, and the catalog treats it as a new copy.
 
     @Test
-    void aRepairedLeaderDoesNotDestroyTheMessagesThatItLost() throws IOException {
+    void aLeaderThatLostMessagesInAStoreRepairDoesNotDestroyTheFollowersCopies() throws IOException {
         start(3);
         String lost = publish(leader, 1).get(0);
         publish(leader, 1);

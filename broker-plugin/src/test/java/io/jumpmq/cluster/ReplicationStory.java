@@ -34,7 +34,7 @@ final class ReplicationStory extends Story {
 
     private static final int UNANSWERED = 8;
 
-    /** The least time from a node's start to its restore. */
+    /** A node is restored from a backup only if its last start is at least this long ago. */
     private static final long RESTORE_MILLIS = 4_000;
 
     /**
@@ -347,8 +347,8 @@ final class ReplicationStory extends Story {
     }
 
     /**
-     * Runs a {@link MajorityCheck}, with any node that may have lost data in the faulty minority. Queues with a length
-     * limit are skipped, since a full one confirms nothing.
+     * Runs a {@link MajorityCheck}. If a node may have lost data, it is put in the faulty minority. Queues with a
+     * length limit are skipped, since a full one confirms nothing.
      */
     private void checkMajority() throws IOException {
         if (events.contains(Event.CRASH) && oneIn(2)) {
@@ -388,8 +388,8 @@ final class ReplicationStory extends Story {
      * which replica ran last.
      */
     private void restore() throws IOException {
-        // A restored node takes its incarnation number from the clock, in seconds, so some must pass after its last
-        // start.
+        // A restored node takes its incarnation number from the clock, in seconds. So a few seconds must have passed
+        // since its last start, for the number to rise.
         if (image == null || hasWiped || cluster.nowMillis() - victimStartMillis < RESTORE_MILLIS) {
             return;
         }

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests of a node that is restored from a backup that lacks entries of the catalog's log. A <i>marked</i> node has been
- * told that it was restored.
+ * Tests of a node that is restored from a backup that lacks entries of the catalog's log. A node is <i>marked</i> if
+ * the operator has run {@code store mark-restored} on it.
  */
 class RestoredNodeTest extends ReplicationScenario {
     private ClusteredNode restored;
@@ -30,8 +30,8 @@ class RestoredNodeTest extends ReplicationScenario {
     private List<String> later;
 
     /**
-     * Restores a node from a copy that was made before the stale node left the in-sync set. Afterwards all nodes are
-     * down, and only the complete node has the later messages.
+     * Sets up three nodes: {@code stale} crashes and misses the later messages, {@code restored} is reset to a backup
+     * from before that crash, and only {@code complete} has everything. Afterwards all three are down.
      */
     private void restoreBesideAStaleNode(boolean staleLedTheCatalog) throws IOException {
         start(3);
@@ -105,7 +105,7 @@ class RestoredNodeTest extends ReplicationScenario {
     }
 
     @Test
-    void aMarkedNodeDoesNotElectAnOlderLogThanOneThatItHasHeardOf() throws IOException {
+    void aMarkedNodeDoesNotVoteForANodeWhoseLogIsOlderThanOneThatItHasHeardOf() throws IOException {
         restoreBesideAStaleNode(false);
         startMarked(restored);
         faults.isolate(stale);
@@ -174,7 +174,10 @@ class RestoredNodeTest extends ReplicationScenario {
         assertThat(cluster.flushed(queue, leader)).containsAll(before);
     }
 
-    /** The complete node runs just long enough to report its log, so the catalog continues without it. */
+    /**
+     * The up-to-date node runs just long enough to tell the restored nodes how far its Raft log reaches. So they can
+     * elect a catalog leader without it, but the queue must still wait for its replica.
+     */
     @ParameterizedTest
     @CsvSource({"false", "true"})
     void aMajorityOfRestoredReplicasWaitsForTheUpToDateOne(boolean restartsAgain) throws IOException {
@@ -236,8 +239,10 @@ class RestoredNodeTest extends ReplicationScenario {
     }
 
     /**
-     * If the stale node led the catalog, both histories have the same terms. After many changes, a snapshot has
-     * replaced the entries that differ. After many elections, a node's usual report no longer reaches back to them.
+     * The restored and the stale node continue the catalog's log without the up-to-date node, so the two logs diverge.
+     * The parameters make that harder to detect. If the stale node led the catalog, both logs have the same Raft terms.
+     * After many changes, a snapshot has replaced the entries that differ. After many elections, the recent ones that
+     * nodes normally exchange no longer reach back to those entries.
      */
     @ParameterizedTest
     @CsvSource({"false, 0, 0", "false, 150, 0", "true, 0, 0", "true, 150, 0", "true, 150, 35"})

@@ -274,7 +274,10 @@ class RetirementTest extends SimulatedRing {
         assertThat(events(QueueEvent.RetirementEnded.class)).singleElement().matches(ended -> ended.wasInterrupted());
     }
 
-    /** Retires a until b is full, and then binds it again. */
+    /**
+     * Starts to retire queue a, whose messages move to b until b is full. Then it binds a to the ring again. The broker
+     * defers that bind until the move has ended.
+     */
     private void bindDuringAStalledMove(boolean isOrdered) throws IOException {
         start(Map.of("x-ordered", isOrdered), Map.of(), Map.of("x-max-length", 60, "x-overflow", "reject-publish"));
         publish(100);
@@ -297,7 +300,8 @@ class RetirementTest extends SimulatedRing {
         List<String> bodies = new ArrayList<>();
         for (int turn = 0; turn < 800; turn++) {
             publish(turn > 200 && turn < 700 && turn % 4 == 0 ? 1 : 0);
-            // For a while after the move, only a works, so b still has older messages when a returns.
+            // For a while after the move, only the consumer of a acknowledges. So b still has older messages when a
+            // rejoins the ring.
             boolean isBStalled = turn < 500 && retirements().stream().noneMatch(Retirement::hasDetour);
             consumers
                     .subList(0, isBStalled ? 1 : 2)
@@ -319,7 +323,7 @@ class RetirementTest extends SimulatedRing {
     }
 
     @Test
-    void aCancelAppliesADeferredBind() throws IOException {
+    void cancellingARetirementAppliesItsDeferredBind() throws IOException {
         bindDuringAStalledMove(false);
         command(new Command.CancelRetirement(VHOST, RING, "a"));
         assertThat(members()).containsExactly("b", "a");

@@ -32,11 +32,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated machine that runs the Raft engine. Its disk survives restarts, and its clock may jump. */
+/**
+ * A simulated machine that runs MicroRaft, the Raft <i>engine</i>. Its disk survives restarts, and its clock may jump.
+ */
 final class SimulatedNode {
     /**
-     * The most uncommitted entries. It is below the engine's limit, because the log also needs space for an entry of
-     * each new leader, and commits nothing once it is full.
+     * The most uncommitted entries that clients may cause. It is below the engine's own limit, because each new leader
+     * must append an entry too, and a log that has reached that limit commits nothing more.
      */
     private static final int MAX_PENDING = 40;
 
@@ -53,8 +55,8 @@ final class SimulatedNode {
             .setLeaderHeartbeatPeriodSecs(1)
             .setLeaderHeartbeatTimeoutSecs(3)
             .setAppendEntriesRequestBatchSize(5)
-            // A request to a follower for a snapshot chunk would never be repeated if it were lost when the term
-            // changes.
+            // Snapshot chunks come only from the leader. MicroRaft would never repeat a chunk request to a follower
+            // that was lost during a change of term.
             .setTransferSnapshotsFromFollowersEnabled(false)
             .setMaxPendingLogEntryCount(MAX_PENDING + 60)
             .setRaftNodeReportPublishPeriodSecs(600);
@@ -213,7 +215,7 @@ final class SimulatedNode {
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The answer reaches the caller.
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback passes on both outcomes.
     private static <T> void tell(CompletableFuture<Ordered<T>> future, Answer<T> answer) {
         future.whenComplete((result, failure) -> {
             if (failure == null) {

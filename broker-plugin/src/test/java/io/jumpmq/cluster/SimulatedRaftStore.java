@@ -32,7 +32,7 @@ final class SimulatedRaftStore implements RaftStore {
     private final ObjectNumbers serializer = new ObjectNumbers();
     private RaftStore store = new NopRaftStore();
 
-    /** The entries that the engine has written. */
+    /** The log entries that MicroRaft has written, by index. */
     private final TreeMap<Long, LogEntry> entries = new TreeMap<>();
 
     private final Map<Long, Set<Integer>> parts = new HashMap<>();
@@ -45,13 +45,16 @@ final class SimulatedRaftStore implements RaftStore {
     /** A vote that was reported as flushed, but is not on the disk yet. */
     private @Nullable RaftTermPersistentState unflushedVote;
 
-    /** The endpoint state that the engine has written last. */
+    /** The node's name and voter flag, as MicroRaft has last stored them. */
     private @Nullable RaftEndpointPersistentState endpoint;
 
     private Runnable onFailure = () -> {};
     private Runnable onAppend = () -> {};
 
-    /** The number of calls that succeed before a single one fails. Only the engine sees that failure. */
+    /**
+     * The number of calls that succeed before a single one fails. The disk stays intact, so only MicroRaft sees that
+     * failure.
+     */
     private int callsUntilFailure = Integer.MAX_VALUE;
 
     SimulatedRaftStore(RaftInvariants invariants, NodeName node, Set<Flaw> flaws) {
@@ -66,7 +69,9 @@ final class SimulatedRaftStore implements RaftStore {
         disk.failAfter(changes);
     }
 
-    /** After this many calls, a single one fails. The disk stays intact, and the engine itself must stop. */
+    /**
+     * Makes a single call fail after this many have succeeded. The disk stays intact, so MicroRaft must stop by itself.
+     */
     void failOnceAfter(int calls) {
         callsUntilFailure = calls;
     }
@@ -98,7 +103,8 @@ final class SimulatedRaftStore implements RaftStore {
     }
 
     /**
-     * Whether another store has flushed every entry and term that this one has, so that Raft can do without this one's.
+     * Whether another store has flushed the same last entry and term as this one has. Raft then loses nothing if this
+     * store's recent writes are lost.
      */
     boolean isCoveredBy(SimulatedRaftStore other) {
         return other.flushedTerm == term
@@ -112,7 +118,10 @@ final class SimulatedRaftStore implements RaftStore {
         flushedTerm = 0;
     }
 
-    /** Watches a store that a node has opened on its own disk. */
+    /**
+     * Wraps a store that a node has opened on its own disk, and checks that it has kept all flushed entries and the
+     * vote.
+     */
     Optional<RestoredRaftState> open(DiskRaftStore.Opened opened) {
         long flushed = flushedIndex;
         store = opened.store();
@@ -253,7 +262,7 @@ final class SimulatedRaftStore implements RaftStore {
 
     @Override
     public void truncateLogEntriesFrom(long index) throws IOException {
-        long first = Math.max(index, snapshotIndex + 1); // The snapshot keeps the effects of the entries before it.
+        long first = Math.max(index, snapshotIndex + 1); // Entries that the snapshot covers are not lost.
         requireUncommitted(first);
         call();
         store.truncateLogEntriesFrom(index);

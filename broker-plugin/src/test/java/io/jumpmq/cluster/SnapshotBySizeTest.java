@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 
 /** Whole brokers whose log entries are so large that each one causes a snapshot. */
 class SnapshotBySizeTest {
-    /** With this value, a snapshot keeps the last 15 entries, and a snapshot by size is taken after 900 kB. */
+    /**
+     * With this many commits per snapshot, the log keeps its last 15 entries after a snapshot, and 900 kB of entries
+     * cause a snapshot ahead of schedule.
+     */
     private static final int COMMITS_PER_SNAPSHOT = 150;
 
     private static final int LARGE_BYTES = 950 << 10;

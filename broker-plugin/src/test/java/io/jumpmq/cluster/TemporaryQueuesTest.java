@@ -19,7 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Transient queues that are auto-delete or expiring, when their node fails in a simulated cluster. */
+/**
+ * Tests of <i>temporary</i> queues (transient, and auto-delete or expiring) whose node fails in a simulated cluster. If
+ * the node stays unreachable, the cluster <i>evicts</i> them: it deletes them, so that clients can declare them again
+ * elsewhere.
+ */
 class TemporaryQueuesTest {
     private static final int CHANNEL = 1;
     private static final FieldTable EXPIRING = FieldTable.of(Map.of("x-expires", 1_800_000));
@@ -190,7 +194,7 @@ class TemporaryQueuesTest {
     }
 
     @Test
-    void nothingIsEvictedOrAwaitedWhileAMemberIsTooOld() {
+    void untilAllNodesAreUpgradedNothingIsEvictedAndADeclarationFailsWithoutWaiting() {
         disableEviction();
         home.crash();
         elsewhere.send(DECLARE);

@@ -117,7 +117,10 @@ public final class ThreeBrokers {
         at(node).pause(true);
     }
 
-    /** Publishes a message as a router does: the caller may change the publication's route version before a resend. */
+    /**
+     * Publishes a message straight to a queue, as a router does. The caller may mark the returned publication as routed
+     * by an outdated catalog before it is resent.
+     */
     public Publication publish(int node, String name, String body, Publication.Settlement answer) {
         Loop loop = at(node).broker().loops().get(0);
         QueuePort port = at(node).broker().vhost().requireQueue(name).port();

@@ -145,7 +145,10 @@ final class WorkLedger {
         return toResend.poll();
     }
 
-    /** Records that an operator has fetched a message, so that it may arrive out of order or twice. */
+    /**
+     * Records that an operator has fetched a message in order to move it. It may therefore arrive out of order or
+     * twice.
+     */
     void moved(String name) {
         counts.add("moved messages");
         jobs.get(name).isMoved = true;

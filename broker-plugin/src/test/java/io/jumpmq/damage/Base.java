@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * An undamaged data directory as a broker process left it, and its contents.
  *
- * @param directory brokers open only copies of it
+ * @param directory the directory itself; brokers open only copies of it
  * @param whole what a broker serves from it
  * @param states the topologies that a broker may serve, the oldest first. They differ only in changes that no client
  *     has seen confirmed; the last is that of {@code whole}

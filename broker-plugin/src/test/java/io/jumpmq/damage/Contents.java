@@ -94,7 +94,7 @@ record Contents(
         }
     }
 
-    /** Sorts an object's keys, which come in any order. */
+    /** Returns a JSON object as text with sorted keys, because the broker exports them in any order. */
     private static String sorted(JsonNode one) {
         try {
             return SORTING.writeValueAsString(SORTING.treeToValue(one, Object.class));

@@ -64,14 +64,17 @@ final class LoggedRecords {
         return all;
     }
 
-    /** The first live segment. If both copies in the manifest are intact, the greater one applies. */
+    /**
+     * The number of the first segment that is still in use. The manifest file has two copies of its content; if both
+     * are intact, the newer one applies.
+     */
     private static long first(ByteBuffer manifest) {
         long[] one = {manifest.getLong(8), manifest.getLong(16)};
         long[] other = {manifest.getLong(NOTE + 8), manifest.getLong(NOTE + 16)};
         return Arrays.compare(one, other) > 0 ? one[1] : other[1];
     }
 
-    /** Whether a segment is obsolete, and was only not deleted before the crash. */
+    /** Whether a segment is obsolete: its file still exists only because the broker crashed before deleting it. */
     boolean isDropped(long segment) {
         return segment < first;
     }
@@ -132,8 +135,8 @@ final class LoggedRecords {
     }
 
     /**
-     * Whether a message is in an earlier segment. Its record in a later one is then a copy, which compaction may not
-     * have flushed.
+     * Whether a message also has a record in a segment before this one. Its record in this segment is then a copy made
+     * by compaction, which may not have been flushed.
      */
     boolean isBefore(long segment, Key key) {
         return segments.headMap(segment).values().stream()

@@ -44,7 +44,7 @@ final class Messages {
         return properties.build();
     }
 
-    /** The name with which a body, or its remainder, begins; empty if it has none. */
+    /** The message name at the start of a body; empty if it has none. */
     static String name(byte[] body) {
         for (int i = 0; i < Math.min(body.length, 40); i++) {
             if (body[i] == END_OF_NAME) {

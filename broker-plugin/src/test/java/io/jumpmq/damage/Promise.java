@@ -104,12 +104,16 @@ record Promise(Set<Outcome> outcomes, Set<String> lost, long tail, boolean catal
         Outcome outcome = lost.isEmpty() ? Outcome.SERVED : Outcome.SET_ASIDE;
         Set<Outcome> outcomes = EnumSet.of(outcome);
         if (damage.kind() == Damage.Kind.CUT) {
-            outcomes.add(Outcome.REFUSED); // The segment ends earlier than the next one says.
+            // The next segment records this one's length, so the truncation may be noticed.
+            outcomes.add(Outcome.REFUSED);
         }
         return new Promise(outcomes, lost, Long.MAX_VALUE, false);
     }
 
-    /** How much of the last segment was certainly flushed, according to its own records or to a confirmed message. */
+    /**
+     * The offset up to which the last segment was certainly flushed. The evidence is the segment's own records of
+     * flushes, and the messages in it that were confirmed.
+     */
     private static long owedBefore(Base base) {
         long last = base.log().last();
         return Math.max(

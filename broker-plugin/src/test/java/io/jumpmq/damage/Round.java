@@ -94,7 +94,8 @@ final class Round {
                 served = Contents.of(broker);
                 judge(served, verdict);
                 // The checks have left their requeued messages in memory. An embedded broker that is short of memory
-                // would therefore block the publisher for ever, so it skips this step.
+                // would therefore block the publisher that fills segments for ever, so compaction is not tested with
+                // one.
                 if (random.nextInt(4) == 0 && (launcher || !isShortOfMemory)) {
                     compact(broker);
                     expectSame(served, Contents.of(broker), "compaction");
@@ -102,7 +103,7 @@ final class Round {
                 expectAlive(broker);
                 if (random.nextBoolean()) {
                     Path killed = directory.resolveSibling(directory.getFileName() + "-killed");
-                    Base.copyAtRest(directory, killed); // The copy is the same as a kill would leave.
+                    Base.copyAtRest(directory, killed); // The copy has the files as a kill would leave them.
                     again(killed, served, "a kill");
                     Base.delete(killed);
                 }

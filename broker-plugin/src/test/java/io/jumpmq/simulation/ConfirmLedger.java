@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the clients of a {@link Story} published, and what was confirmed, delivered and acknowledged. A message is known
- * by its name, {@code QUEUE-CLIENT-NUMBER}.
+ * What the clients of a seeded simulation ({@link Story}) published, and what was confirmed, delivered and
+ * acknowledged. A message is known by its name, {@code QUEUE-CLIENT-NUMBER}.
  */
 public final class ConfirmLedger {
     private final EventCounts counts;

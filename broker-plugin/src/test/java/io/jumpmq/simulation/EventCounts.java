@@ -3,7 +3,7 @@ package io.jumpmq.simulation;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** How often each named event happened in one or more {@linkplain Story stories}. */
+/** How often each named event happened in one or more {@linkplain Story seeded simulations}. */
 public final class EventCounts {
     private final Map<String, Long> counts = new TreeMap<>();
 

@@ -275,8 +275,8 @@ final class NaiveQueue {
     }
 
     /**
-     * Models a leader transfer. The new leader infers that a message was requeued only from a later one that is
-     * unsettled. With priorities, it may flag too many messages as redelivered.
+     * Models a leader transfer. The new leader knows that a ready message was requeued only if a later message of the
+     * same priority is unsettled. In a queue with priorities, it may flag too many messages as redelivered.
      */
     void handOver() {
         for (Message message : ready) {

@@ -18,7 +18,7 @@ public interface NodeStorage {
 
     CatalogLog catalogLog();
 
-    /** The catalog log for a catalog on this loop. */
+    /** The log through which catalog changes are committed, for a catalog that runs on this loop. */
     default CatalogLog catalogLog(Loop catalogLoop) {
         return catalogLog();
     }
@@ -38,7 +38,11 @@ public interface NodeStorage {
 
     long highestQueue();
 
-    /** Begins to write. */
+    /**
+     * Ends recovery, and lets the storage write from now on.
+     *
+     * @param catalog the catalog's contents at this start
+     */
     void begin(List<Change> catalog) throws IOException;
 
     /** The background work of the storage's threads. */
@@ -53,7 +57,11 @@ public interface NodeStorage {
     /** The errors that no disk failure explains. */
     List<Throwable> defects();
 
-    /** Writes all pending data, and records an orderly stop. */
+    /**
+     * Writes all pending data, and records an orderly stop.
+     *
+     * @param seen for each queue, the position up to which its messages may have been delivered
+     */
     void stop(Map<Long, Long> seen) throws IOException;
 
     /** A storage that keeps nothing. */

@@ -65,7 +65,8 @@ final class NodesStory extends Story {
         super(seed);
         simulation = Simulation.anyOrder(random, 1_700_000_000_000L);
         network = new SimulatedNetwork(simulation, random);
-        boolean isSlow = random.nextInt(3) == 0; // Without delays, a message may arrive before its sender's next step.
+        // Only some runs have network delays. Without them, data can reach another node before its sender runs again.
+        boolean isSlow = random.nextInt(3) == 0;
         network.faults(new SimulatedNetwork.Faults(isSlow ? MAX_DELAY_MILLIS : 0, 0, 0));
         links = new SimulatedLinks(simulation, network, random);
     }
@@ -163,7 +164,7 @@ final class NodesStory extends Story {
         clients.removeIf(client -> client.node == node);
     }
 
-    // Events.
+    // Random client operations and faults.
 
     private void operate() throws IOException {
         int one = random.nextInt(NODES);

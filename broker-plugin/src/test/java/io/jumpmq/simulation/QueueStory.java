@@ -50,7 +50,7 @@ final class QueueStory extends Story {
     private static final long CREDIT_RETRY_MILLIS = 100;
     private static final int LARGE_BODY_BYTES = 120_000;
 
-    /** With less than this unacknowledged, a queue never waits for memory. */
+    /** As long as its unacknowledged messages total fewer bytes than this, a queue never has to wait for memory. */
     private static final long SAFE_UNACKNOWLEDGED_BYTES = 768 << 10;
 
     private record Received(
@@ -199,7 +199,8 @@ final class QueueStory extends Story {
             counts.add("blocked publishes");
             withAmpleMemory(this::rest);
         }
-        // A cluster node reads the message during an alarm, and holds it until it checks the alarm again.
+        // In runs with leader transfers, the node acts as a cluster node does: it reads a publish even during an alarm,
+        // and holds it back until it next checks the alarm.
         if (handsOver && hadAlarm) {
             withAmpleMemory(() -> {
                 clientLoop.run(client::mustWait);
@@ -426,8 +427,9 @@ final class QueueStory extends Story {
             workers.forEach(this::reopen);
         }
         if (crash || rules.quorum()) {
-            // Let waiting dead letters leave first. A crash may undo a dead-lettering, and a quorum queue keeps
-            // transient messages over a restart, which the dead-letter queue would not.
+            // Let waiting dead letters leave first, because the model already has them in the dead-letter queue. A
+            // crash may undo their deaths. And a quorum queue would keep transient ones over a restart, whereas the
+            // dead-letter queue loses them.
             releaseDeadLetters();
         }
         counts.add("dead letters that wait across a restart", waitingDeadLetters());
@@ -499,7 +501,7 @@ final class QueueStory extends Story {
                 .isZero();
     }
 
-    // The connection.
+    // The client's connection.
 
     private void send(int channel, Method method) {
         replies.clear();
@@ -558,7 +560,7 @@ final class QueueStory extends Story {
         }
     }
 
-    // The comparison.
+    // Comparing the broker with the model.
 
     private void compare() {
         // While dead letters are stuck without a route, the broker does not expire paged-out messages, although the

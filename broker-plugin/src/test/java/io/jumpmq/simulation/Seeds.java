@@ -23,7 +23,8 @@ public record Seeds(long first, int count) {
     }
 
     /**
-     * Runs a story for each seed. Reports the first few failures, each with its seed and last steps.
+     * Runs a simulation ({@link Story}) for each seed. Reports the first few failures, each with its seed and last
+     * steps.
      *
      * @param coverage checks that the expected events occurred; it is skipped for a replay, since a single seed may
      *     reach few of them

@@ -261,8 +261,8 @@ public final class SimulatedNode {
     }
 
     /**
-     * Waits for deferred settlements as a stopping node does. The wait is limited, because the store may have failed or
-     * another node may not answer.
+     * Waits, as a stopping node does, until the queues have applied the acknowledgements and rejects that were
+     * deferred. The wait is limited, because the store may have failed or another node may not answer.
      */
     private void awaitDeferredSettlements() {
         for (int step = 0;

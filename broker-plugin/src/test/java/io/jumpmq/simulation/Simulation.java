@@ -11,15 +11,18 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A deterministic scheduler with a virtual clock. It runs all actors one step at a time on the caller's thread. A seed
- * chooses whose step comes next, so that a fault may strike after any step, and the same seed gives the same run.
- * Without a seed, tasks run in the order of their submission.
+ * A deterministic scheduler with a virtual clock. It runs all simulated threads (<i>actors</i>) on the caller's thread,
+ * one task (a <i>step</i>) at a time. A seed chooses whose step comes next, so that a fault may strike after any step,
+ * and the same seed gives the same run. Without a seed, tasks run in the order of their submission.
  */
 public final class Simulation {
     /** More steps than this at one moment count as an endless loop. */
     private static final int MAX_STEPS = 50_000;
 
-    /** Compaction waits for a flush between its steps, so an actor is idle only after this many steps without work. */
+    /**
+     * Background work counts as finished only after this many steps in a row that did nothing, because the store's
+     * compaction waits for a flush between its own steps.
+     */
     private static final int IDLE_STEPS = 3;
 
     /** Background work that an actor does without being given a task. */

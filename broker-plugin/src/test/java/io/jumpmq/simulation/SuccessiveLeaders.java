@@ -32,8 +32,8 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
     public final Set<NodeId> connected = new HashSet<>();
 
     /**
-     * Whether those nodes understand a leader's request to register their consumers again. The next field lists the
-     * nodes that were sent one.
+     * Whether the {@link #connected} nodes understand a leader's request to register their consumers again. The next
+     * field lists the nodes that were sent one.
      */
     public boolean takesRequests;
 
@@ -101,7 +101,12 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
         node.settle();
     }
 
-    /** Gives the queue a replica set of this epoch. */
+    /**
+     * Records in the catalog that this node leads the queue in the given leader epoch.
+     *
+     * @param restartEpoch the last epoch that began with a restart of the only replica; deliveries from earlier epochs
+     *     cannot be claimed
+     */
     public void beginEpoch(SimulatedNode node, long epoch, long restartEpoch) {
         Incarnation self = node.broker().incarnation();
         ReplicaSet set = new ReplicaSet(

@@ -177,7 +177,8 @@ final class BrokerStory extends Story {
     private record Held(long tag, Copy copy, boolean dead) {}
 
     /**
-     * A separate generator for damage to copies of the disks, so that the damage does not change the rest of the run.
+     * The random generator for damaging copies of the disks. It is separate, so that this damage does not change the
+     * rest of the run.
      */
     private final SplittableRandom damage;
 
@@ -226,7 +227,7 @@ final class BrokerStory extends Story {
                 operate();
                 pass(random.nextInt(8));
             }
-            pass(random.nextInt(20)); // The broker must not give false answers after a failure either.
+            pass(random.nextInt(20)); // Run on, because the broker must give no false answers after a failure either.
             if (!node.isBroken() && random.nextInt(3) == 0) {
                 drain();
             }
@@ -682,7 +683,7 @@ final class BrokerStory extends Story {
             if (FANNED_OUT.contains(kind)) {
                 peer.send(CONFIRMS, new Method.QueueBind(kind.name(), ALL, "", false, FieldTable.EMPTY));
             }
-            peer.send(CONFIRMS, declare); // The answer also proves that the binding exists.
+            peer.send(CONFIRMS, declare); // This second declare-ok proves that the bind has been processed.
             declaring.add(kind);
             declaring.add(kind);
         }
@@ -749,7 +750,7 @@ final class BrokerStory extends Story {
                     null,
                     null);
             int size = switch (random.nextInt(60)) {
-                case 0 -> 70_000; // Larger than a segment, and than StoreFlusher.LITTLE_BYTES.
+                case 0 -> 70_000; // Larger than a segment, and large enough for the flushing thread.
                 case 1, 2, 3, 4, 5 -> random.nextInt(20_000);
                 default -> random.nextInt(600);
             };
@@ -964,7 +965,7 @@ final class BrokerStory extends Story {
                         Objects.requireNonNull(content),
                         "consume");
             } else if (method instanceof Method.ChannelClose) {
-                lost = true; // A queue was deleted by another client at the wrong moment.
+                lost = true; // The channel used a queue that another client had just deleted.
             }
         }
 

@@ -160,8 +160,8 @@ class ClusterDirectoryTest {
     }
 
     /**
-     * The disks of a member that has a replica of queue "there" with the id 7, and one message for each of these queue
-     * ids.
+     * The disks of a member whose replica of the queue "there" is stored under the id 7. Its store holds one message
+     * for each of the given ids.
      */
     private StoreDisks follower(long... ids) throws IOException {
         StoreDisks disks = member();

@@ -322,7 +322,7 @@ class DiskStoreTest {
     @Test
     void aMessageLargerThanASegmentWaitsForSpaceAndKeepsItsDeliveryCount() throws IOException {
         Subject subject = new Subject(disk, settings(0), quorum());
-        // The next segment is prepared, but too small.
+        // Wait until the store has preallocated its next segment file, which is too small for the message.
         await().until(() ->
                 disk.list().stream().filter(name -> name.endsWith(".log")).count() == 2);
         disk.room(0);

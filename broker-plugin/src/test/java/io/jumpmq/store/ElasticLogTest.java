@@ -59,7 +59,10 @@ class ElasticLogTest {
         }
     }
 
-    /** After two restarts, the earlier segments are known only from their summaries. */
+    /**
+     * Restarts the store this many times. After two restarts, it indexes the earlier segments from their summary files,
+     * without reading the segments.
+     */
     private void restart(int times) throws IOException {
         for (int i = 0; i < times; i++) {
             replica = new SteppedReplica(replica.catalog.flushed(), replica.disk.flushed());
@@ -185,7 +188,7 @@ class ElasticLogTest {
     void anAssignmentTableWaitsForDiskSpaceWithoutDelayingMessages() throws IOException {
         put(0, 3, 40_000);
         replica.disk.room(0);
-        put(3, 4, 40_000); // Uses up the prepared segment file.
+        put(3, 4, 40_000); // Uses up the preallocated segment file.
         String large = "x".repeat(30_000);
         replica.call(log -> log.saveTable(large.getBytes(UTF_8)));
         List<Boolean> safe = replica.safe();

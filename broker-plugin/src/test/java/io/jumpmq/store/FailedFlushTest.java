@@ -135,7 +135,7 @@ class FailedFlushTest {
     @Test
     void aFailedBackgroundFlushOfTheDirectoryFailsAnIdleStore() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
-        disk.plan(Call.CREATE, 1, Fault.LATE_ERROR, false); // The second segment is prepared in the background.
+        disk.plan(Call.CREATE, 1, Fault.LATE_ERROR, false); // Fails the background creation of the second segment file.
 
         assertThat(new SteppedReplica(new SimulatedDisk(), disk).store.isBroken())
                 .isTrue();

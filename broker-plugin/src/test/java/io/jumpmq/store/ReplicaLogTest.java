@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * What a follower needs from its log: order, exact contents after a power loss, and answers that include the messages
- * that wait for disk space.
+ * that wait for disk space. A <i>put</i> stores one message at the position that the leader gave it.
  */
 class ReplicaLogTest {
     private static final long BASE = 1L << 62;
@@ -155,7 +155,8 @@ class ReplicaLogTest {
                     replica.call(log -> log.whenSafe(() -> history.safe = state));
                 }
                 if (history.random.nextInt(3) == 0) {
-                    // Prepares the next file, because a deletion would overtake puts that wait for space.
+                    // Let the store preallocate its next segment file. Otherwise puts would wait for space, and a
+                    // deletion would overtake them.
                     replica.settle();
                 }
             }
@@ -274,7 +275,7 @@ class ReplicaLogTest {
             log.deleteAll(0, 1);
             log.put(plain(7, 10_000));
         });
-        // A round large enough for the flushing thread.
+        // Enough data that the writing thread leaves the flush to the flushing thread.
         replica.call(log -> LongStream.range(0, 10).forEach(i -> log.replace(plain(99, 10_000))));
         replica.settle();
         assertThat(restarted(replica).contents()).containsOnlyKeys(0L, 1L, 2L);
@@ -322,7 +323,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void aFollowerIsPromotedWithExactPrioritiesAndItsTransientMessages() throws IOException {
+    void aFollowerThatBecomesLeaderKeepsExactPrioritiesAndTransientMessages() throws IOException {
         SteppedReplica before = new SteppedReplica();
         before.call(log -> LongStream.range(0, 60)
                 .forEach(i -> log.put(new Stored(i, message("m", 20_000, i % 2 == 0 ? 1 : 3), 0, 0, null))));
@@ -347,7 +348,7 @@ class ReplicaLogTest {
     void writingAQuarantinedMessageAgainRepairsItPermanently() throws IOException {
         SteppedReplica replica = new SteppedReplica();
         put(replica, 0, 3, 100);
-        for (int i = 0; i < 2; i++) { // The first segment is then read from its summary.
+        for (int i = 0; i < 2; i++) { // After two restarts, the first segment is indexed from its summary file.
             replica = restarted(replica);
         }
         assertThat(replica.disk.damage("<1>".getBytes(UTF_8))).isTrue();

@@ -282,7 +282,10 @@ public final class SimulatedDisk implements Disk {
         return open(name);
     }
 
-    /** Renames a flushed file into place, and flushes the directory. */
+    /**
+     * Simulates an atomic replacement of a file: its flushed content is renamed into place, and the directory is
+     * flushed.
+     */
     private void put(String name, SparseBytes bytes, boolean flushFails) throws IOException {
         Content before = files.put(name, new Content(bytes));
         if (flushFails) {

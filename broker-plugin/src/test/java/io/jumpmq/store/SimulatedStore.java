@@ -170,7 +170,7 @@ public final class SimulatedStore implements NodeStorage {
         }
     }
 
-    /** Advances the store's own clock. */
+    /** Advances the store's clock, which is separate from the simulation's. */
     void pass(Duration time) {
         nanos += time.toNanos();
     }

@@ -93,8 +93,8 @@ public record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
     }
 
     /**
-     * The messages that a start finds, each with its queue, position and readability. Messages beyond the watermark are
-     * left out.
+     * The messages that a start finds, each with its queue, position and readability. Messages stored at or after
+     * {@code vouchedFor} are left out, because they may not have been flushed.
      */
     private Set<String> found(Watermark vouchedFor) throws IOException {
         StoreRecovery found = StoreRecovery.read(

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A stub state machine without a catalog. Whatever the commands, each batch results in one change, which creates a
- * virtual host named after the batch's user.
+ * A fake for tests of the catalog's log, which needs no real catalog. Whatever its commands, each batch results in one
+ * change, which creates a virtual host named after the batch's user.
  */
 public class VhostOfUser implements CatalogLog.Machine {
     @Override

@@ -18,8 +18,9 @@ import java.util.function.Function;
 import java.util.zip.CRC32;
 
 /**
- * Compares a codec with its record in {@code releases/wire}. A line has a sample's name, its bytes, and a checksum of
- * the values and errors that decoding gives when those bytes are truncated, extended or damaged.
+ * Checks that a codec still behaves as it did in a release, by comparing it with a file in {@code releases/wire}. Each
+ * line there has a sample's name, its bytes, and a checksum of the values and errors that decoding gives when those
+ * bytes are truncated, extended or damaged.
  */
 public final class WireSamples {
     private final List<String> lines = new ArrayList<>();
@@ -61,7 +62,7 @@ public final class WireSamples {
         } catch (AmqpException e) {
             return e.reply() + " " + e.getMessage();
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            return e.getClass().getName(); // The message may come from Java or Netty, and no peer sees it.
+            return e.getClass().getName(); // Omit the text, which may come from Java or Netty and reaches no peer.
         }
     }
 }

@@ -44,7 +44,7 @@ class ClusterRecordTest {
         perform(new Command.AdmitMember(member(TWO, "n2"), 1));
     }
 
-    /** Encodes and decodes the command first, as the cluster's log does. */
+    /** Applies a command to the catalog, after encoding and decoding it as the cluster's log does. */
     private void perform(Command command) {
         Command received = Objects.requireNonNull(CommandCodec.decode(ByteBuffer.wrap(CommandCodec.encode(command))));
         Decisions.decide(catalog, received).forEach(change -> catalog.apply(recorded(change)));

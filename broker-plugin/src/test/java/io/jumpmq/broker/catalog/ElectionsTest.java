@@ -8,8 +8,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link Elections}, the list of recent elections of the catalog's leader. Nodes compare their lists, and a
+ * <i>conflict</i> means that their logs have diverged.
+ */
 class ElectionsTest {
-    /** One election at every tenth index. */
+    /** A history of this many elections, at the log indexes 10, 20 and so on. */
     private static Elections history(int count) {
         return Elections.NONE.with(new Elections(IntStream.rangeClosed(1, count)
                 .mapToObj(i -> new Election(10L * i, i))

@@ -84,7 +84,8 @@ class FrozenBytesTest {
             boolean hasOptionalEnd = sample.fields().endsWith("defaultQueueType=quorum)")
                     || sample.fields().endsWith("elastic=true)")
                     || sample.fields().contains("Candidate(");
-            // A preferred leader follows a padding byte, so the record may end before or after that.
+            // The optional field for the preferred leader follows a padding byte. A record without that field is
+            // complete both with and without the padding.
             int paddedEnds = sample.fields().contains("preferred=0") ? 2 : 0;
             assertThat(readablePrefixes(sample, FrozenBytesTest::change))
                     .as(sample.fields())
@@ -148,7 +149,7 @@ class FrozenBytesTest {
     }
 
     @Test
-    void aChangeMayTakeExactlyTheLimit() {
+    void anEncodedChangeMayBeExactlyAsLargeAsTheSizeLimit() {
         int room = Change.MAX_BYTES - ChangeCodec.encode(ring(0)).length;
         ChangeCodec.require(ring(room));
         assertThatThrownBy(() -> ChangeCodec.require(ring(room + 1)))

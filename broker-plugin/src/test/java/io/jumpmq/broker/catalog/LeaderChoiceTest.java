@@ -59,7 +59,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aCandidateIsDroppedWhenTheLeaderNoLongerNeedsIt() {
+    void aReplicaStopsBeingACandidateWhenTheLeaderRemovesItFromTheInSyncSet() {
         restart(3);
         long version = set().version();
         cluster.ask("q", REMOVE_IN_SYNC, 3);
@@ -69,7 +69,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void forgettingANodeDropsItsCandidate() {
+    void aForgottenNodesReplicaStopsBeingACandidate() {
         restart(3);
         cluster.run(new Command.ForgetMember(node(3)));
 
@@ -120,14 +120,14 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aDrainedLeaderGetsNoDrainedSuccessor() {
+    void aDrainedNodeDoesNotTransferLeadershipToAnotherDrainedNode() {
         nodes(3, 2, 1).forEach(node -> cluster.run(new Command.DrainNode(node, true)));
 
         assertThat(set().successor()).isNull();
     }
 
     @Test
-    void aForcedLeaderStartsAloneInANewEpoch() {
+    void aForcedLeaderStartsANewEpochAsTheOnlyReplicaInSync() {
         restart(2);
         cluster.down(2, 3);
         cluster.run(new Command.ForceLeader(V, "q", node(1)));

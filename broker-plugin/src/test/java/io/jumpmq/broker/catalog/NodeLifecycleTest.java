@@ -56,7 +56,7 @@ class NodeLifecycleTest {
 
     @ParameterizedTest
     @MethodSource("absences")
-    void losingANodesQueuesDeletesOnlyTheirTransientAutoDeleteExchanges(Command absence) {
+    void whenAnAbsentNodesQueuesAreDeletedOnlyTransientAutoDeleteExchangesGoWithThem(Command absence) {
         formCluster(ClusterRecord.CATALOG_VERSION);
         boundExchange("transient", false, false);
         boundExchange("transient auto-delete", false, true);

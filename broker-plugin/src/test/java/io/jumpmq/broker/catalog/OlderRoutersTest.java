@@ -43,7 +43,7 @@ class OlderRoutersTest {
     }
 
     @Test
-    void aFeatureIsNotReportedOnceTheCatalogIsAlreadyUnreadableForOlderRouters() {
+    void aFeatureIsNotReportedAgainIfTheCatalogAlreadyUsesIt() {
         catalog.queue("first", ELASTIC);
 
         assertThat(OlderRouters.unsupportedIn(catalog.catalog.snapshot())).isPresent();

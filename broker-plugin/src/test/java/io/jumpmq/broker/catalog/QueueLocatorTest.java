@@ -58,7 +58,7 @@ class QueueLocatorTest {
     }
 
     @Test
-    void theDeclaringNodeLeadsAQueue() {
+    void byDefaultTheDeclaringNodeLeadsANewQueue() {
         assertThat(homesOf(3, Map.of())).containsOnly(node(1));
         assertThat(homesOf(3, Map.of("x-queue-leader-locator", "client-local"))).containsOnly(node(1));
     }
@@ -83,7 +83,7 @@ class QueueLocatorTest {
     }
 
     @Test
-    void theNodesSettingSpreadsQueuesWithoutAnArgumentOrPolicy() {
+    void theConfiguredDefaultLocatorAppliesToQueuesWithoutAnArgumentOrPolicy() {
         homesOf(2, Map.of());
         for (String locator : List.of("", "client-local")) {
             FieldTable arguments =

@@ -17,7 +17,10 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Queue moves as releases without replication carry them out. The queue starts on the first of three nodes. */
+/**
+ * Tests the way in which releases without replication move a queue: the source node forwards the messages to the target
+ * node, and in the last step publishers wait until all have arrived. The queue starts on the first of three nodes.
+ */
 class QueueMovesTest {
     private static final String V = CatalogUnderTest.V;
 

@@ -112,7 +112,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aStaleRequestIsSkippedAndFailsNoOther() {
+    void aRequestForAnOutdatedReplicaSetIsSkippedAndTheRestOfItsBatchApplies() {
         cluster.quorum("other", 1);
         ReplicaRequest stale = ReplicaRequest.of(cluster.queue("q"), set(), REMOVE_IN_SYNC, node(2));
         cluster.ask("q", NEW_EPOCH, 1);
@@ -204,7 +204,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aRestartedReplicaLeadsOnlyIfNoneIsInSyncAndItHasTheMostProgress() {
+    void aRestartedReplicaLeadsOnlyIfNoneIsInSyncAndItHasTheNewestLog() {
         restart(1, new Progress(1, 9));
         restart(2, new Progress(2, 1));
         assertThat(set().inSync()).isEqualTo(nodes(3));

@@ -75,7 +75,10 @@ final class ReplicatedCatalog {
         run(new Command.ReleaseNode(next(number)));
     }
 
-    /** Starts a node that reports this progress for its replica of a queue. */
+    /**
+     * Restarts a node, which reports how far its replica of the named queue has caught up, and whether it was restored
+     * from a backup.
+     */
     void restart(String name, int number, Progress progress, boolean isRestored) {
         long storeId = set(name).replicaOn(node(number)).storeId();
         run(new Command.ReportRestart(

@@ -28,7 +28,7 @@ class ReplicationUpgradeTest {
     }
 
     @Test
-    void eachQuorumQueueBecomesAGroupOfOneOnItsNode() {
+    void eachExistingQuorumQueueStartsWithOneReplicaOnItsCurrentNode() {
         cluster.quorum("q", 2);
         cluster.quorum("odd", 2, Map.of("x-quorum-initial-group-size", "five"));
         cluster.classic("c", 2);

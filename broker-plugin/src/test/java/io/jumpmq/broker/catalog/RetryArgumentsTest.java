@@ -68,7 +68,7 @@ class RetryArgumentsTest {
     }
 
     @Test
-    void aMaximumOfZeroMeansTheMinimum() {
+    void aMaximumDelayOfZeroIsReplacedByTheMinimumDelay() {
         QueueRecord queue = catalog.queue("q", Map.of("x-delayed-retry-min", 100, "x-delayed-retry-max", 0));
         assertThat(queue.settings().retry().maxMillis()).isEqualTo(100);
     }

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Where the catalog puts the replicas of a new queue when nodes have tags. */
+/**
+ * Where the catalog puts the replicas of a new queue when nodes have tags. A node's <i>zone</i> is its value for the
+ * tag that the queue is placed by.
+ */
 class ZonesTest {
     private ReplicatedCatalog cluster;
 
@@ -67,7 +70,10 @@ class ZonesTest {
         assertThat(zones("q").majorityZone(cluster.set("q").nodes())).isEqualTo(majorityZone);
     }
 
-    /** The leader is on node 1, and the last node has no replica. */
+    /**
+     * The first parameter has one letter per node, which is its zone. The queue has replicas on nodes 1 to 3, is led by
+     * node 1, and moves to node 4.
+     */
     @ParameterizedTest
     @CsvSource({"baca, 6, 2", "baca, 5, 1", "abca, 6, 1", "abcd, 6, 1", "abbc, 6, 2", "----, 6, 1"})
     void aMoveDropsAReplicaInTheFullestZone(String nodes, int catalogVersion, int dropped) {
@@ -106,7 +112,7 @@ class ZonesTest {
     }
 
     @Test
-    void aPolicyOverridesTheArgumentWhichOverridesTheSetting() {
+    void thePlacementTagOfAPolicyOverridesTheArgumentWhichOverridesTheConfiguration() {
         form("abcabca");
         cluster.quorum("q", 1, Map.of("x-member-placement-tag", "rack"));
         assertThat(placement("q")).isEqualTo("r0r1r2");

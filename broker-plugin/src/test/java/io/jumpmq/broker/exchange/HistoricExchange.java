@@ -17,8 +17,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * An exchange type for tests, whose state depends on the order of past bindings and not only on the current ones. When
- * a destination is unbound, the last one takes its place, and it counts all that were ever bound.
+ * An exchange type for tests, whose state depends on the order of past bindings and not only on the current ones. It
+ * keeps its destinations in a list, and fills the place of an unbound one with the last. It also counts all
+ * destinations that were ever bound.
  */
 public final class HistoricExchange implements ExchangeType {
     public static final String NAME = "x-historic";

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
+/** Tests the sampling that finds a ring's most frequent keys, which all event loops feed. */
 class HotKeysTest {
     @Test
     void aLoopSamplesWithoutTheSharedLockAndAReaderSeesEverySample() throws Exception {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
+/** Tests the merging of two nodes' samples of a ring's distinct keys. */
 class KeySampleUnionTest {
     private static KeySample.Snapshot sampleOf(long first, long last) {
         KeySample sample = new KeySample();

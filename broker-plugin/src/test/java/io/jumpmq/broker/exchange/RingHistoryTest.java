@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The history derives each change from the ring's state before it. */
+/**
+ * Tests a ring's history of changes, which describes each change by comparing the ring's states before and after it.
+ */
 class RingHistoryTest {
     private static RingState<RingMember> state(long epoch) {
         return RingState.of(HashAlgorithm.JUMP, epoch, List.of());

@@ -24,7 +24,11 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests a fence with fake queues that answer when the test tells them to, on a loop whose clock the test advances. */
+/**
+ * Tests {@link RouteFence}, which keeps a publisher's messages in order while their route changes. The queues are fakes
+ * that answer when the test tells them to, and the test advances the loop's clock. A queue <i>refuses</i> a message
+ * that was routed with an outdated catalog.
+ */
 class RouteFenceTest implements LoopThread, RouteSource {
     private final List<Runnable> timers = new ArrayList<>();
     private final Loop loop = new Loop(0, this);
@@ -39,7 +43,10 @@ class RouteFenceTest implements LoopThread, RouteSource {
     private long rounds;
     private long heldBytes;
 
-    /** The epoch of the route's first queue, if an ordered ring chose it. */
+    /**
+     * If an ordered ring chose the route's first queue, that queue's epoch: a counter that rises whenever the ring
+     * moves keys to or from the queue.
+     */
     private long epoch = RouteVersion.CURRENT;
 
     private QueuePort[] route = {a};
@@ -173,7 +180,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Test
-    void messagesWaitWhileAChangeIsHalfApplied() {
+    void messagesWaitWhileACatalogChangeIsHalfApplied() {
         isChanging = true;
         publish(1, 0);
         runTimers();
@@ -274,7 +281,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Test
-    void aRouterThatIsCutOffNacksWhatItHolds() {
+    void heldMessagesAreNackedIfTheCatalogCannotBeRefreshed() {
         publish(1, 0);
         answer("1a", STALE);
         endCatchUp(false);

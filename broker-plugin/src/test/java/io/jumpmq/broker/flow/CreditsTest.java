@@ -15,6 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Tests flow control between publishers and queues. An event loop may send a queue one <i>window</i> of bytes beyond
+ * the credit that the queue has granted.
+ */
 class CreditsTest {
     private static final int KB = 1 << 10;
 

@@ -10,6 +10,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Tests the thresholds of {@link MemoryBudget}. Its <i>reserve</i> is memory above the watermark that only consumers
+ * may use.
+ */
 class MemoryBudgetTest {
     private static final long MIB = 1 << 20;
 
@@ -35,7 +39,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void aRefusedReservationIsWokenOnceWhenItFits() {
+    void aCallerWhoseReservationWasRefusedIsNotifiedOnceWhenEnoughMemoryIsFree() {
         MemoryBudget budget = new MemoryBudget(40 * MIB, 8 * MIB, () -> {});
         AtomicInteger wakes = new AtomicInteger();
         budget.add(40 * MIB, 8 * MIB);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class StampsTest {
     @Test
-    void theOriginThatResumedLongestAgoIsForgottenAtTheLimit() {
+    void theOriginThatResumedLongestAgoIsDroppedWhenThereAreTooManyOrigins() {
         Stamps stamps = new Stamps();
         NodeId node = new NodeId(new UUID(1, 1));
         for (int i = 0; i <= Stamps.MAX_ORIGINS; i++) {

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.function.DoubleUnaryOperator;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link Coalescing}, which decides whether a thread should pause briefly before it reads its sockets again, so
+ * that it gets larger batches.
+ */
 class CoalescingTest {
     private static final long MICRO = 1_000;
     private static final int MESSAGE_BYTES = 60;
@@ -44,8 +48,8 @@ class CoalescingTest {
     }
 
     /**
-     * The share of rounds that pause for {@code wanted} nanoseconds, for a client that sends a message in each interval
-     * until {@code window} messages are unanswered.
+     * Simulates a client that sends one message per {@code interval}, but has at most {@code window} messages
+     * unanswered. Returns the share of rounds whose pause is exactly {@code wanted} nanoseconds.
      */
     private double shareOf(long wanted, int messageBytes, long interval, int window) {
         int rounds = 100_000;

@@ -16,8 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the {@code x-assignment} header of an elastic queue's deliveries. The clock stands still, so only the limit
- * saved in the log keeps the numbers rising across leaders.
+ * Tests the {@code x-assignment} header of an elastic queue's deliveries, a number that rises whenever a bucket changes
+ * its consumer. A leader reserves these numbers in the queue's log before it uses them. The clock stands still here, so
+ * only those reservations keep the numbers rising across leaders.
  */
 class AssignmentHeadersTest {
     private final BucketLog log = new BucketLog();
@@ -68,7 +69,7 @@ class AssignmentHeadersTest {
     }
 
     @Test
-    void noNumberIsUsedBeforeItIsSafeAndTheNextLeaderStartsAboveIt() {
+    void noNumberIsUsedBeforeItsReservationIsSafeAndTheNextLeaderStartsAboveIt() {
         join(true);
         test.publish(Letter.of("").key("k"));
         assertThat(test.channel.taken()).isEmpty();
@@ -103,7 +104,7 @@ class AssignmentHeadersTest {
     }
 
     @Test
-    void theHeadersCountAgainstTheOutputWindowAndAreNotStoredWithAnAnnotatedMessage() {
+    void theAddedHeadersCountForFlowControlAndAreNotStoredWithAnAnnotatedMessage() {
         QueueConsumer consumer = join(true);
         flush();
         int window = consumer.windowBytes();

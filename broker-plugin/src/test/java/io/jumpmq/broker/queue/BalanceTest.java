@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests how {@code x-balance} spreads the load in the queue's core. {@link ElasticStoryTest} checks that it keeps
- * order.
+ * Tests how the modes of {@code x-balance} spread an elastic queue's load over its consumers. {@link ElasticStoryTest}
+ * checks that they keep each key in order.
  */
 class BalanceTest {
     private static Rules rules(Balance balance, int bucketPrefetch) {

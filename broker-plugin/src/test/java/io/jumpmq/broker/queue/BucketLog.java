@@ -141,7 +141,11 @@ final class BucketLog implements MessageLog {
         tablesSaved++;
     }
 
-    /** What the next leader recovers from this log. */
+    /**
+     * What the next leader recovers from this log.
+     *
+     * @param seen the messages up to this position may have been delivered before
+     */
     LogListener.Recovered recovered(long seen) {
         List<Stored> all = List.copyOf(kept.values());
         List<Stored> persistent = all.stream().filter(Stored::persistent).toList();

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests consumers whose channel has a shared prefetch limit. The queue must ask the channel for <i>credit</i>, one unit
+ * for each delivery, and returns what it does not need.
+ */
 class ChannelLimitTest {
     private final QueueUnderTest test = new QueueUnderTest(Rules.plain());
 
@@ -20,7 +24,7 @@ class ChannelLimitTest {
     }
 
     @Test
-    void creditIsAskedForOnce() {
+    void theQueueAsksForCreditOnceHoweverManyMessagesWait() {
         test.consumeLimited("c1");
 
         test.publish("a", "b", "c");
@@ -68,7 +72,7 @@ class ChannelLimitTest {
     }
 
     @Test
-    void creditThatComesTooLateIsReturned() {
+    void creditThatArrivesAfterTheQueueHasEmptiedIsReturned() {
         QueueConsumer consumer = test.consumeLimited("c1");
         test.publish("a");
         test.queue.get(true, test.now);
@@ -105,7 +109,7 @@ class ChannelLimitTest {
     }
 
     @Test
-    void othersAreServedWhileOneWaitsForCredit() {
+    void otherConsumersAreServedWhileOneWaitsForCredit() {
         test.consumeLimited("c1");
         test.consume("c2", 0);
 

@@ -150,7 +150,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aLoadInFlightDoesNotBringBackAClaimedMessage() {
+    void aMessageThatIsClaimedWhileItIsReadFromDiskIsNotDeliveredAgain() {
         PagingTest.PagingLog log = new PagingTest.PagingLog();
         QueueUnderTest test = new QueueUnderTest(Rules.plain().quorum(), log);
         log.queue = test.queue;

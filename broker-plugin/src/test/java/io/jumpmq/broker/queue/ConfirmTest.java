@@ -91,7 +91,7 @@ class ConfirmTest {
     }
 
     @Test
-    void messageThatPassesStraightThroughIsNotStored() {
+    void aMessageThatGoesStraightToAnAutoAckConsumerIsNotStored() {
         test.consumeWithoutAck("c1");
 
         publish(Letter.of("a").persistent());

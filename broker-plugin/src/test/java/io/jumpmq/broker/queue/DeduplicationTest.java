@@ -14,7 +14,10 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The deduplication window in the queue's core, with a crash after any write. */
+/**
+ * Tests how a queue discards messages whose ids it has seen within its deduplication window, also with a crash after
+ * any write to its log.
+ */
 class DeduplicationTest {
     private static final long WINDOW = 60_000;
 
@@ -195,7 +198,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void smallLogRecordsOfIdsAreDeletedOnceTheirMergedRecordIsSafeAndAllWhenTheIdsExpire() {
+    void theLogRecordsOfIdsAreDeletedOnceTheyAreSafelyMergedOrHaveExpired() {
         for (int id = 0; id < 3_000; id++) {
             publish(id);
             test.drain();

@@ -40,8 +40,8 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     private record Sent(Destination destination, Pending pending, Answer answer) {}
 
     /**
-     * A target that checks that each message is sent to it until it has confirmed it, in the order in which the
-     * messages became due.
+     * A fake destination queue. It checks that messages arrive in the order in which they became due, and that each is
+     * resent until this queue confirms it.
      */
     private final class Destination implements Target {
         final TreeSet<Pending> expected = new TreeSet<>(Comparator.comparing(released::get));

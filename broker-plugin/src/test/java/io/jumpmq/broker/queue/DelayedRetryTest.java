@@ -65,7 +65,7 @@ class DelayedRetryTest {
             DISABLED, 0,   NACK,    0 0 0 0 dead
             DISABLED, 0,   RETURN,  0 0 0 0 0
             """)
-    void theSettlementDecidesTheDelayAndWhetherTheDeliveryLimitApplies(
+    void howAMessageIsReturnedDecidesItsDelayAndWhetherTheDeliveryLimitApplies(
             RetrySettings.Type type, double multiplier, Settlement how, String expected) {
         start(Rules.plain().quorum().deliveryLimit(4).retry(new RetrySettings(type, 100, 350, multiplier, false)));
         test.consume("c", 1);

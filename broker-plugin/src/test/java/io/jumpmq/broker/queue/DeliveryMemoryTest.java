@@ -118,7 +118,7 @@ class DeliveryMemoryTest {
     }
 
     @Test
-    void aThrottledConsumerGetsOneMessageAtATimeUntilTheThrottleEnds() {
+    void whileDeliveriesAreThrottledForMemoryAConsumerGetsOneMessageAtATime() {
         test = new QueueUnderTest(Rules.plain(), log);
         test.consume("c", 0);
         test.queue.deliveryMemory().setThrottled(true);

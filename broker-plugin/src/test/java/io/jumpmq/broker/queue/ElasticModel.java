@@ -83,7 +83,10 @@ final class ElasticModel {
     private final int[] bucketOfKey;
     private final long[] lastAcknowledged;
 
-    /** By bucket, the highest position handed out since it had no unsettled delivery. */
+    /**
+     * For each bucket, the highest position that it has delivered since the last time that all its deliveries were
+     * settled.
+     */
     private final long[] highestOut;
 
     /** The members in their grace period, with the time at which they lost their last consumer. */
@@ -239,7 +242,7 @@ final class ElasticModel {
         } else if (how == Settlement.ACK) {
             acknowledged(one.item);
         } else {
-            addReady(one.item); // A rejected message stays here until the queue dead-letters it.
+            addReady(one.item); // A rejected message also counts as ready, until the queue dead-letters it.
             if (how.isDeathOfWorker()) {
                 retries.returned(one.item, isGuilty ? Settlement.REQUEUE : Settlement.RELEASE, nowMillis);
             } else if (how != Settlement.REJECT) {

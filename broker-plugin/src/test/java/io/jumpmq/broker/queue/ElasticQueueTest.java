@@ -296,7 +296,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aBucketHeldForAMissingMessageStaysHeldWhenItIsClaimedAgain() {
+    void aDeliveryThatTheLeaderLacksStillBlocksItsBucketAfterASecondClaim() {
         QueueConsumer consumer = join("m");
         int bucket = snapshot().locate("k".getBytes(UTF_8)).number();
         int attempt = test.queue.claims().holdBucket(new Resumption.Claim(1, 77, 0, bucket), consumer);

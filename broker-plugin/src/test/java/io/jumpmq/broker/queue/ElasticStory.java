@@ -97,7 +97,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     /** The consumers that got a message in the current call, by bucket. */
     private final Map<Integer, QueueConsumer> receivers = new HashMap<>();
 
-    /** The last message that was acknowledged, as the log had it. A crash may undo that. */
+    /**
+     * The log's record of the last acknowledged message. It is kept so that a simulated crash can undo the
+     * acknowledgement.
+     */
     private LogListener.Stored lastAcknowledged;
 
     private Item lastAcknowledgedItem;
@@ -201,7 +204,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         }
     }
 
-    // The calls from the queue.
+    // The callbacks through which the queue reports to the test.
 
     @Override
     public void deliver(QueueConsumer consumer, Delivery delivery) {
@@ -229,8 +232,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     /**
-     * Tells the model of dead letters that wait behind one whose body is being loaded. The log does not report such a
-     * death unless it has the message.
+     * Tells the model of messages that have died, but whose dead letters wait behind one whose body is being loaded.
+     * The test would otherwise miss those that the log does not store, because it learns of such deaths through the
+     * log.
      */
     private void noteWaitingDeaths() {
         if (!deadWithoutBody.isEmpty()) {
@@ -295,7 +299,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         confirmDeadLetters();
         queue.pageOut(keepBytes);
         queue.deliveryMemory().setReleasesBodies(keepBytes <= 4_000);
-        // Only a load can tell whether the oldest message has expired, so the timer fires at once.
+        // If the oldest message is paged out, the queue must load it to see whether it has expired, so its timer may be
+        // due at once.
         if (queue.nextDeadline() <= now) {
             checkReceivers(snapshot().assignment());
             tick();
@@ -413,8 +418,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     /**
-     * Settles deliveries in the model and the queue. Only one is rejected at a time, because the queue delivers after
-     * each rejection, whereas it delivers only after all requeues.
+     * Settles deliveries in the model and the queue. Only one is rejected at a time, because the queue makes new
+     * deliveries after each rejection, which the model could not follow. After several requeues, it makes them only at
+     * the end.
      */
     private void settle(Settlement how, List<Unsettled> settled) {
         List<Unsettled> some = how == Settlement.REJECT ? settled.subList(0, 1) : settled;

@@ -98,7 +98,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void requeuedMessageGoesToAnotherConsumerIfItsOwnHasLostTheTurn() {
+    void aRequeuedMessageGoesToAnotherConsumerIfItsOwnWasSkippedForBeingFull() {
         test.consume("c1", 1);
         test.publish("a");
         Delivery held = test.channel.taken().get(0);
@@ -123,7 +123,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void slowSocketGetsNoMoreThanItsWindow() {
+    void aConsumerWithASlowSocketGetsNoMoreBytesThanItsFlowControlWindow() {
         QueueConsumer slow = test.consumeWithoutAck("slow");
         String body = "x".repeat(QueuePort.WINDOW_BYTES / 2);
 
@@ -135,7 +135,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void writtenBytesReopenTheWindow() {
+    void deliveriesResumeOnceTheSocketHasWrittenEnoughBytes() {
         QueueConsumer slow = test.consumeWithoutAck("slow");
         String body = "x".repeat(QueuePort.WINDOW_BYTES);
         test.publish(body, body);
@@ -149,7 +149,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void messageLargerThanTheWindowStillPasses() {
+    void aMessageLargerThanTheFlowControlWindowIsStillDelivered() {
         test.consumeWithoutAck("c1");
 
         test.publish("x".repeat(4 * QueuePort.WINDOW_BYTES));

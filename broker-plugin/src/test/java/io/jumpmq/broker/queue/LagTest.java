@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests what counts as lag, for {@code x-balance=auto} and for the queue's {@link Verdict}. The module stats-tests has
- * the cases under load.
+ * Tests what counts as lag in an elastic queue. Lag makes {@code x-balance=auto} move buckets, and decides the {@link
+ * Verdict} on whether the consumers keep up. The module stats-tests has the cases under load.
  */
 class LagTest {
     private static final String BAD = "bad";
@@ -147,7 +147,7 @@ class LagTest {
     }
 
     @Test
-    void theNeededConsumersNeverExceedTheBucketsWithWork() {
+    void theQueueNeverRecommendsMoreConsumersThanItHasBucketsWithMessages() {
         join("a", test.channel);
         IntStream.range(0, 30_000).forEach(i -> publish("k" + i % 3));
         for (int step = 0; step < 100; step++) {

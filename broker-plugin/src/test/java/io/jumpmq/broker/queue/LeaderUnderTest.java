@@ -44,7 +44,7 @@ final class LeaderUnderTest {
     final SuccessiveLeaders leaders;
     long epoch = 1;
 
-    /** The origin for the only loop of the leader's node. */
+    /** The origin on the leader's own node, which has one event loop. */
     final Client here;
 
     LeaderUnderTest(Map<String, Object> arguments) throws IOException {

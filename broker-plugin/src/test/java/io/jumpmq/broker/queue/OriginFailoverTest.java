@@ -89,7 +89,7 @@ class OriginFailoverTest {
     }
 
     @Test
-    void creditWaitsForTheAnswersToEarlierPublishes() {
+    void aLoopGetsPublishCreditOnlyAfterItsEarlierPublishesAreAnswered() {
         AtomicInteger grants = new AtomicInteger();
         test.withholdSafety(true);
         publish("m");
@@ -149,7 +149,7 @@ class OriginFailoverTest {
         holdTwo();
         test.failOver();
 
-        test.new Client(test.here.origin).resume(); // The leader stops waiting for this node.
+        test.new Client(test.here.origin).resume(); // An empty resumption ends the leader's wait for this node.
         test.drain();
         followCatalog();
         commit("1");
@@ -186,7 +186,7 @@ class OriginFailoverTest {
     }
 
     @Test
-    void anOriginKeepsTryingUntilALeaderHasStarted() {
+    void anOriginResendsAPublishUntilALeaderHasStarted() {
         test.run(test.leader()::abandon);
         publish("1");
         test.node.advance(2_000);

@@ -48,8 +48,8 @@ class PagingTest {
         final Set<Long> damaged = new HashSet<>();
 
         /**
-         * The positions that a range deletion has removed. In a quorum queue the range may include messages of the
-         * other priority, which the purge deletes next.
+         * The positions that the queue has deleted as one range, as in a purge. In a quorum queue, the range for one
+         * priority may cover messages of the other, so the purge may delete those a second time.
          */
         private final Set<Long> inDeletedRange = new HashSet<>();
 

@@ -239,7 +239,7 @@ class ParkedKeysTest {
     }
 
     @Test
-    void pagedOutMessagesCountOnlyInAStuckKeysUpperBoundUntilTheirKeysAreRead() {
+    void aStuckKeysBacklogIsReportedAsARangeUntilItsPagedOutMessagesAreRead() {
         start(16, Balance.KEYS, RETRY);
         List.of("bad", "bad", "bad").forEach(this::publish);
         Delivery first = next();

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class QueueEntryTest {
     @ParameterizedTest
     @CsvSource({"1, 1", "2047, 2047", "2048, 4096", "4095, 4096", "4096, 8192"})
-    void aLargeBodyCountsAsWholeHeapRegions(int bodyKb, int countedKb) {
+    void theMemoryCountedForALargeBodyIsRoundedUpToWholeGcRegions(int bodyKb, int countedKb) {
         Message message =
                 new Message("", new byte[20], BasicFormat.INSTANCE.header(new byte[2]), new byte[bodyKb << 10]);
         QueueEntry entry = new QueueEntry(message, 1, QueueEntry.NEVER, 0);

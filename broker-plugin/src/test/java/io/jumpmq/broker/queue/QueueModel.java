@@ -86,7 +86,10 @@ final class QueueModel implements QueueSubject {
 
     private @Nullable Client active;
 
-    /** The consumers that have left, each with the time until which deliveries wait for its unsettled messages. */
+    /**
+     * The consumers that have left with unsettled messages. Each maps to the time until which the queue holds back its
+     * deliveries, so that those messages can return first.
+     */
     private final Map<Client, Long> awaited = new LinkedHashMap<>();
 
     private long positions;

@@ -5,8 +5,8 @@ import io.jumpmq.broker.queue.settings.QueueSettings;
 import java.util.List;
 
 /**
- * The operations of the model test, with messages and consumers identified by numbers. The queue and its model both
- * implement it, and their answers must be equal.
+ * The queue operations that {@link MessageQueueModelTest} performs, with messages and consumers identified by numbers.
+ * {@link RealQueue} and the reference model {@link QueueModel} both implement them, and their answers must be equal.
  */
 interface QueueSubject {
     /** A consumer's options. */

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Urgent messages pass the backlog of a quorum queue, whether that is in memory or paged out. Their bodies begin with
- * "u".
+ * High-priority (<i>urgent</i>) messages overtake the backlog of a quorum queue, whether that is in memory or paged
+ * out. In these tests, their bodies begin with "u".
  */
 class QuorumPriorityTest {
     private final PagingTest.PagingLog log = new PagingTest.PagingLog();

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The only target of a queue's forwarded messages. It answers when the test says so. */
+/**
+ * A fake destination queue for dead letters and delayed messages, to which all of them are routed. It answers each
+ * message only when the test says so.
+ */
 public final class RecordingTarget implements ForwardOutput.Target {
     private final Consumer<QueueEntry> onSend;
     private final Map<QueueEntry, ForwardOutput.Answer> unanswered = new HashMap<>();

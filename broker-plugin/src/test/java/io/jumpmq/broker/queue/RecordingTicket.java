@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import java.util.List;
 
-/** Records the answer to one publish in a list, which several tickets may share. */
+/** Records the queue's answer to one publish in a list, which several publishes may share. */
 record RecordingTicket(String prefix, List<String> answers) implements PublishTicket {
     @Override
     public void accepted() {

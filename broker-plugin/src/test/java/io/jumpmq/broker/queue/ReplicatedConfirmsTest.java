@@ -55,7 +55,7 @@ class ReplicatedConfirmsTest {
     }
 
     @Test
-    void aCheckpointIsAnsweredOnceSafeWithTheNextPositionAtTheTimeOfTheRequest() throws IOException {
+    void aRequestForTheNextPositionIsAnsweredOnceAllEarlierWritesAreSafe() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.withholdSafety(true);
         test.here.publish(1);

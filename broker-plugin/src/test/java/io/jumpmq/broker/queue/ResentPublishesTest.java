@@ -86,7 +86,7 @@ class ResentPublishesTest {
     }
 
     @Test
-    void stampsAreFoundAcrossEpochsAndAmongThoseOfOtherOrigins() throws IOException {
+    void aResendIsRecognizedAfterTwoFailoversAndAmongOtherOriginsMessages() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         Client other = test.connect(2);
         other.resendFrom = test.leader().nextPosition();

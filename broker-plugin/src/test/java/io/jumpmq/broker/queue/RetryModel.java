@@ -19,14 +19,14 @@ final class RetryModel {
     private record Wait(Item item, long dueMillis) {}
 
     /**
-     * A delivery of a message that is suspected of crashing workers (a suspect). Its consumer gets nothing else until
-     * {@code untilMillis}.
+     * A trial: the delivery of a message that is suspected of crashing consumer processes (a suspect). Its consumer
+     * gets nothing else until it settles the message, or until {@code untilMillis}.
      */
     private record Trial(Item item, long untilMillis) {}
 
     /**
-     * The messages that are suspected of crashing workers, each with the round of its next trial, counted from 0. See
-     * {@code Suspects}.
+     * The suspects, each with the number of its next trial, counted from 0. The production class {@code Suspects}
+     * explains the rules.
      */
     private final Map<Item, Integer> suspects = new HashMap<>();
 
@@ -58,7 +58,7 @@ final class RetryModel {
         return trials.containsKey(consumer) && trials.get(consumer).untilMillis > nowMillis;
     }
 
-    /** Whether a trial of a round after the first is running, so that other such trials must wait. */
+    /** Whether some suspect is in its second or a later trial. Only one such trial may run at a time. */
     boolean hasRetrial(long nowMillis) {
         return trials.values().stream()
                 .anyMatch(trial -> trial.untilMillis > nowMillis && suspects.get(trial.item) > 0);

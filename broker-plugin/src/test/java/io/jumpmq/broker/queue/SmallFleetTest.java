@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the queue's {@link Verdict} and {@code x-balance=auto} with three consumers, 200 keys and 20 messages a second.
- * The seed is 1, or {@code -Dseed}.
+ * Tests an elastic queue's {@link Verdict} on whether its consumers keep up, and {@code x-balance=auto}, with three
+ * consumers, 200 keys and 20 messages a second. The seed is 1, or {@code -Dseed}.
  */
 class SmallFleetTest {
     private static final int STEP_MILLIS = 10;
@@ -111,7 +111,10 @@ class SmallFleetTest {
         return test.queue.statistics().snapshot(test.now);
     }
 
-    /** With 60 ms, the key's owner seems half as fast as the others, as it does when it waits for round trips. */
+    /**
+     * The parameter is the time per message of the hot key's owner; the other consumers take 30 ms. With 60 ms it seems
+     * half as fast as they are, as does a consumer that gets only one message per network round trip.
+     */
     @ParameterizedTest
     @ValueSource(ints = {30, 60})
     void aFormerlyHotKeyIsReportedAsHotUntilItsBacklogIsGone(int ownerMillis) {

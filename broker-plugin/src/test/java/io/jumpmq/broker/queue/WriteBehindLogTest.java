@@ -148,7 +148,10 @@ class WriteBehindLogTest {
         test.queue.durable(appended);
     }
 
-    /** Sends a first message, from which write-behind measures the consumer's time and the disk's additional time. */
+    /**
+     * Sends a first message, from which write-behind learns how fast the consumer and the disk are. The message is
+     * acknowledged after {@code consumerMillis}, and flushed {@code moreDiskMillis} later.
+     */
     private void learn(long consumerMillis, long moreDiskMillis) {
         Delivery first = publish("first", 1);
         pass(consumerMillis);

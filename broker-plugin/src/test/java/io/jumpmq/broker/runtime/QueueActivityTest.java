@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
+/** Tests the journal of recently active queues, which periodic tasks (its <i>readers</i>) use to skip the idle ones. */
 class QueueActivityTest {
     private static final List<Long> ALL = List.of(1L, 2L, 3L);
 
@@ -23,7 +24,7 @@ class QueueActivityTest {
     }
 
     @Test
-    void eachReaderGetsAQueueInTwoReadsAfterItWasLastActive() {
+    void aQueueAppearsInEachReadersNextTwoReadsAfterItWasLastActive() {
         QueueActivity.Reader fast = currentReader();
         QueueActivity.Reader slow = currentReader();
 
@@ -39,7 +40,7 @@ class QueueActivityTest {
     }
 
     @Test
-    void aBusyQueueTakesOneEntryBetweenTwoReads() {
+    void aBusyQueueAddsOnlyOneJournalEntryBetweenTwoReads() {
         long entry = activity.note(2, QueueActivity.NO_ENTRY);
 
         assertThat(activity.note(2, entry)).isEqualTo(entry);

@@ -11,6 +11,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests how a node decides from heartbeats which nodes are down. A node is <i>lost</i> once this node no longer hears
+ * it.
+ */
 class FailureDetectorTest {
     private static final Incarnation SELF = new Incarnation(NodeId.of(0, 1), 1);
     private static final Incarnation B = new Incarnation(NodeId.of(0, 2), 1);
@@ -52,7 +56,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void aPeerThatStoppedHearingThisNodeDuringAStallIsDownOnlyIfThatLasts() {
+    void afterALocalStallAPeerCountsAsDownOnlyIfItKeepsReportingThisNodeAsLost() {
         nowMillis += 3_000;
         run(250, true);
         hear(B, SELF);
@@ -93,7 +97,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void aDisconnectedNodeIsLostAtOnceUnlessItWasNeverHeard() {
+    void aDisconnectedNodeIsLostAtOnceUnlessNoHeartbeatEverCameFromIt() {
         detector.disconnected(B.node());
         assertThat(detector.lost()).containsExactly(B);
         detector.watch(List.of(B.next(0), C));
@@ -102,7 +106,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void aNodeThatWasNeverHeardKeepsItsAgreedStateWhileTheClusterHasNoLeader() {
+    void withoutACatalogLeaderANodeThatNeverSentAHeartbeatKeepsItsStateFromTheCatalog() {
         detector.watch(List.of(B.next(0), C));
         run(10_000, false);
         NodeAvailability down = new NodeAvailability(1, List.of(B.node()), List.of(), List.of());
@@ -119,7 +123,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void heartbeatsRevealCutsInTheOtherDirectionAndBetweenOthers() {
+    void aHeartbeatRevealsThatItsSenderCannotHearThisNodeOrAThirdOne() {
         hear(B, C);
         assertThat(detector.correct(ALL_UP).cuts()).containsExactly(NodeAvailability.Cut.between(B.node(), C.node()));
         hear(B, SELF);

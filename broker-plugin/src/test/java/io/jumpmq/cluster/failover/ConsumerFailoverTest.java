@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Consumers of a quorum queue that loses its leader, or the lane to it. */
 class ConsumerFailoverTest extends FailoverScenario {
     /**
-     * A broken lane to the catalog's leader causes a failover. If the lane leads to another node, that node resumes
-     * with the same leader.
+     * The parameter is the consumer's node, whose lane to the queue's leader breaks. If that node leads the catalog,
+     * the break causes a failover. Otherwise the node resumes with the same queue leader.
      */
     @ParameterizedTest
     @ValueSource(ints = {STABLE, THIRD})

@@ -36,7 +36,10 @@ class ElasticFailoverTest extends FailoverScenario {
         cluster.run(50);
     }
 
-    /** Produces an assignment table that differs from the one that newly joining members would get. */
+    /**
+     * Lets members join and leave, so that the resulting assignment of buckets depends on that history. A leader that
+     * lost the assignment could not compute it again from the remaining members.
+     */
     private void joinWithAHistory() {
         join("first", THIRD, Map.of("x-weight", 5));
         join("anonymous", STABLE, Map.of());
@@ -87,7 +90,7 @@ class ElasticFailoverTest extends FailoverScenario {
         cluster.awaitFailover(Q);
         assertThat(owners()).isEqualTo(before);
 
-        join("late", STABLE, Map.of()); // The node that is down gets this table only by catching up.
+        join("late", STABLE, Map.of()); // The node that is down must learn this assignment when it catches up.
         before = owners();
         cluster.start(LEADER);
         cluster.await(
@@ -137,7 +140,10 @@ class ElasticFailoverTest extends FailoverScenario {
         return numbers;
     }
 
-    /** Each loop connects again after a pause of its own, so some have no lane to the new leader yet. */
+    /**
+     * Each event loop reconnects to a restarted node after a backoff of its own, so some have no lane to the new leader
+     * yet.
+     */
     @Test
     void membersKeepTheirKeysThroughAFailoverToANodeThatHasJustStarted() throws IOException {
         cluster.declareQuorum(Q, ELASTIC);
@@ -223,7 +229,7 @@ class ElasticFailoverTest extends FailoverScenario {
     @Test
     void aDeliveryThatTheNewLeaderLacksStillBlocksItsBucketAndFailsItsTransaction() {
         cluster.declareQuorum(Q, ELASTIC);
-        // This makes the third node take over.
+        // The follower that leads the fewest queues takes over, so this makes the third node the next leader.
         cluster.declare(STABLE, "busy", false, Map.of("x-queue-type", "quorum"));
         RecordingClient holder = join("holder", STABLE, Map.of());
         holder.call(new Method.TxSelect(), Method.TxSelectOk.class);

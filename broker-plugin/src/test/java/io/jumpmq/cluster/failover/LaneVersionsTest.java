@@ -54,7 +54,7 @@ class LaneVersionsTest extends FailoverScenario {
         assertThat(drain(Q)).isEqualTo(numbers(0, 3));
     }
 
-    /** Version 4 lacks some of the kinds of requeue. */
+    /** The protocol tells the leader why a delivery is requeued, but version 4 lacks some of those reasons. */
     @ParameterizedTest
     @ValueSource(ints = {4, 5})
     void everyKindOfRequeueReachesAnOlderLeader(int version) {
@@ -68,8 +68,8 @@ class LaneVersionsTest extends FailoverScenario {
         stopping.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
         stopping.send(new Method.BasicNack(6, true, true));
 
-        // The worker dies twice with several deliveries, and then with a single one. Each causes another kind of
-        // requeue.
+        // The consumer dies twice while it holds several deliveries, and then while it holds one. Each death requeues
+        // with a different reason.
         for (int prefetch : new int[] {0, 0, 1}) {
             RecordingClient dying = connect(THIRD).consume(Q, prefetch, false);
             dying.awaitDeliveries(1);

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Replays the frames with which AMQP 0-9-1 clients hand back their prefetched deliveries when they stop. */
+/**
+ * Replays the frames with which AMQP 0-9-1 clients hand back their prefetched deliveries when they stop. Those must not
+ * count as failed deliveries. The consumer's node holds a reject back briefly, to see whether a stop follows.
+ */
 class OrderlyStopTest extends FailoverScenario {
     private static final String DEAD = "dead";
     private static final String PIKA = "Pika Python Client Library";
@@ -56,7 +59,7 @@ class OrderlyStopTest extends FailoverScenario {
         return worker;
     }
 
-    /** Sends each frame on its own, 10 ms after the one before. */
+    /** Sends the frames of a script such as {@code "cancel; reject 1; close"}, one at a time and 10 ms apart. */
     private void replay(RecordingClient worker, String frames) {
         for (String frame : frames.split("; ", -1)) {
             String[] words = frame.split(" ", -1);
@@ -111,7 +114,8 @@ class OrderlyStopTest extends FailoverScenario {
         JAVA + ", nack 1; cancel; nack 4; close, a",
         JAVA + ", cancel; ack 2; nack 1; nack 4; close, a"
     })
-    void aFailureCountsAlthoughItsConsumerStops(String product, String frames, String failed) {
+    void aFailedDeliveryCountsTowardsTheDeliveryLimitEvenIfItsConsumerStops(
+            String product, String frames, String failed) {
         declareStrict("elastic");
         replay(worker(product, "a", "b", "c", "d"), frames);
 
@@ -127,7 +131,7 @@ class OrderlyStopTest extends FailoverScenario {
     }
 
     @Test
-    void aPlainQueueCountsEveryReject() {
+    void aPlainQueueCountsEveryRejectAsAFailure() {
         declareStrict("quorum");
         replay(worker(PIKA, "a", "b"), "reject 1; cancel; reject 2");
 
@@ -135,7 +139,7 @@ class OrderlyStopTest extends FailoverScenario {
     }
 
     @Test
-    void noMessageOvertakesARejectThatIsHeldBack() {
+    void noMessageOfAKeyOvertakesOneWhoseRejectTheConsumersNodeStillHoldsBack() {
         declare("elastic", Map.of("x-bucket-prefetch", 0));
         RecordingClient publisher = connect(LEADER);
         RecordingClient worker = worker(PIKA, "a1");

@@ -36,7 +36,7 @@ class PublishFailoverTest extends FailoverScenario {
                 List.of(connect().confirming(), connect(THIRD).confirming());
         for (int restart = 0; restart < 3; restart++) {
             cluster.crash(LEADER);
-            cluster.run(5_000); // Attempts to reconnect reach their longest pause.
+            cluster.run(5_000); // The reconnection backoff reaches its maximum.
             cluster.start(LEADER);
             cluster.await("readiness", () -> cluster.isReady(LEADER));
             publishers.forEach(publisher -> publisher.publish(Q, List.of("a")));
@@ -73,7 +73,10 @@ class PublishFailoverTest extends FailoverScenario {
         assertThat(resent()).isEqualTo(4);
     }
 
-    /** A router sends a refused message to another queue, so refusing one that this queue has would duplicate it. */
+    /**
+     * A resend is <i>stale</i> if a router routed it with an outdated catalog. If the queue refuses it, the router
+     * routes it again, possibly to another queue. So refusing a message that this queue already has would duplicate it.
+     */
     @Test
     void aNewLeaderRefusesAStaleResendOnlyIfItLacksTheMessage() {
         cluster.declareQuorum(Q, Map.of());
@@ -112,7 +115,8 @@ class PublishFailoverTest extends FailoverScenario {
 
     @ParameterizedTest
     @CsvSource({"100000000, 42", "1000000, 10"})
-    void publishersWaitAtTheWindowOrTheMemoryLimit(long limitBytes, int fitting) throws IOException {
+    void withoutALeaderPublishersAreBlockedAtTheFlowControlWindowOrTheMemoryLimit(long limitBytes, int fitting)
+            throws IOException {
         cluster.declareQuorum(Q, Map.of());
         MemoryBudget memory = cluster.node(STABLE).broker().memory();
         memory.limit(limitBytes);

@@ -178,7 +178,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
     }
 
     @Test
-    void aDeadWorkersMessageIsRedeliveredAloneForAtMostFiveSeconds() {
+    void theConsumerThatGetsADeadWorkersMessageGetsNoOtherForAtMostFiveSeconds() {
         declare("elastic");
         holdThree(THIRD, Map.of()).peer.hangUp();
         cluster.run(200);

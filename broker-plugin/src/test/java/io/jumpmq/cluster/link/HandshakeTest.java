@@ -124,7 +124,7 @@ class HandshakeTest {
     }
 
     @Test
-    void aCopyOfADataDirectoryIsRefusedWhileTheFirstIsAlive() throws LinkException {
+    void aNodeOnACopiedDataDirectoryIsRefusedWhileTheOriginalNodeIsConnected() throws LinkException {
         NodeIdentity copy = new NodeIdentity(
                 ONE.cluster(), new Incarnation(ONE.node(), 4), ONE.process() + 1, "copy", ONE.version());
         called.peers.enter(ONE);
@@ -144,7 +144,7 @@ class HandshakeTest {
         talk(with(ONE), with(TWO), Service.CONSENSUS, TWO.node());
         Conversation later = new Conversation(2);
         later.begin(later.of(ONE, SECRET), later.of(TWO, SECRET), Service.CONSENSUS, TWO.node());
-        int oldest = Frames.LENGTH_BYTES + 1 + 4; // The field follows the length, the type and the magic number.
+        int oldest = Frames.LENGTH_BYTES + 1 + 4; // This field follows the length, type and magic number.
         later.caller.sent.setByte(oldest, 2).setByte(oldest + 1, 3);
         later.run();
         assertThat(later.caller.end().refusal()).isEqualTo(Refusal.INCOMPATIBLE_VERSION);

@@ -105,7 +105,7 @@ class LinkMachineTest {
     }
 
     @Test
-    void aStalledNodeLearnsThatItsCallerGaveUp() {
+    void aNodeThatStallsDuringTheHandshakeLearnsThatTheConnectingNodeTimedOut() {
         Conversation late = new Conversation(1);
         late.begin(late.of(Conversation.ONE, "secret"), late.of(Conversation.TWO, "secret"), Service.QUEUES, null);
         for (int i = 0; i < 60 && late.caller.end == null; i++) {

@@ -49,7 +49,7 @@ class NettyLinksTest {
     }
 
     @Test
-    void keepAliveFlushesMessagesBeforeTheTurnEnds() throws Exception {
+    void aBusyLoopThatCallsKeepAliveSendsItsMessagesBeforeItsTurnEnds() throws Exception {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
         Listener far = new Listener();
@@ -140,8 +140,8 @@ class NettyLinksTest {
         near.expect("closed");
         AtomicInteger calls = new AtomicInteger();
         await().until(() -> {
-            // Open lanes repeatedly, because a single one could arrive between two of the first node's
-            // attempts.
+            // Open lanes repeatedly, because a single one could arrive while the first node is between two connection
+            // attempts and has no waiting lane.
             other.links.open(
                     one.self.node(),
                     Service.MEMBERS,
@@ -181,7 +181,9 @@ class NettyLinksTest {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
         int count = 300;
-        int window = 90; // The other end echoes without backpressure, so the window must stay below a link's limit.
+        // The other end echoes without backpressure, so the messages in flight must stay below a link's limit of unsent
+        // bytes.
+        int window = 90;
         class Flood extends Listener {
             int sent;
             final AtomicInteger received = new AtomicInteger();

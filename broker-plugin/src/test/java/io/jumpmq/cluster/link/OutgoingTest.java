@@ -35,7 +35,7 @@ class OutgoingTest {
     }
 
     @Test
-    void anotherLinkToAnUnreachablePeerEndsTheBackoff() {
+    void theBackoffForAnUnreachablePeerEndsWhenAnyOtherLinkToItOpens() {
         failAndOpenAgain();
         outgoing.peerLinked();
         assertThat(dials).isEqualTo(2);
@@ -65,7 +65,7 @@ class OutgoingTest {
     }
 
     @Test
-    void anotherLinkDoesNotEndTheBackoffAfterAFailedLane() {
+    void theBackoffAfterAFailedLaneContinuesEvenIfAnotherLinkToThePeerOpens() {
         outgoing.laneOver(false);
         outgoing.open(handler);
         outgoing.peerLinked();

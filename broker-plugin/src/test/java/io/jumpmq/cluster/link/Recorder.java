@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Records a lane's events. It throws on the message "bad", and knows only the extension 7. */
+/**
+ * Records a lane's events as text. It throws when it receives the message "bad". Of the optional {@linkplain
+ * Lane#extend extension messages}, it understands only number 7.
+ */
 final class Recorder implements LaneHandler {
     static final int KNOWN_EXTENSION = 7;
 

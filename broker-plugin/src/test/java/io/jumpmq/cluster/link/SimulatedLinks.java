@@ -47,9 +47,9 @@ public final class SimulatedLinks {
     private final List<RuntimeException> handlerFailures = new ArrayList<>();
 
     /**
-     * Creates links without nodes.
+     * Creates the links of a cluster that has no nodes yet.
      *
-     * @param random chooses the pauses between attempts
+     * @param random chooses the backoff between connection attempts
      */
     public SimulatedLinks(Simulation simulation, SimulatedNetwork network, SplittableRandom random) {
         this.simulation = simulation;
@@ -79,7 +79,7 @@ public final class SimulatedLinks {
             for (Connection connection : List.copyOf(connections)) {
                 connection.processEnded(node);
             }
-            node.arrivals.forEach(Runnable::run); // Callers that waited are refused.
+            node.arrivals.forEach(Runnable::run); // Refuse the connections that waited while the node was paused.
         }
     }
 
@@ -127,7 +127,10 @@ public final class SimulatedLinks {
         return connections.size();
     }
 
-    /** Sets a filter that may change the content of each extension, and drops it by returning false. */
+    /**
+     * Sets a filter that may change the content of each {@linkplain Lane#extend extension message}, and drops it by
+     * returning false.
+     */
     public void filterExtensions(BiPredicate<Integer, ByteBuf> filter) {
         extensionFilter = filter;
     }
@@ -254,7 +257,7 @@ public final class SimulatedLinks {
                 End end = new End(node, loop, acceptor.accept(caller.node.self, loop), null);
                 called = end;
                 end.connect(this);
-                // This arrives before anything that the called end sends.
+                // The connecting end learns that the lane is open before any message on it arrives.
                 carry(calledPlace, () -> caller.open(node.self));
                 end.open(caller.node.self);
             });
@@ -461,7 +464,7 @@ public final class SimulatedLinks {
                 }
                 ByteBuf arrived = Unpooled.wrappedBuffer(bytes);
                 other.guarded(() -> arrival.accept(other, arrived));
-                arrived.release(); // Releasing the buffer exposes a handler that keeps it without a copy.
+                arrived.release(); // If a handler has kept the buffer without copying it, its next read fails.
             });
         }
 

@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests of the lanes from two local loops to another node. */
+/**
+ * Tests of {@link LeaderNode}, which stands for another node that leads queues, and of the lanes that two local event
+ * loops open to it.
+ */
 class LeaderNodeTest {
     private final SimulatedNode node = new SimulatedNode(
             Simulation.inOrder(0), new NodeStorage.Volatile(), new SimulatedNode.Shape(2, 1 << 20, 1 << 20));
@@ -66,7 +69,9 @@ class LeaderNodeTest {
         public void open(String host, int port, Loop loop, LaneHandler handler) {}
     }
 
-    /** The first batch of a lane, up to the content of its only report. */
+    /**
+     * Builds the first batch of a lane, with a single report about the queue. The caller appends the report's content.
+     */
     private ByteBuf batch(Report report) {
         ByteBuf out = Unpooled.buffer().writeBoolean(true).writeLong(1).writeLong(TestIds.NODE.number());
         Numbers.REPORTS.write(out, report);
@@ -74,7 +79,7 @@ class LeaderNodeTest {
     }
 
     @Test
-    void aLoopGetsALaneBeforeItLearnsOfTheFirstQueue() {
+    void aLoopCanUseItsLaneEvenBeforeItIsToldOfTheNodesFirstQueue() {
         assertThat(lanes).isEmpty();
         assertThat(peer.lane(node.loops().get(1))).isNotNull();
         node.settle();
@@ -94,7 +99,7 @@ class LeaderNodeTest {
     }
 
     @Test
-    void anAlarmSurvivesTheLossOfALaneThatDidNotReportIt() {
+    void theOtherNodesAlarmIsClearedOnlyWhenTheLaneThatReportedItCloses() {
         node.settle();
         ByteBuf alarm = batch(Report.CONGESTION);
         Wire.writeString(alarm, "low on disk");
@@ -107,7 +112,7 @@ class LeaderNodeTest {
     }
 
     @Test
-    void theReceiptReportOfAnOlderLeaderIsSkipped() {
+    void aReportThatOnlyOlderReleasesSendIsReadAndIgnored() {
         node.settle();
         ByteBuf report = batch(Report.HAVE).writeLong(7).retain();
         lanes.get(0).received(report);

@@ -30,7 +30,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What an outbox sends, as it arrives at the other end of a lane. */
+/**
+ * Tests {@link Outbox}, which writes the records that nodes exchange about a queue, by reading its batches at the other
+ * end of a lane.
+ */
 class OutboxTest {
     private static final Incarnation RECEIVER = TestIds.NODE;
 
@@ -133,7 +136,7 @@ class OutboxTest {
     }
 
     @Test
-    void aBatchAfterAGapIsRejected() {
+    void aBatchIsRejectedIfThePreviousOneIsMissing() {
         inRound(() -> outbox.open(new TestLane(RECEIVER, 9)));
         inRound(() -> write(1, new byte[1]));
         inRound(() -> write(2, new byte[1]));
@@ -201,7 +204,7 @@ class OutboxTest {
         return node.vhost().requireQueue("q").id();
     }
 
-    /** Sends the first batch of a lane, with one purge. */
+    /** Opens a lane to this incarnation of the receiver, and sends a request to purge a queue. */
     private void purge(Incarnation meant, long queue) {
         Outbox to = new Outbox(loop, () -> {});
         inRound(() -> {

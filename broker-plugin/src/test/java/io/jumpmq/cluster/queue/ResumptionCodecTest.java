@@ -38,7 +38,7 @@ class ResumptionCodecTest {
         samples.assertAsReleased("resumption.txt");
     }
 
-    @SuppressWarnings("NullAway") // A consumer's subscriber is not encoded.
+    @SuppressWarnings("NullAway") // The null subscriber is harmless, because the codec does not write it.
     private static void write(ByteBuf out, Received sample) {
         List<Resumption.Consumer> consumers = sample.consumers().stream()
                 .map(one -> new Resumption.Consumer(

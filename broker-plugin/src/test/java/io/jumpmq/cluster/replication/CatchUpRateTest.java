@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests the limit on how fast a leader reads and sends messages for followers that catch up. */
 class CatchUpRateTest {
     @Test
     void aSenderThatObeysTheDelayKeepsToTheRate() {
@@ -29,7 +30,8 @@ class CatchUpRateTest {
         "a queue that outgrows its copy, 256, 300, 8, 1",
         "a stall, 256, 0, 10000, 100"
     })
-    void thePauseGrowsWithTheDurationOfARead(String what, long kibibytes, long growth, long readMillis, long pause) {
+    void thePauseBeforeTheNextReadGrowsWithTheTimeThatTheLastOneTook(
+            String what, long kibibytes, long growth, long readMillis, long pause) {
         CatchUpRate rate = new CatchUpRate();
         rate.limit(1_000_000_000);
         rate.sent(kibibytes << 10, growth << 10, readMillis * 1_000_000, 0);

@@ -12,8 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests of how a follower catches up with its leader. Each read returns two messages, and waits until the follower has
- * flushed the previous read.
+ * Tests of how a follower catches up with its leader. The leader reads two messages at a time from its store, and reads
+ * on only when the follower has flushed the previous ones.
  */
 class CatchUpTest extends ThreeReplicas {
     private void expectInSyncWith(String... bodies) {
@@ -24,7 +24,7 @@ class CatchUpTest extends ThreeReplicas {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 5})
-    void theLastMessageArrivesWhereverAReadEnds(int count) {
+    void theLastMessageArrivesWhetherOrNotItFillsTheLeadersLastRead(int count) {
         ReplicaSet set = leaveBehindC();
         String[] bodies = IntStream.range(0, count).mapToObj(Integer::toString).toArray(String[]::new);
         a.publish(bodies);
@@ -106,7 +106,10 @@ class CatchUpTest extends ThreeReplicas {
         assertThat(a.confirmed).containsExactly("shared");
     }
 
-    /** Otherwise a restarted follower with the leader's progress counter could win an election without the messages. */
+    /**
+     * The progress counter records how much of the leader's log a replica has, and decides elections among restarted
+     * replicas. A follower that stored the leader's value early could win one without having the messages.
+     */
     @Test
     void aFollowerStoresTheLeadersProgressCounterOnlyOnceItHasCaughtUp() throws IOException {
         Progress before = c.progress();

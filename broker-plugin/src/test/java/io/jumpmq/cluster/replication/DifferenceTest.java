@@ -10,6 +10,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link Difference}: the deletions, updates and missing messages that make a follower's replica equal to the
+ * leader's.
+ */
 class DifferenceTest {
     private static final long EPOCH = 1L << 36;
     private static final long BASE = 1L << 62;
@@ -38,8 +42,8 @@ class DifferenceTest {
             });
 
             NavigableMap<Long, String> before = contents(follower, "follower");
-            // Where the leader's message is damaged, the follower keeps its own copy; without one, it waits for the
-            // leader's.
+            // If the leader's copy of a message is damaged, the follower keeps its own. A follower without one gets
+            // nothing yet.
             leader.damaged().forEach(position -> wanted.compute(position, before::getOrDefault));
             assertThat(replica).as("seed %d", seed).isEqualTo(wanted);
         }

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests of which records share a commit. No time passes unless a test advances it. */
+/**
+ * Tests of which records share a {@link GroupCommit}, that is, one batch to each follower and one flush on each node.
+ * No time passes unless a test advances it.
+ */
 class GroupCommitTest extends ThreeReplicas {
     private long commits() {
         return a.shared.counters.commits.sum();
@@ -74,7 +77,7 @@ class GroupCommitTest extends ThreeReplicas {
     }
 
     @Test
-    void theLastAcknowledgementIsSentAfterTheDelay() {
+    void anAcknowledgementThatNoMessageFollowsIsReplicatedAfterTheMaximumDelay() {
         a.publish("1");
         pass(100);
         a.take(Settlement.ACK);

@@ -20,7 +20,7 @@ class ProtocolTest {
     }
 
     @Test
-    void aDenseBacklogHasASmallInventory() {
+    void theListOfTenMillionConsecutivePositionsIsEncodedInUnderFourKilobytes() {
         Inventory empty = Inventory.empty();
         long first = 1L << 62;
         empty.live().addRange(first, first + 10_000_000);

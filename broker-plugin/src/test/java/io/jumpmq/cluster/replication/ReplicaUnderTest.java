@@ -82,7 +82,9 @@ final class ReplicaUnderTest {
                 return limits;
             }
 
-            /** Tests address the leader directly, so the catalog gets a port that never starts. */
+            /**
+             * Tests call the replica's leader directly, so the catalog gets only a placeholder queue that never starts.
+             */
             @Override
             public QueuePort place(QueueRecord placed, QueueRegistry here) {
                 return here.lead(placed, 0, MessageStore.VOLATILE.open(0, here.loopOf(placed), null));
@@ -218,7 +220,7 @@ final class ReplicaUnderTest {
                 .toList();
     }
 
-    /** The progress counter that the node would report if it crashed now. */
+    /** How far the replica has caught up with its leader, as the node would report it after a power loss now. */
     Progress progress() throws IOException {
         return disks.crash(new SplittableRandom(1))
                 .open(Simulation.inOrder(0))

@@ -42,7 +42,7 @@ class RolesTest extends ThreeReplicas {
     }
 
     @Test
-    void aReplicaFollowsOnlyInItsGenerationAndAfterItsStartIsRecorded() {
+    void aResetReplicaFollowsOnlyOnceItKnowsOfTheResetAndItsNodesStartIsRecorded() {
         ReplicaSet set = leaveBehindC();
         a.publish("m");
         pass(100);
@@ -55,7 +55,7 @@ class RolesTest extends ThreeReplicas {
     }
 
     @Test
-    void aReplicaLeadsNeitherOutOfSyncNorInTheEpochOfAnotherIncarnation() {
+    void aReplicaDoesNotLeadIfItIsOutOfSyncOrTheCatalogNamesAnotherIncarnation() {
         Next next = ledByB();
         adopt(next.withInSync(), b);
         assertThat(b.running()).isNull();

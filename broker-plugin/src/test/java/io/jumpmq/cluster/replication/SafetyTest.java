@@ -12,7 +12,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** When a leader confirms, and which followers it waits for. */
+/**
+ * When a leader confirms, and which followers it waits for. In the test names, a <i>removal</i> or <i>addition</i> is a
+ * change of the in-sync set. A <i>candidate</i> is a replica that was in sync when its node restarted, and may
+ * therefore still be elected.
+ */
 class SafetyTest extends ThreeReplicas {
     private void expectConfirmOnlyAfter(long millis, Runnable event) {
         a.publish("m");
@@ -152,7 +156,10 @@ class SafetyTest extends ThreeReplicas {
         assertThat(grant).isNotDone();
     }
 
-    /** The catalog refuses to add a follower if it lists the proposing leader as down. */
+    /**
+     * The catalog refuses to add a follower to the in-sync set if it lists the proposing leader as down. The parameter
+     * is the number of earlier requests that timed out, and whose outcome is therefore unknown.
+     */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void afterARefusedAdditionAFollowerIsAwaitedOnlyIfAnEarlierRequestMayStillSucceed(int timeouts) {

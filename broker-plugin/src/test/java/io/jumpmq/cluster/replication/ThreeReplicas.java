@@ -38,7 +38,7 @@ abstract class ThreeReplicas {
         List<ReplicaSet.Candidate> candidates = List.of();
 
         ReplicaSet withInSync(ReplicaUnderTest... inSync) {
-            version += 10; // This skips the versions that a node's own catalog has decided meanwhile.
+            version += 10; // Skip any versions that a node's own catalog has created meanwhile.
             return new ReplicaSet(
                     List.of(a.inGeneration(1), b.inGeneration(1), c.inGeneration(generationOfC)),
                     leader,
@@ -77,8 +77,8 @@ abstract class ThreeReplicas {
     }
 
     /**
-     * Removes {@link #c} from the in-sync set and gives it a new generation, as after a loss of data. It follows again
-     * only once the test has passed it the returned set.
+     * Removes {@link #c} from the in-sync set and raises its generation, the counter that marks a replica as having
+     * possibly lost data. It follows again only once the test has passed it the returned set.
      */
     ReplicaSet leaveBehindC() {
         Next next = next();

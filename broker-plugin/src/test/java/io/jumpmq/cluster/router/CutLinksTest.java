@@ -8,12 +8,14 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests how a router detects that its link to a running node is broken. */
 class CutLinksTest {
     private static final Member NODE = new Member(NodeId.of(0, 1), "n1", "node-1", 1, "test");
 
     /**
-     * Each letter is the node's state at one poll: Linked, Missed although it is up, or Down. An x marks a reported
-     * fault.
+     * Each letter describes a node at one of the router's checks, a second apart: L if the router has a lane to it, M
+     * if the lane is missing although the node is up, and D if the node is down. An x marks the checks at which the
+     * router reports a cut link.
      */
     @ParameterizedTest
     @CsvSource({

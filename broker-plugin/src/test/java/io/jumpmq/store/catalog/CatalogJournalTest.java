@@ -399,7 +399,7 @@ class CatalogJournalTest {
     }
 
     @Test
-    void retractedChangesAreNotRecovered() throws IOException {
+    void changesThatWereRolledBackAreNotRecovered() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);
         fill(subject);
@@ -416,7 +416,7 @@ class CatalogJournalTest {
     }
 
     @Test
-    void aRetractionOfDamagedChangesDoesNotCancelThePreviousRequestsChanges() throws IOException {
+    void aRollbackOfDamagedChangesDoesNotCancelThePreviousRequestsChanges() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);
         fill(subject);

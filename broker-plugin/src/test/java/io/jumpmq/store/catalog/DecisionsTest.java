@@ -338,7 +338,7 @@ class DecisionsTest {
         all.addAll(List.of(Command.OfShovel.class.getPermittedSubclasses()));
         all.addAll(List.of(Command.OfRetirement.class.getPermittedSubclasses()));
         all.removeAll(List.of(Command.InVirtualHost.class, Command.OfShovel.class, Command.OfRetirement.class));
-        all.removeIf(Command.OfReplicas.class::isAssignableFrom); // ReplicaInvariantsTest generates those.
+        all.removeIf(Command.OfReplicas.class::isAssignableFrom); // ReplicaInvariantsTest generates these commands.
         assertThat(seen).as("kinds").isEqualTo(all);
     }
 
@@ -449,8 +449,8 @@ class DecisionsTest {
     }
 
     /**
-     * Many small changes can give a ring any shape, and no client could repair a ring that does not fit into a
-     * snapshot.
+     * Many small changes can give a ring any layout of buckets. A snapshot must hold every such layout, because no
+     * client could repair a ring that prevents snapshots.
      */
     @Test
     @Tag("long")

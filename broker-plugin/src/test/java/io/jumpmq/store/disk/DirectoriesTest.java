@@ -13,7 +13,7 @@ import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The flight recorder sees each fsync with its path. */
+/** Tests that new directories are made durable. Java Flight Recorder shows each fsync with its path. */
 class DirectoriesTest {
     @TempDir
     Path folder;

@@ -402,7 +402,7 @@ public class MessageSegmentsTest {
             subject.step();
         }
         subject.flush();
-        subject.flush(); // Records that the previous flush completed.
+        subject.flush(); // The second flush writes the record that says that the first one completed.
         int told = 0;
         for (int flip = 0; flip < 400; flip++) {
             SimulatedDisk damaged = disk.kill();
@@ -421,8 +421,8 @@ public class MessageSegmentsTest {
             try {
                 MessageSegments log = MessageSegments.open(damaged, supply(damaged), SEGMENT);
                 for (long queue = 1; queue <= QUEUES; queue++) {
-                    // A sealed segment's messages are verified only when they are read, so one may be missing, but none
-                    // may be wrong.
+                    // The messages of a full segment are verified only when they are read, so one may be missing, but
+                    // none may be wrong.
                     NavigableMap<Long, String> expected = ledger.now(queue);
                     assertThat(table(log, queue))
                             .as(what)
@@ -531,7 +531,7 @@ public class MessageSegmentsTest {
         log.append(1, new Stored(1, message("two"), Long.MAX_VALUE, 0, null));
         MessageSegments.Commit second = Objects.requireNonNull(log.write());
         first.flush();
-        log.flushed(first); // No FLUSHED record reports this yet.
+        log.flushed(first); // The log learns of the flush, but has not yet written a record of it.
         log.stop(Map.of(1L, 0L));
         log.flushed(second); // A late report from the flushing thread.
         assertThat(log.write()).isNull();

@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
+/** Tests the in-memory index of where one queue's messages are stored. A <i>slot</i> is the space for one entry. */
 class QueueIndexTest {
     private static final long BASE = (1L << 62) - 3000;
     private static final int MESSAGES = 200_000;
@@ -82,8 +83,8 @@ class QueueIndexTest {
     }
 
     /**
-     * The index counts runs of consecutive messages in one step. Passing an unreadable position makes it count each
-     * message separately instead, which gives the expected result.
+     * The index normally counts a run of consecutive messages in one step. When it is given an unreadable position, it
+     * counts each message separately. The test uses that slow path as its reference.
      */
     @Test
     void countingRunsAgreesWithCountingEachMessage() {
@@ -127,7 +128,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void aSparselyWrittenBacklogKeepsFewUnusedSlots() {
+    void aBacklogWithGapsBetweenItsPositionsKeepsFewUnusedSlots() {
         SplittableRandom random = new SplittableRandom(1);
         for (long position = 0; index.count() < MESSAGES; position += random.nextInt(1, 24)) {
             put(position);

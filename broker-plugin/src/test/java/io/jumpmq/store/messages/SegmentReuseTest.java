@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests that the store reuses the file of a discarded segment for its next segment. */
 class SegmentReuseTest {
     private static final int SIZE = 4_096;
     private static final String FIRST = Segment.name(1);
@@ -32,7 +33,7 @@ class SegmentReuseTest {
     private long now = 1;
     private byte[] content;
 
-    /** Fills an oversized first segment, and returns its file for reuse. */
+    /** Fills a first segment of twice the usual size, and then discards it, so that its file can be reused. */
     @BeforeEach
     void discardTheFirstSegment() throws IOException {
         disk = new FileDisk(directory);

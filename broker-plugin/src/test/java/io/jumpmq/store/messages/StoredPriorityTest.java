@@ -121,7 +121,8 @@ public class StoredPriorityTest {
     @Test
     void messagesThatAnEarlierReleaseStoredAreClassifiedByReadingThem() throws IOException {
         MessageSegments log = filled();
-        for (Slot slot : find(log, Priorities.ALL)) { // Simulates the recovery of records without a priority mark.
+        // Index the messages without their priorities, as for an earlier release's records.
+        for (Slot slot : find(log, Priorities.ALL)) {
             log.index().remove(QUEUE, slot.position());
             log.index().put(QUEUE, slot.position(), slot.segment(), slot.offset(), slot.size(), slot.bodyBytes());
         }

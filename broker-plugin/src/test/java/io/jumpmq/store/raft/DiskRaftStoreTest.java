@@ -230,9 +230,12 @@ class DiskRaftStoreTest {
         return name + " flipped at " + at;
     }
 
-    /** This holds even after a power loss, which may lose an unflushed watermark. */
+    /**
+     * The start must not take the damaged vote for a write that the power loss tore, because the node could then vote
+     * twice in a term.
+     */
     @Test
-    void aVoteThatIsDamagedIsNeverForgotten() throws IOException {
+    void aDamagedVoteFailsTheStartEvenAfterAPowerLoss() throws IOException {
         SplittableRandom random = new SplittableRandom(1);
         for (int i = 0; i < 200; i++) {
             SimulatedDisk disk = new SimulatedDisk();
@@ -292,8 +295,8 @@ class DiskRaftStoreTest {
     }
 
     /**
-     * The flush of the entries, of the snapshot's file or of its manifest fails; the power fails at each step of the
-     * next start.
+     * The parameter chooses which flush fails: that of the entries, of the snapshot's file or of the manifest. The next
+     * start is then interrupted by a power loss at each of its disk calls in turn.
      */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3})

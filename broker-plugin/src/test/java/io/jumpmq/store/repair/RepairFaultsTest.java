@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 class RepairFaultsTest {
     private static final long SEED = 20261127;
 
-    /** Damages a record in a sealed segment that has no summary, and a record in the journal. */
+    /**
+     * Damages a record in the first segment and one in the catalog's journal. It also deletes that segment's summary
+     * file, so that recovery has to read the segment. Returns the damaged files' contents, by path.
+     */
     private static Map<String, byte[]> damage(StoreFiles files) throws IOException {
         Map<String, byte[]> damaged = new HashMap<>();
         String segment = first(files, Segment.SUFFIX);

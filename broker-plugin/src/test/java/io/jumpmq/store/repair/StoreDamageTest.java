@@ -197,7 +197,7 @@ class StoreDamageTest {
                     setAside.add(queue + ":" + slot.position());
                 }
             }
-            served.of(1).remove(10_000L); // This message is allowed to be present or absent.
+            served.of(1).remove(10_000L); // This message was written but never flushed, so it may be present or absent.
         }
 
         /** Writes and deletes messages until all original segments are gone. */
@@ -395,7 +395,7 @@ class StoreDamageTest {
     }
 
     @Test
-    void messagesOfAQueueWhoseDeletionWasRecordedAreGarbage() throws IOException {
+    void leftoverMessagesOfADeletedQueueAreRemovedAtStartupAndAreNotDamage() throws IOException {
         Life life = new Life(4);
         StoreFiles files = life.files.copy();
         List<Change> without = life.changes.stream()

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ReadThreadsTest {
     @Test
-    void afterAllWaitsForTheSlowestReadWithoutBlockingTheOtherThreads() throws Exception {
+    void anActionDeferredUntilAllReadsEndWaitsForTheSlowestAndBlocksNoOtherThread() throws Exception {
         ExecutorService quick = Executors.newSingleThreadExecutor();
         ExecutorService slow = Executors.newSingleThreadExecutor();
         ReadThreads threads = new ReadThreads(List.of(quick, slow));

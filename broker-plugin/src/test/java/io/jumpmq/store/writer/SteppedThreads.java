@@ -25,7 +25,11 @@ public final class SteppedThreads {
         return written != null;
     }
 
-    /** Begins a clean shutdown. */
+    /**
+     * Begins a clean shutdown.
+     *
+     * @param seen for each queue, the position up to which its messages may have been delivered
+     */
     public void stop(Map<Long, Long> seen) {
         store.stop(seen);
     }

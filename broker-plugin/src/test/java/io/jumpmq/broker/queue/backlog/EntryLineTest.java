@@ -13,11 +13,15 @@ import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests {@link EntryLine}, the FIFO queue that holds a backlog in memory. */
 class EntryLineTest {
     private static final Message MESSAGE =
             BasicFormat.INSTANCE.message("", new byte[0], MessageProperties.NONE, new byte[0]);
 
-    /** The bursts grow, so that the line fills and drains within chunks of each size, and across them. */
+    /**
+     * The bursts of additions and removals grow, so that they begin and end both within one of the FIFO's linked chunks
+     * and across several, for each chunk size.
+     */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
     void keepsTheOrderOfADeque(long seed) {

@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.RecordingChannel;
 import org.junit.jupiter.api.Test;
 
+/** Tests the rotation that chooses a queue's next consumer. */
 class RoundRobinTest {
     private final RoundRobin roundRobin = new RoundRobin();
 
     @Test
-    void prioritiesAreForgottenWithTheirLastConsumer() {
+    void theStateOfAPriorityIsDiscardedWhenItsLastConsumerLeaves() {
         QueueConsumer high = enter(9);
         QueueConsumer middle = enter(5);
         QueueConsumer middleToo = enter(5);
@@ -31,7 +32,7 @@ class RoundRobinTest {
     }
 
     @Test
-    void aSecondJoinHasNoEffect() {
+    void aConsumerThatJoinsTheRotationTwiceIsInItOnlyOnce() {
         QueueConsumer first = enter(0);
         QueueConsumer second = enter(0);
 

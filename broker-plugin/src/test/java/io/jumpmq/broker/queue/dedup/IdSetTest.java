@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
+/** Tests the set of message ids that a queue remembers for deduplication. */
 class IdSetTest {
-    /** The stored part of the time wraps around here. */
+    /** The set stores only the low bits of each time, and those wrap around one second after this. */
     private static final long START = (1L << 41) - 1_000;
 
     @Test

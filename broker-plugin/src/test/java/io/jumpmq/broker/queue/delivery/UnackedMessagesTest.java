@@ -16,6 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Tests a queue's table of unsettled deliveries. An <i>attempt number</i> tells the deliveries of one message apart.
+ */
 class UnackedMessagesTest {
     private final UnackedMessages unacked = new UnackedMessages();
 

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the estimate of when a queued message arrived, which is made from samples and not from a time in each message.
+ */
 class ArrivalTimesTest {
     @Test
-    void anAgeIsOverstatedByATenthAtMostAfterHoursOfMessages() {
+    void aMessagesAgeIsOverestimatedByAtMostATenthEvenAfterHours() {
         ArrivalTimes times = new ArrivalTimes();
         int seconds = 20_000;
         for (int second = 0; second < seconds; second++) {

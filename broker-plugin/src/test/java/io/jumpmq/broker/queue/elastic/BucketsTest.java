@@ -8,6 +8,7 @@ import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
 import org.junit.jupiter.api.Test;
 
+/** Tests how an elastic queue keeps track of the separate line in which a parked key's messages wait. */
 class BucketsTest {
     private static final Message MESSAGE =
             new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);

@@ -8,10 +8,11 @@ import java.util.TreeSet;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests {@link PositionLine}, the compressed list of the positions of one bucket's paged-out messages. */
 class PositionLineTest {
     /**
-     * The gaps between positions take from one byte to nine; such large gaps occur between leader epochs. {@code
-     * maxGap} is also the seed.
+     * Each gap between two positions is stored as a varint of one to nine bytes. The largest gaps occur between leader
+     * epochs. {@code maxGap} is also the random seed.
      */
     @ParameterizedTest
     @ValueSource(longs = {3, 5_000, 1L << 40, 1L << 49})

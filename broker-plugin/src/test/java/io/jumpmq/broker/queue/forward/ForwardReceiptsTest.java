@@ -14,6 +14,10 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+/**
+ * Tests the internal header that records which destination queues have already confirmed a dead letter or delayed
+ * message.
+ */
 class ForwardReceiptsTest {
     private final RecordingTarget target = new RecordingTarget(sent -> {});
 
@@ -23,7 +27,7 @@ class ForwardReceiptsTest {
 
     @ParameterizedTest
     @MethodSource("formats")
-    void theHeaderOfConfirmedTargetsIsValidOnlyAtItsOwnPositionAndIsNotForwarded(MessageFormat format) {
+    void theHeaderIsIgnoredWhenCopiedToAnotherMessageAndIsNotForwarded(MessageFormat format) {
         Message message = format.message("", new byte[0], SimulatedClient.PERSISTENT, new byte[1]);
         QueueEntry entry = new QueueEntry(message, 17, QueueEntry.NEVER, 0);
         QueueEntry other = new QueueEntry(message, 1, QueueEntry.NEVER, 0);

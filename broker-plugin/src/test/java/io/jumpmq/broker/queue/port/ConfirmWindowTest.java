@@ -9,6 +9,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests how a channel sends its publisher confirms. A publish's sequence number is <i>open</i> until its outcome is
+ * known, and then <i>settled</i>.
+ */
 class ConfirmWindowTest {
     private final ConfirmWindow window = new ConfirmWindow();
     private final List<String> told = new ArrayList<>();
