@@ -90,7 +90,7 @@ public final class ExchangeTarget implements Transfer.Target {
 
     /**
      * Whether the next message could overtake one in flight, because the routes have changed. The earlier message may
-     * fail at a deleted queue, while the next one reaches another queue.
+     * fail at a deleted queue and be sent again, after the next one has reached another queue.
      */
     private boolean mayOvertake() {
         long now = broker.catalog().routingVersion();

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HeldDeliveries {
     /**
-     * The number of unsettled deliveries with each message id. Queues can take the id from different fields, so there
-     * is one map for each {@link IdSource} that a publish has needed.
+     * The number of unsettled deliveries with each message id. Queues can be set to deduplicate by different message
+     * fields, so there is one map for each such field ({@link IdSource}). A map is built when a publish first needs it.
      */
     private final Map<IdSource, Map<MessageId, Integer>> ids = new HashMap<>(0);
 

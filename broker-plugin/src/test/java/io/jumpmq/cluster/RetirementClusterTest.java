@@ -138,8 +138,8 @@ class RetirementClusterTest extends ReplicationScenario {
                 "the backlog has moved",
                 () -> homeOfB.broker().vhost().queue("b").port().figures().ready() == 20);
         faults.freezeDisk(homeOfB);
-        // Queue a learns of its new epoch late, so it accepts these messages after it has decided to stop accepting
-        // publishes.
+        // Queue a asks the catalog to end the detour, but its node applies that change late. So it still accepts the
+        // first five messages.
         run(500);
         faults.stall(leader, leader.broker().broker().commands().loop(), 1_500);
         run(1_000);

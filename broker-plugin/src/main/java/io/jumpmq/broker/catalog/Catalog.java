@@ -25,8 +25,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalog's state. Only {@link #apply} changes it, so that a restart, a replica and the live node reach the same
- * state. One loop writes; any thread may read.
+ * The catalog's state. Only {@link #apply} changes it, so that replaying the same changes, after a restart or on
+ * another node, gives the same state. The catalog's loop writes it; any thread may read it.
  */
 public final class Catalog {
     private final ExchangeTypes types;
@@ -324,7 +324,10 @@ public final class Catalog {
         applyAll(List.of(change));
     }
 
-    /** Applies changes in order. The observer is notified only of each queue's final placement. */
+    /**
+     * Applies changes in order. If they place a queue on nodes several times, the observer is notified only of the last
+     * placement; see {@link FinalPlacements}.
+     */
     public void applyAll(List<Change> changes) {
         applyAll(changes, () -> {});
     }
@@ -342,8 +345,8 @@ public final class Catalog {
     }
 
     /**
-     * Lets the observer postpone an action until the current batch of changes is fully applied. Before that, a queue
-     * may have a policy that a later change replaces, and must not act on it.
+     * Runs an action once the current batch of changes is fully applied. A {@link CatalogObserver} uses it so that a
+     * queue does not act on a policy that a later change of the same batch replaces.
      */
     public void afterChanges(Runnable action) {
         afterChanges.add(action);
@@ -374,7 +377,7 @@ public final class Catalog {
     /** Whether a change must be stored. Call it just before the change is applied. */
     public boolean isDurable(Change change) {
         if (change instanceof Change.RingNoted) {
-            return false; // No client waits for a ring history entry.
+            return false; // A ring history entry alone is not worth a flush.
         }
         if (change instanceof Change.ExchangeDeclared declared) {
             return declared.durable();

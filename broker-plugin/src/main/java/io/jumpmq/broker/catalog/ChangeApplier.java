@@ -224,8 +224,8 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
             ring.restore(restored.snapshot(), VirtualHost.written(vhost.names()));
             follow(exchange, ring.bindingKeys());
         } else {
-            // The bindings already exist. The stored state may still name destinations that were deleted while the
-            // exchange's type was missing.
+            // The exchange's type comes from a plugin, and its bindings already exist. Its stored state may still name
+            // destinations that were deleted while the plugin was missing.
             exchange.router().restore(restored.snapshot(), VirtualHost.written(vhost.pastNames()));
         }
         return true;
@@ -244,7 +244,8 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean ringNoted(Change.RingNoted noted) {
         VirtualHost vhost = vhost(noted.vhost(), noted);
         Rings.note(vhost, noted);
-        // An entry that carries its own earlier ring state comes from a snapshot, and no ring change follows it.
+        // A history entry normally announces a change of the ring. One that carries its own earlier ring state is being
+        // restored from a snapshot, and no change follows it.
         if (noted.before().length == 0) {
             observer.ringChanging(vhost, vhost.requireExchange(noted.exchange()));
         }
@@ -480,7 +481,10 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         note(source, binding);
     }
 
-    /** Updates the bindings to match a router whose state has already changed. */
+    /**
+     * Updates an exchange's bindings to match its ring, which has already changed. {@code keys} has each destination's
+     * weight as a binding key.
+     */
     private static void follow(ExchangeRecord exchange, Map<Destination, String> keys) {
         for (BindingRecord binding : List.copyOf(exchange.bindings)) {
             String key = keys.get(binding.destination());

@@ -107,8 +107,8 @@ public final class QueueRecord implements Destination {
     }
 
     /**
-     * The queue epoch: the {@linkplain RingWait#epoch number} of the last ordered ring change in which this queue
-     * gained or lost keys; 0 if there was none.
+     * The queue epoch: the {@linkplain RingWait#epoch sequence number} of the last change of an ordered ring that moved
+     * keys to or from this queue; 0 if there was none.
      */
     public long epoch() {
         return epoch;

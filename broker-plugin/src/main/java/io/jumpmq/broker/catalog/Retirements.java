@@ -33,8 +33,9 @@ public final class Retirements {
     }
 
     /**
-     * Returns the {@linkplain QueueRecord#epoch queue epoch} to send with a message that a ring routes to this queue.
-     * While a retiring queue still receives its former keys, that is the epoch stored in its {@link Retirement}.
+     * Returns the {@linkplain QueueRecord#epoch queue epoch} that a publish carries when a ring routes it to this
+     * queue, and by which the queue detects an outdated route. While a retiring queue still receives its former keys,
+     * that is the epoch stored in its {@link Retirement}.
      */
     public long routeEpoch(QueueRecord queue) {
         Retirement running = of(queue);

@@ -30,9 +30,15 @@ import org.jspecify.annotations.Nullable;
  * loop.
  */
 public final class Publisher {
-    /** Follows a publisher's messages until their queues have answered. */
+    /**
+     * Lets a publisher's channel learn the outcome of its messages even without confirms, for example to hold back its
+     * consumer acknowledgements until its earlier publishes are safe.
+     */
     public interface Watcher {
-        /** Called for each message. Returns the receiver of its outcome, or null if it is not followed. */
+        /**
+         * Called for each message. Returns the receiver of the message's outcome, or null if the watcher does not need
+         * it.
+         */
         Publication.@Nullable Settlement watch();
 
         /** Reports a change in the memory taken by messages that a fence holds back until their route is known. */
@@ -43,7 +49,8 @@ public final class Publisher {
 
     /**
      * The {@link Publication#unconfirmed} value for a message that is published without confirms, but whose outcome a
-     * fence must learn. It is high, so that write-behind may delay the message.
+     * fence must learn. A high value tells the queue that no client waits for this one confirm, so write-behind may
+     * delay the message.
      */
     private static final int UNAWAITED = 1 << 16;
 
@@ -139,9 +146,10 @@ public final class Publisher {
     }
 
     /**
-     * Whether a transaction may use the route that it found at an earlier {@link Catalog#routingVersion}. It may not if
-     * a ring could have moved the message's key since, because the key's new queue may already have stopped waiting for
-     * the old one. A router always routes again, since its catalog may have been behind.
+     * Whether a transaction that commits may use the route that was found when the message was published, at the given
+     * {@link Catalog#routingVersion}. It may not if a ring could have moved the message's key since, because the key's
+     * new queue may already have stopped waiting for the old one. A router always routes again, since its catalog may
+     * have been behind.
      */
     public boolean mayKeepRoute(ExchangeRecord exchange, Message message, long routingVersion) {
         if (routes.mayLag()) {
@@ -154,8 +162,8 @@ public final class Publisher {
     }
 
     /**
-     * The id sources of the deduplication windows that a message to these queues may meet. A delayed exchange or a
-     * fence routes the message again later, so it may then meet any window of the virtual host.
+     * Returns the fields by which a message to these queues may be deduplicated. A delayed exchange or a fence may
+     * route the message again later, so in those cases the result covers all queues of the virtual host.
      */
     public Set<IdSource> idSources(QueuePort[] queues) {
         Set<IdSource> sources = Set.of();
@@ -255,7 +263,7 @@ public final class Publisher {
             int unconfirmed,
             Publication.Settlement settlement) {
         Publication.Settlement watched = watcher.watch();
-        // Disable write-behind if the Watcher follows this message. Write-behind waits for a consumer's
+        // Disable write-behind if the Watcher waits for this message's outcome. Write-behind waits for a consumer's
         // acknowledgement, and that acknowledgement may itself be held back until this message is confirmed.
         send(message, sequenceNumber, watched == null ? unconfirmed : 0, new InFlight(queues, settlement, watched));
     }
@@ -294,8 +302,9 @@ public final class Publisher {
     }
 
     /**
-     * Sends a publication through its exchange's fence. Returns false instead if it needs no fence, and no earlier
-     * message to that exchange is in the fence.
+     * Sends a publication through its exchange's fence, which keeps messages in order while their route changes.
+     * Returns false, without sending, if this message needs no fence and no earlier message to that exchange is still
+     * in it.
      */
     private boolean sendFenced(Fences all, Publication publication, QueuePort[] queues) {
         Message message = publication.message();

@@ -58,7 +58,10 @@ abstract class Publisher implements Runnable {
     /** Sends the commands that must precede the first message. */
     abstract void begin() throws IOException;
 
-    /** Encodes a message with this key. Its body comes last, followed only by {@link #tailBytes}. */
+    /**
+     * Encodes the frames of a message with this routing key, as a template that is copied for each publish. The body
+     * comes last, followed only by {@link #tailBytes}.
+     */
     abstract byte[] template(String key);
 
     /** The offset of the key in a template. */

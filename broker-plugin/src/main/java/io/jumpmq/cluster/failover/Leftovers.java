@@ -7,9 +7,11 @@ import io.jumpmq.broker.queue.port.Settlement;
 import java.util.List;
 
 /**
- * The consumers and deliveries that a leader still records for a loop whose attachment to it has ended.
+ * The consumers and deliveries that a leader still records for an event loop, although the loop's {@link Attachment} to
+ * that leader has ended.
  *
- * @param detaches whether the leader's port must also be detached, which makes a remote leader release the rest
+ * @param detaches whether {@link #release} also tells the leader that the loop has left. A remote leader then requeues
+ *     any other deliveries that it has recorded for the loop
  */
 record Leftovers(Attachment leader, List<Long> consumers, List<Delivery> deliveries, boolean detaches) {
     /** Whether the catalog has moved the replicated queue to another leader. */
@@ -17,7 +19,9 @@ record Leftovers(Attachment leader, List<Long> consumers, List<Delivery> deliver
         return current.isReplicated() && !current.leadsTo(leader.route.site());
     }
 
-    /** Closes the consumers and releases the deliveries, so that the leader and the lane to it free them. */
+    /**
+     * Closes the consumers and requeues the deliveries, so that the leader and the lane to it keep no state for them.
+     */
     void release(Loop loop) {
         if (!consumers.isEmpty()) {
             leader.port.close(loop, consumers, List.of(), ConsumerExit.INTERRUPTED, closed -> {});

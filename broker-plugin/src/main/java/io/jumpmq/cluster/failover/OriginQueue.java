@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Settlements} and {@link Requests}. This class gives them an {@link Attachment} to the leader, and decides how long
  * they wait for one. A <i>checkpoint</i> is a request that the leader answers once all that the loop has sent is safe.
  *
- * <p>Work waits for a quorum queue until it has been down for {@link FailoverQueue#TIMEOUT_MILLIS}, and for a classic
- * queue only during a leader transfer. After that, each new operation gets one attempt to reach a leader, and fails if
- * that attempt fails.
+ * <p>Work for a quorum queue waits until the queue has been down for {@link FailoverQueue#TIMEOUT_MILLIS}. Work for a
+ * classic queue waits only during a leader transfer. Once the wait is over, each new operation gets one attempt to
+ * reach a leader, and fails if that attempt fails.
  */
 final class OriginQueue {
     private static final long CHECKPOINT_MILLIS = 100;
@@ -43,7 +43,7 @@ final class OriginQueue {
      */
     private static final long STALE_POSITION_MILLIS = 1_000;
 
-    /** A period without an open attachment. */
+    /** A period in which this loop has no leader that accepts its work. */
     private static final class Pause {
         final long startMillis;
         final List<Leftovers> leftovers = new ArrayList<>(0);
@@ -67,13 +67,22 @@ final class OriginQueue {
     private @Nullable Attachment attachment;
     private @Nullable Pause pause;
 
-    /** The leader whose lane broke; it keeps this loop's consumers suspended. */
+    /**
+     * The leader to which this loop's lane broke; null if there is none. It keeps the loop's consumers, without
+     * delivering to them, until the next resumption.
+     */
     private @Nullable LeaderPort interrupted;
 
-    /** Whether a leader has resigned or is starting, so that even a classic queue is worth waiting for. */
+    /**
+     * Whether a new leader is expected soon, because the last one has stopped accepting work or the next one is
+     * starting. Work then waits even for a classic queue.
+     */
     private boolean expectsLeader;
 
-    /** The epoch of the leader that last knew this loop's deliveries. */
+    /**
+     * The leader epoch in which a leader last recorded this loop's unsettled deliveries. The claims in the next
+     * resumption carry it.
+     */
     private long epoch;
 
     /** The queue's next position, as last reported. No publish that is sent from now on gets a lower one. */
@@ -169,7 +178,10 @@ final class OriginQueue {
         }
     }
 
-    /** Sends a resumption, unless the current leader already knows this loop. */
+    /**
+     * Makes sure that the current leader knows this loop. It sends a resumption if there is no {@link Attachment}, and
+     * otherwise tests the attachment with a checkpoint.
+     */
     void verifyLeader() {
         if (attachment == null) {
             resume();
@@ -218,7 +230,10 @@ final class OriginQueue {
         }
     }
 
-    /** The leader has refused work: waits for its last answers, then looks for the next leader. */
+    /**
+     * Handles a leader that has <i>resigned</i>, that is, begun to refuse work. It waits for the answers to what was
+     * sent before, and then looks for the next leader.
+     */
     void resigned(Attachment leader) {
         leader.hasResigned = true;
         if (leader.phase == Phase.OPEN) {
@@ -236,7 +251,8 @@ final class OriginQueue {
         }
         Pause current = pause();
         current.isRetryScheduled = false;
-        releasePostponed(current); // The lead may have returned to an earlier leader.
+        // If an earlier leader leads again, its leftovers must be released before this loop resumes there.
+        releasePostponed(current);
         Attachment next = new Attachment(this, route);
         attachment = next;
         List<FailoverConsumer> resumed = consumers.toResume();
@@ -473,9 +489,9 @@ final class OriginQueue {
     }
 
     /**
-     * Releases leftovers now, or at the end of the pause if their leader was replaced. That leader may not know it yet,
-     * and would redeliver messages that this loop's clients still hold. When the next leader answers, every node that
-     * is up has left the old one.
+     * Releases {@link Leftovers} now or, if their leader was replaced, at the end of the {@link Pause}. That leader may
+     * not know yet that it was replaced, and would redeliver messages that this loop's clients still hold. By the time
+     * the next leader answers, every node that is up has stopped consuming from the old one.
      */
     private void release(Leftovers leftovers) {
         if (pause != null && leftovers.isAtReplacedLeader(route)) {
@@ -485,14 +501,20 @@ final class OriginQueue {
         }
     }
 
-    /** Releases the postponed leftovers that need not wait any longer. */
+    /**
+     * Retries the {@link #release} of each of a pause's leftovers. Those whose leader is still replaced are postponed
+     * again if the pause continues.
+     */
     private void releasePostponed(Pause of) {
         List<Leftovers> postponed = List.copyOf(of.leftovers);
         of.leftovers.clear();
         postponed.forEach(this::release);
     }
 
-    /** Fails all work, by the rules for a queue that is down or deleted. */
+    /**
+     * Stops waiting for a leader, and fails all pending publishes, settlements, consumers and requests, because the
+     * queue is down or deleted.
+     */
     void giveUp() {
         detach();
         endPause();

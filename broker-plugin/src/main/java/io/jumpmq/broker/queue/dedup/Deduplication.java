@@ -91,8 +91,8 @@ public final class Deduplication {
     }
 
     /**
-     * Discards a message whose id the window {@link #knows}, and confirms it once the first message is safe. Returns
-     * false, and does nothing, if the message has an {@link Exemption}.
+     * Discards a duplicate, which is a message whose id the window {@link #knows}. Its publish is confirmed once the
+     * original message is safe. Returns false, and does nothing, if the message has an {@link Exemption}.
      */
     public boolean discard(Message message, @Nullable PublishTicket ticket) {
         if (Exemption.isGranted(message, settings.ids())) {
@@ -108,7 +108,8 @@ public final class Deduplication {
     }
 
     /**
-     * Prepares the id log for a new message. Call it before the message gets its position, and before {@link #store}.
+     * Prepares the {@link IdLog} for a new message, which may write a state record. So call it before the message gets
+     * its position, and before {@link #store}.
      */
     public void prepare(Message message, long nowMillis) {
         if (storage.isPersistent(message)) {
