@@ -36,7 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** JumpMQ's codec and that of RabbitMQ's Java client, which share no code, read each other's output. */
+/**
+ * Checks that JumpMQ's codec and the codec of RabbitMQ's Java client, which share no code, can read each other's
+ * output.
+ */
 class ClientCodecTest {
     private static final long SEED = 20_240_817;
     private static final int FRAME_MAX = 131_072;
@@ -196,7 +199,7 @@ class ClientCodecTest {
         String name = CLIENT_NAMES.getOrDefault(component.getName(), component.getName());
         String getter = "get" + name.substring(0, 1).toUpperCase(Locale.ROOT) + name.substring(1);
         Object value = theirs.getClass().getMethod(getter).invoke(theirs);
-        // The client reads four octets as a signed number.
+        // The client reads an unsigned 32-bit field as a signed int, so convert it back.
         return component.getType() == long.class && value instanceof Integer number
                 ? Long.valueOf(Integer.toUnsignedLong(number))
                 : value;

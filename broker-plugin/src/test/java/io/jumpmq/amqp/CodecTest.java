@@ -138,7 +138,7 @@ class CodecTest {
     }
 
     @Test
-    void theItemsOfAnArrayAreLookedUpByItsFieldName() {
+    void aTableReturnsTheItemsOfAnArrayFieldAndNoneForOtherFields() {
         FieldTable table = FieldTable.of(Map.of("list", Arrays.asList((short) 1, null, "a"), "text", "b"));
         assertThat(table.items("list"))
                 .extracting(FieldTable.Item::value)

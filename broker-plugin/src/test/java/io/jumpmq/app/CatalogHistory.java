@@ -29,10 +29,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that catalog operations are linearizable. A client on each node declares, binds, unbinds and sets weights,
- * whatever happens to the nodes. The clients contend for one queue at a time. Queues do not depend on each other, so
- * each has its own short history. No two operations on a queue write the same number, so a response shows which
- * operation came before.
+ * Records concurrent catalog operations on a cluster, and checks that they are linearizable. A client on each node
+ * declares queues, binds them to a ring, unbinds them and sets their weights, while the test disturbs the nodes. All
+ * clients work on the same queue, and then move on to the next. Queues do not depend on each other, so each has its own
+ * short history. No two operations on a queue write the same weight, so a response that contains the previous weight
+ * shows which operation came before.
  */
 final class CatalogHistory implements AutoCloseable {
     private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -43,7 +44,7 @@ final class CatalogHistory implements AutoCloseable {
     /** All clients send at the same instants, this far apart, so that their operations overlap. */
     private static final long BEAT_NANOS = 100_000_000;
 
-    /** The model of a queue. Weight 0 means that it is not bound. */
+    /** The state of one queue that the history is checked against. Weight 0 means that the queue is not bound. */
     private record State(boolean exists, int weight) {
         Optional<State> when(Predicate<State> condition) {
             return Optional.of(this).filter(condition);
@@ -145,7 +146,7 @@ final class CatalogHistory implements AutoCloseable {
         }
     }
 
-    /** An operation that has begun. */
+    /** One client operation from its request until its response, when it is added to the queue's history. */
     private final class Call {
         private final long asked = clock.incrementAndGet();
         private final NodeProcess node;
@@ -242,8 +243,8 @@ final class CatalogHistory implements AutoCloseable {
     }
 
     /**
-     * Reads the weights from a node. Reads are local, so it first makes a change through the node, which forces it to
-     * apply all earlier ones.
+     * Reads the ring's weights from a node. A node answers reads from its own copy of the catalog, so this method first
+     * makes a change through that node, which forces the node to apply all earlier changes.
      */
     private void readWeights(NodeProcess node) {
         List<Call> reads = histories.keySet().stream()

@@ -62,7 +62,9 @@ class ClientsIT {
     private static int port;
     private static int tlsPort;
 
-    /** A placeholder for the field until {@link #start} sets it. */
+    /**
+     * Returns a dummy process, which keeps the field for the broker's process non-null until {@link #start} sets it.
+     */
     private static Process startLater() {
         try {
             return new ProcessBuilder("true").start();
@@ -186,7 +188,7 @@ class ClientsIT {
                 "node",
                 "-e",
                 "require('" + folderOfModules.resolve(library) + "')");
-        // The program is copied beside the modules, where Node looks for them.
+        // Copy the program next to node_modules, so that Node.js finds its libraries.
         Path copy = folderOfModules.resolveSibling(program);
         Files.writeString(copy, Files.readString(PROGRAMS.resolve(program)));
         return run("node", copy.toString(), String.valueOf(port));
@@ -293,7 +295,7 @@ class ClientsIT {
                             .ack())
                     .isTrue();
             assertThat(String.valueOf(nowhere.getReturned())).contains("NO_ROUTE");
-            template.stop(); // Otherwise its reply listener would keep reconnecting.
+            template.stop(); // Otherwise the template's reply listener would keep reconnecting.
             container.stop();
         } finally {
             factory.destroy();

@@ -111,7 +111,7 @@ class ClusterDisksIT {
         }
     }
 
-    /** {@code -Dcluster.disk=} names an empty file system of some 40 MB, such as a tmpfs. */
+    /** Runs only if {@code -Dcluster.disk} names an empty file system of about 40 MB, such as a tmpfs. */
     @Test
     @EnabledIfSystemProperty(named = "cluster.disk", matches = ".+")
     void aNodeWhoseDiskIsFullKeepsRunningAndCatchesUp() throws Exception {
@@ -157,8 +157,8 @@ class ClusterDisksIT {
     }
 
     /**
-     * A node never guesses a vote or log entry that it may have lost. The others continue, and it rejoins as a new
-     * node.
+     * A node whose consensus files are damaged may have lost a Raft vote or log entry, so it must not start. The other
+     * nodes continue, and it can rejoin as a new node.
      */
     @Test
     void aNodeWithADamagedLogRefusesToStartAndRejoinsAsANewNode() throws Exception {
@@ -251,7 +251,8 @@ class ClusterDisksIT {
         restored.stop();
         Path backup = folder.resolve("backup");
         copy(restored.directory(), backup);
-        for (int i = 0; i < 2; i++) { // The restored node will reuse an old incarnation number.
+        // These starts come after the backup, so the restored node will reuse their incarnation numbers.
+        for (int i = 0; i < 2; i++) {
             restored.start().awaitReady();
             declare(restored, "between-" + i);
             restored.stop();

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ways to form a cluster other than a shared secret and one node's address. */
+/**
+ * Tests forming a cluster with certificates or through DNS, instead of with a shared secret and the address of one
+ * node.
+ */
 @Tag("slow")
 class ClusterFormationIT {
     @TempDir
@@ -89,7 +92,7 @@ class ClusterFormationIT {
 
     /** Each node has its own address, and the one with the highest address starts first. */
     @Test
-    void theAddressesOfADnsNameFormACluster() throws IOException {
+    void nodesListedUnderOneDnsNameFormACluster() throws IOException {
         Path hosts = Files.writeString(
                 folder.resolve("hosts"), "127.0.0.3 nodes.test\n127.0.0.1 nodes.test\n127.0.0.2 nodes.test\n");
         for (int i = 1; i <= 3; i++) {

@@ -41,7 +41,10 @@ class ClusterIT {
     private static final int QUEUES = 12;
     private static final String RING = "rings/%2F/orders";
 
-    /** Longer than an election, and far shorter than a request's timeout. */
+    /**
+     * The time within which a node without a quorum must refuse changes. It is longer than an election, and far shorter
+     * than a request's timeout.
+     */
     private static final long AT_ONCE_MILLIS = 8_000;
 
     /** Each test starts with all three nodes running, and must leave them running. */
@@ -152,7 +155,10 @@ class ClusterIT {
         }
     }
 
-    /** Sends the keys through all other nodes while something happens to one. */
+    /**
+     * Runs {@code event}, which disrupts the {@code affected} node. Meanwhile it publishes the keys through each other
+     * node, and checks that they reach the expected queues.
+     */
     private static void assertLandDuring(RoutedKeys keys, NodeProcess affected, Callable<?> event) throws Exception {
         Set<String> down = new HashSet<>(HOMES.keySet());
         down.removeIf(queue -> HOMES.get(queue) != affected);
@@ -169,7 +175,7 @@ class ClusterIT {
 
     @Test
     @Tag("sweep")
-    void allNodesSendEachKeyToTheSameQueueWhateverHappensToThem() throws Exception {
+    void allNodesSendEachKeyToTheSameQueueWhileNodesAreKilledAddedAndRestarted() throws Exception {
         for (int i = 0; i < QUEUES; i++) {
             bind(NODES.get(i % 3), NODES.get((i + 1) % 3));
         }
@@ -218,7 +224,10 @@ class ClusterIT {
         assertLand(keys);
     }
 
-    /** Kills the leader, binds another queue and restarts the old leader. Returns the new queue of each key. */
+    /**
+     * Kills the catalog leader, binds another queue to the ring, and restarts the killed node. Returns the new queue of
+     * each key.
+     */
     private static String[] killLeaderAndBind(RoutedKeys keys) throws Exception {
         assertLand(keys);
         NodeProcess killed = leader();
@@ -246,7 +255,7 @@ class ClusterIT {
     }
 
     @Test
-    void aLeaderWhoseFlushFailsExitsAndRejoinsAfterARestart() throws Exception {
+    void aCatalogLeaderWhoseFlushFailsExitsAndRejoinsAfterARestart() throws Exception {
         assumeTrue(Installed.has("strace", "strace", "-V"), "not installed: strace");
         bind(NODES.get(0), NODES.get(1));
         NodeProcess failing = leader();

@@ -26,10 +26,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Clients on every node of a cluster, which reconnect when their node returns. One publishes to a ring through each
- * node, and each queue has a consumer, mostly on a node other than its leader. They keep a ledger, and report these
- * faults: a confirmed message that never arrives, a message that was never published, a duplicate without the
- * redelivered flag, a message that overtakes an earlier one of its publisher, and a key that changes its queue.
+ * Runs clients on every node of a cluster, which reconnect when their node returns. Each node has a publisher that
+ * publishes to a ring. Each queue has a consumer, mostly on a node other than the queue's leader. The clients record
+ * every message, and report these faults: a confirmed message that never arrives, a message that was never published, a
+ * duplicate without the redelivered flag, a message that overtakes an earlier one of its publisher, and a key that
+ * changes its queue.
  */
 final class ClusterLoad {
     private static final long PATIENCE_SECONDS = 120;
@@ -104,7 +105,10 @@ final class ClusterLoad {
         return Objects.requireNonNull(publishers.get(name), name);
     }
 
-    /** Stops publishing, waits until everything has been consumed, and checks the ledger. All nodes must be up. */
+    /**
+     * Stops publishing, waits until everything has been consumed, and fails if the clients have found a fault. All
+     * nodes must be up.
+     */
     void check() throws InterruptedException {
         publishes = false;
         for (Publisher publisher : publishers.values()) {
@@ -233,7 +237,7 @@ final class ClusterLoad {
             queues[number % KEYS] = queue;
         }
 
-        /** Records that a message's acknowledgement may reach the broker from now on. */
+        /** Records that a consumer is acknowledging this message, so the broker may remove it from now on. */
         synchronized void acknowledged(int number) {
             acknowledged.set(number);
         }
@@ -267,7 +271,7 @@ final class ClusterLoad {
                 try (Connection connection = node.connect()) {
                     new Session(this, connection.createChannel()).run();
                 } catch (Exception e) {
-                    // Its node or the queue's leader is down.
+                    // The consumer's node or the queue's leader is down.
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS));
                 }
             }

@@ -100,8 +100,7 @@ class ClusterRestoreTest {
                     .doesNotContain("after-the-copies"));
         }
         Channel client = channel(nodes.get(0));
-        // Publishes one more message to each queue. It marks the queue's end, and shows that the queue accepts new
-        // messages.
+        // Publish the number -1 to each queue. It marks the queue's end, and shows that the queue accepts new messages.
         rounds = -1;
         publishRound(client);
         for (String queue : queues) {

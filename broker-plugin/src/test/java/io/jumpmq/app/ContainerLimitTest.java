@@ -20,7 +20,7 @@ class ContainerLimitTest {
     }
 
     @Test
-    void aLimitThatJavaMissedIsReportedWithTheHeapThatFits() throws IOException {
+    void aCgroupLimitThatJavaDidNotDetectGetsAWarningWithASuitableHeapSize() throws IOException {
         write("sys/fs/cgroup/memory.max", GIB);
         assertThat(ContainerLimit.warning(root, 64 * GIB, 32 * GIB).orElseThrow())
                 .contains("limit of 1024 MiB", "heap of 32768 MiB", "-Xmx512m");

@@ -34,8 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Limits what a message of 1,000 bytes costs the broker, in counts that do not depend on the machine's load: the memory
  * that its threads allocate, how often they sleep, their read and write system calls, and the bytes appended to the
- * log. Each limit is 25 % above the value that was usual when it was set, or 50 % for sleeps and for calls in batches,
- * which depend on timing. A change that exceeds a limit has made every message more expensive.
+ * log. Each limit was set 25 % above the usual measured value. The margin is 50 % for sleeps, and for the system calls
+ * of batched messages, because both depend on timing. A code change that exceeds a limit has made every message more
+ * expensive.
  */
 @Tag("slow")
 class CostPerMessageTest {
@@ -81,7 +82,7 @@ class CostPerMessageTest {
         }
     }
 
-    /** The work that all of the broker's threads have done so far. */
+    /** The resources that all of the broker's threads have used so far. */
     private record Work(long allocatedBytes, long sleeps, long calls, long writtenBytes) {
         static Work now(Broker broker) throws IOException {
             ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -92,7 +93,8 @@ class CostPerMessageTest {
             long sleeps = 0;
             long written = 0;
             SocketCounters sockets = broker.counters().sockets(broker.loops().get(0));
-            long calls = sockets.reads() + sockets.writes(); // Linux counts neither recv nor send as I/O calls.
+            // Linux's I/O statistics count neither recv nor send, so start with the broker's own counts of those calls.
+            long calls = sockets.reads() + sockets.writes();
             try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
                 for (Path task : tasks) {
                     try {
@@ -122,7 +124,7 @@ class CostPerMessageTest {
         }
     }
 
-    /** The work per message. */
+    /** The resources that the broker used per message. */
     private record Cost(double allocatedBytes, double sleeps, double calls, double writtenBytes) {
         static Cost of(Work before, Work after, int messages) {
             return new Cost(
@@ -146,7 +148,8 @@ class CostPerMessageTest {
     }
 
     /**
-     * Publishes batches, each after the previous one is answered. The first half warms up the JIT compiler, and is not
+     * Publishes batches of {@code batch} messages, each after the previous one was confirmed or delivered, and returns
+     * the cost per message. It sends twice {@code batches}: the first half warms up the JIT compiler, and is not
      * measured.
      */
     private Cost cost(int batches, int batch, byte[] properties, Answer answer) throws IOException {
@@ -229,7 +232,10 @@ class CostPerMessageTest {
         cost(500, BATCH, PERSISTENT, this::awaitConfirm).requireAtMost(1_950, 0.25, 0.2, 1_350);
     }
 
-    /** Timing decides which messages are written to disk. The limits allow for half of them. */
+    /**
+     * A message that is acknowledged before its write is never written, so timing decides which messages reach the
+     * disk. The limits allow for half of them to be written.
+     */
     @Test
     void persistentMessagesThatAreAcknowledgedAtOnceStayWithinTheCostLimits() throws IOException {
         send(new Method.ConfirmSelect(false));

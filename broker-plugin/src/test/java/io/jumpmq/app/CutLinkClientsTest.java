@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What real clients and probes see while links are cut. */
+/** Tests what real clients and health checks see while the links between nodes are cut. */
 @Tag("slow")
 class CutLinkClientsTest {
     private final List<JumpMq> nodes = new ArrayList<>();
@@ -151,7 +151,10 @@ class CutLinkClientsTest {
         }
     }
 
-    /** A consumer with one unacknowledged message of a quorum queue that has this argument. */
+    /**
+     * Declares a quorum queue with this boolean argument set to true, and returns a channel that holds one
+     * unacknowledged delivery from that queue.
+     */
     private Channel holder(JumpMq at, String argument) throws Exception {
         Channel holder = channel(at);
         holder.queueDeclare(argument, true, false, false, Map.of("x-queue-type", "quorum", argument, true));

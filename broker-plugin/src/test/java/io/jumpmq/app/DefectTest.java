@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An internal error that has changed nothing fails only its request. One that leaves state half changed stops the
- * broker. No client waits for ever.
+ * Tests how the broker handles its own bugs. An internal error that has changed nothing fails only its request. An
+ * error that leaves state half changed stops the broker. No client waits for ever.
  */
 class DefectTest {
     private final List<Throwable> defects = new CopyOnWriteArrayList<>();
@@ -127,7 +127,8 @@ class DefectTest {
         try (JumpMq broker = start()) {
             Channel channel = connect(broker).createChannel();
             assertThat(channel.basicGet("q", true).getBody()).asString(UTF_8).isEqualTo("kept");
-            // The failed binding was not recorded, so deleting the queue meets no half-made state.
+            // The failed binding was not written to disk, so after the restart the queue can be deleted without another
+            // error.
             channel.queueDelete("q");
             assertThat(defects).hasSize(1);
         }

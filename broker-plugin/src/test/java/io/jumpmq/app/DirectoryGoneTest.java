@@ -159,7 +159,7 @@ class DirectoryGoneTest {
 
     @ParameterizedTest
     @EnumSource
-    void theChangeIsDetectedEvenWithoutPublishers(Deed deed) throws Exception {
+    void aChangeToTheDataDirectoryIsDetectedEvenWithoutPublishers(Deed deed) throws Exception {
         try (JumpMq broker = start(folder.resolve("data"))) {
             assertThat(broker.port()).isPositive();
             deed.doTo(folder.resolve("data"));
@@ -167,7 +167,10 @@ class DirectoryGoneTest {
         }
     }
 
-    /** These changes affect the files that a message passes through. Other changes are detected within a second. */
+    /**
+     * Covers the changes that affect the files to which a message is written. The broker may need up to a second to
+     * detect any other change to the directory.
+     */
     @ParameterizedTest
     @EnumSource(names = {"RENAMED", "REPLACED", "LOCK_DELETED", "LOCK_REPLACED", "SEGMENTS_DELETED"})
     void nothingIsConfirmedAfterTheDirectoryHasChanged(Deed deed) throws Exception {

@@ -143,7 +143,7 @@ class DynamicClusterTest {
     }
 
     @Test
-    void aFirstPodThatLostItsVolumeFoundsNoSecondCluster() throws Exception {
+    void aFirstPodThatLostItsVolumeDoesNotCreateASecondCluster() throws Exception {
         hosts.set("mq-0." + NAME, 11).set("mq-1." + NAME, 12).set("mq-2." + NAME, 13);
         List<Future<JumpMq>> pods = new ArrayList<>(startThree(11, "k8s"));
         awaitThreeVoters(pods, "127.0.0.1[123]");

@@ -101,7 +101,8 @@ final class ElasticConsumer {
         container.setReceiveTimeout(50);
         container.setShutdownTimeout(100);
         container.setMessageListener((ChannelAwareMessageListener) (message, proxy) -> {
-            Channel channel = ((ChannelProxy) proxy).getTargetChannel(); // Spring's proxy would reconnect.
+            // Bypass Spring's channel proxy, which would reopen a closed channel.
+            Channel channel = ((ChannelProxy) proxy).getTargetChannel();
             pool.execute(() -> process(channel, message.getMessageProperties().getDeliveryTag(), message.getBody()));
         });
         container.afterPropertiesSet();

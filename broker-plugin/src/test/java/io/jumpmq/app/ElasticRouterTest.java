@@ -28,7 +28,7 @@ class ElasticRouterTest extends RouterScenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"quorum", "classic"})
-    void membersKeepTheirKeysAndUnsettledBucketsWhenTheQueueChangesItsNode(String type) throws Exception {
+    void membersKeepTheirKeysAndUnsettledDeliveriesWhenTheQueueMovesToAnotherNode(String type) throws Exception {
         Map<String, Object> arguments =
                 Map.of("x-queue-type", type, "x-elastic", true, "x-hash-header", "key", "x-elastic-buckets", 65_536);
         channel(node).queueDeclare(type, true, false, false, arguments);

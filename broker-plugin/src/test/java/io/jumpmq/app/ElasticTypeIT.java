@@ -47,7 +47,10 @@ class ElasticTypeIT {
     private static final int BATCH = 10;
     private static final long BATCH_MILLIS = 100;
 
-    /** The slow consumer processes five messages a second, while its share is over twenty a second. */
+    /**
+     * The slow consumer's time per message. It processes five messages a second, while over twenty a second arrive for
+     * its keys.
+     */
     private static final long SLOW_MILLIS = 200;
 
     @TempDir
@@ -124,8 +127,8 @@ class ElasticTypeIT {
     }
 
     /**
-     * Waits for this many more confirms, and then until the healthy keys have less than a second's worth of messages
-     * waiting.
+     * Waits for this many more confirms, and then until the keys that do not fail have less than a second's worth of
+     * messages waiting.
      */
     private void awaitHealthyKeysKeepUp(int messages) {
         int target = confirmed.get() + messages;

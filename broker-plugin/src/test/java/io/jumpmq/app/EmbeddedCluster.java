@@ -26,7 +26,8 @@ public final class EmbeddedCluster {
     private EmbeddedCluster() {}
 
     /**
-     * Starts n1, n2, …, each with its directory in {@code folder}, and waits until all reach each other and have votes.
+     * Starts the nodes n1, n2, …, each with its directory in {@code folder}, and waits until all reach each other and
+     * are voting members.
      *
      * @param settings the settings that all nodes share, including their secret or certificates
      */
@@ -39,7 +40,7 @@ public final class EmbeddedCluster {
         return nodes;
     }
 
-    /** Waits until all reach each other and have votes. */
+    /** Waits until all nodes reach each other and are voting members of the cluster. */
     static void awaitVoters(List<JumpMq> nodes) {
         for (JumpMq node : nodes) {
             await().untilAsserted(() -> assertThat(status(node).path("nodes"))
@@ -53,7 +54,8 @@ public final class EmbeddedCluster {
     static JumpMq startNode(int number, Path folder, Map<String, String> settings, @Nullable String contact)
             throws IOException {
         Settings.Builder all = new Settings.Builder().set("test", "cluster.port", "127.0.0.1:0");
-        all.set("test", "cluster.propagation_timeout", "3000"); // Tests read a change from another node at once.
+        // Makes a change wait until the other nodes have applied it, because tests read it there at once.
+        all.set("test", "cluster.propagation_timeout", "3000");
         settings.forEach((key, value) -> all.set("test", key, value));
         if (contact != null) {
             all.set("test", "cluster.join", contact);

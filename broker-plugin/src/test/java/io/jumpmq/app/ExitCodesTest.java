@@ -66,7 +66,7 @@ class ExitCodesTest {
 
     @TestFactory
     Stream<DynamicTest> anUnknownOptionGivesOneErrorLineAndTheUsageExitCode() {
-        // The commands help and completion treat invalid arguments as a request for help.
+        // Leave out "help" and "completion", which treat invalid arguments as a request for help.
         List<String> commands = new ArrayList<>(below("")
                 .filter(command -> !command.equals("help") && !command.equals("completion"))
                 .toList());

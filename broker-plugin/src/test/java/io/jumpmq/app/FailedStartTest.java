@@ -75,7 +75,7 @@ class FailedStartTest {
         assertThatItIsThereAsNeverDelivered();
     }
 
-    /** Without this early check, a node would join its cluster and serve clients before it fails. */
+    /** If the port were not checked first, a node would join its cluster and serve clients before its start fails. */
     @Test
     void aTakenManagementPortFailsTheStartBeforeAnythingIsWritten() throws Exception {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -49,7 +49,8 @@ class FrameworkFailoverIT {
         }
         nodes.forEach(NodeProcess::awaitReady);
         first.awaitVotes(3);
-        // Celery has quorum queues only from 5.5 on, so its task queue is on a node that survives.
+        // Celery supports quorum queues only from 5.5 on, so declare its task queue as a classic queue on a node that
+        // is not killed.
         assertThat(nodes.get(1).status("PUT", "queues/%2F/celery", "{\"durable\":true}"))
                 .isEqualTo(201);
         launch("celery_failover.py");

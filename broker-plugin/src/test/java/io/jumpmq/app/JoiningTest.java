@@ -92,8 +92,8 @@ class JoiningTest {
     }
 
     /**
-     * The store's threads. If a refused start closed the store while they run, it would fail as if the disk were
-     * broken.
+     * The running threads of all message stores. A refused start must stop its store's threads: if it closed the store
+     * under them, they would fail as if the disk were broken.
      */
     private static List<Thread> storeThreads() {
         return Thread.getAllStackTraces().keySet().stream()
@@ -137,7 +137,7 @@ class JoiningTest {
     }
 
     @Test
-    void joinClusterIsRefusedForABadContactOrIfItWouldLoseDataOrLeavePeers() throws Exception {
+    void joinClusterIsRefusedForABadAddressOrIfTheNodeHasDataOrIsAlreadyClustered() throws Exception {
         try (JumpMq other = founder("z");
                 JumpMq node = founder("a")) {
             String address = EmbeddedCluster.address(other);

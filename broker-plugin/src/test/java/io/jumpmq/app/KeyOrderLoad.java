@@ -19,8 +19,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Publishers and consumers of a ring that check the order of each key. The caller's thread publishes and processes. It
- * keeps a backlog, and serves the queues in random order, so a message overtakes whenever the broker allows it.
+ * Publishers and consumers of a ring that check the order of each key. The caller's thread both publishes messages and
+ * processes deliveries. It keeps a backlog, and serves the queues in random order, so that a message overtakes an older
+ * one of its key whenever the broker allows that.
  */
 final class KeyOrderLoad {
     private static final int KEYS = 600;
@@ -99,7 +100,10 @@ final class KeyOrderLoad {
         inbox.channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
     }
 
-    /** Checks that every message is confirmed and arrives, and returns those that arrived after a newer one. */
+    /**
+     * Checks that every message is confirmed and arrives, and returns those that arrived after a newer message of their
+     * key.
+     */
     List<String> finish() throws Exception {
         for (Channel publisher : publishers) {
             publisher.waitForConfirmsOrDie(Timeouts.MILLIS);

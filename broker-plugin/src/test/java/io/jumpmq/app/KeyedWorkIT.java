@@ -136,8 +136,8 @@ class KeyedWorkIT {
     }
 
     /**
-     * Runs half of the test's time, in which every healthy key must advance, although about one in eight shares its
-     * bucket with a failing key.
+     * Waits for half of the test's duration, and then until every key that does not fail has made progress. That
+     * includes the keys, about one in eight, that share their bucket with a failing key.
      */
     private void runHalf(CompletableFuture<?> publisher) {
         long start = System.nanoTime();
@@ -211,7 +211,7 @@ class KeyedWorkIT {
 
     private static void sendAndConfirm(RabbitTemplate template, int batch) {
         template.execute(proxy -> {
-            // The proxy would reconnect within a batch, and forget its unconfirmed messages.
+            // Bypass Spring's channel proxy, which would reconnect within a batch and forget the unconfirmed messages.
             Channel channel = ((ChannelProxy) proxy).getTargetChannel();
             channel.confirmSelect();
             for (int index = Math.max(0, batch - 1) * BATCH; index < (batch + 1) * BATCH; index++) {

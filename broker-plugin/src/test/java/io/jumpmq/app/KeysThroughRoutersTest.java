@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An operator works on keys and dead letters through a router, or a node that leads neither queue. */
+/**
+ * An operator pauses, skips and resumes an elastic queue's keys, and redrives its dead letters. The requests go through
+ * a router, or through a node that leads neither the queue nor its dead-letter queue.
+ */
 @Tag("slow")
 class KeysThroughRoutersTest extends RouterScenario {
     @ParameterizedTest

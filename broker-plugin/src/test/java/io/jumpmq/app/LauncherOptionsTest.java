@@ -54,7 +54,7 @@ class LauncherOptionsTest {
     }
 
     @Test
-    void aConfigurationIsCheckedWithTheServersHeap() throws Exception {
+    void configCheckRunsWithTheSameHeapLimitAsTheServer() throws Exception {
         assertThat(javaArguments("config check", "JUMPMQ_JAVA_OPTS", "")).contains("-XX:MaxRAMPercentage=50");
     }
 
@@ -118,7 +118,10 @@ class LauncherOptionsTest {
         assertThat(arguments.contains("-XX:TrimNativeHeapInterval=2000")).isEqualTo(trims);
     }
 
-    /** Lets the real Java answer the launcher's question about the machine. */
+    /**
+     * Changes the fake {@code java} script so that it runs the real Java when the launcher asks for the JVM's default
+     * flags.
+     */
     private void measureWithRealJava() throws Exception {
         Files.writeString(folder.resolve("bin/java"), """
                 #!/bin/sh
@@ -175,7 +178,7 @@ class LauncherOptionsTest {
     }
 
     @Test
-    void optionsThatOnlyLookLikeACollectorLeaveTheDefault() throws Exception {
+    void optionsThatOnlyLookLikeAGarbageCollectorChoiceKeepTheDefaultCollector() throws Exception {
         Files.writeString(folder.resolve("arguments"), "# -XX:+UseG1GC\n@arguments\n");
         assertThat(javaArguments("server", "JDK_JAVA_OPTIONS", "-XX:+UseGCOverheadLimit @arguments"))
                 .contains(SERIAL);

@@ -168,7 +168,7 @@ class LoadCommandsTest {
 
     @Test
     @Tag("slow")
-    void theWholeDemoShowsOrderAndBalanceBeforeAndAfter() throws Exception {
+    void theFullDemoMeasuresKeyOrderAndLoadBalanceWithAndWithoutTheirFeatures() throws Exception {
         Result result = run("demo", "--uri", broker.uri(), "--messages", "3000", "--format", "json");
         assertThat(result.code()).as(result.out() + result.err()).isZero();
         JsonNode json = new ObjectMapper().readTree(result.out());
@@ -182,7 +182,8 @@ class LoadCommandsTest {
                     .isEqualTo(json.at("/compare/messages").asInt());
             assertThat(measured.get("keys_out_of_order").asInt()).isZero();
         }
-        // The slow consumer cannot process its share of the ring in this time, and a busy machine does not help it.
+        // In the demo's run time, the slow consumer cannot process all of its queue's messages, least of all on a busy
+        // machine. So a backlog always remains.
         assertThat(json.at("/compare/ring/backlog").asInt()).isPositive();
         assertThat(json.get("steps")).hasSize(4);
         assertThat(json.at("/ordered/out_of_order_before").asInt()).isPositive();

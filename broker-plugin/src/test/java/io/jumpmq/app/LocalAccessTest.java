@@ -16,8 +16,11 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Commands against a node that has a path prefix, and no user guest. */
-@SuppressWarnings("AddressSelection") // The file is named after this address.
+/**
+ * Tests the local login. A node writes a secret and a local port to a file, with which commands on the same machine can
+ * run health checks and shutdown steps without credentials. The node here has an HTTP path prefix, and no user guest.
+ */
+@SuppressWarnings("AddressSelection") // The login file is named after this address.
 class LocalAccessTest {
     private static final LocalLoginFiles FILES = LocalLoginFiles.of(System.getenv());
     private static final String OPS = "Basic b3BzOm9wcw==";
@@ -57,7 +60,7 @@ class LocalAccessTest {
     }
 
     @Test
-    void checksAndShutdownHooksNeedNeitherUserNorPrefix() {
+    void healthChecksAndDrainNeedNeitherCredentialsNorThePathPrefix() {
         for (String verb : List.of(
                 "ping",
                 "status",
@@ -111,7 +114,7 @@ class LocalAccessTest {
     }
 
     @Test
-    void aStaleOrMalformedFileLeadsToTheOrdinaryLogin() throws IOException {
+    void aStaleOrMalformedLoginFileFallsBackToThePasswordLogin() throws IOException {
         new LocalLogin(ProcessHandle.current().pid(), Ports.free(), "/mq", "old").write(file);
         assertThat(ctl("ping", uri + "/mq").err()).contains("login refused");
         Files.writeString(file, "x\nx\n\nx\n");

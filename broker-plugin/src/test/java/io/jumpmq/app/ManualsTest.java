@@ -10,7 +10,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The man pages, the completion script and the command reference follow the commands. */
+/**
+ * Checks that the man pages, the completion script and the command reference match the commands from which they are
+ * generated.
+ */
 class ManualsTest {
     @TempDir
     static Path directory;

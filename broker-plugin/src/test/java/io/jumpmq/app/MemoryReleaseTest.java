@@ -15,8 +15,8 @@ class MemoryReleaseTest {
     private static final long GROWN = 100 * MIB;
 
     /**
-     * Simulates periods with these numbers of collections, and returns the periods in which a heap of this size is
-     * shrunk.
+     * Simulates a heap of this size through consecutive periods, each with the given number of garbage collections.
+     * Returns the indexes of the periods in which {@link MemoryRelease} shrinks the heap.
      */
     private static List<Integer> releases(long heapBytes, int... recent) {
         MemoryRelease release = settledAt(SMALL);
@@ -43,7 +43,10 @@ class MemoryReleaseTest {
         return release;
     }
 
-    /** The heap was last shrunk while the backlog was there, and has not grown since. */
+    /**
+     * The heap was last shrunk while messages were still queued, and has not grown since. It must be shrunk again once
+     * they are gone.
+     */
     @Test
     void aDrainedBacklogsMemoryIsReleasedOnceAsSoonAsAllocationStops() {
         MemoryRelease release = settledAt(GROWN);
@@ -91,14 +94,14 @@ class MemoryReleaseTest {
 
         release.settled(new Heap(50, 160 * MIB, 160 * MIB, 200 * MIB, 0));
 
-        // G1 has committed more memory since, but does not use it.
+        // G1 has committed more memory since the compaction, but does not use it, so no further compaction is due.
         for (int look = 0; look < 6 * MemoryRelease.LOOKS_PER_PERIOD; look++) {
             assertFalse(release.isDue(withOld(50, 170)));
         }
     }
 
     @Test
-    void aBacklogThatRemainsCausesNoRelease() {
+    void noMemoryIsReleasedWhileABacklogRemains() {
         MemoryRelease release = settledAt(GROWN);
         for (int burst = 1; burst <= 100; burst++) {
             Heap full = new Heap(32L * burst, GROWN, 0, GROWN, 32 * MIB);
@@ -123,7 +126,7 @@ class MemoryReleaseTest {
     }
 
     @Test
-    void aLowRateOfCollectionsCountsAsAQuietPeriod() {
+    void aLowRateOfGarbageCollectionsCountsAsAQuietPeriod() {
         assertEquals(List.of(5), releases(GROWN, 100, 100, 10, 10, 10, 10));
         assertEquals(List.of(4), releases(GROWN, 3, 1, 1, 1, 1));
     }

@@ -60,7 +60,11 @@ final class NodeProcess {
                 Stream.concat(Stream.of("-Xmx256m"), Stream.of(javaOptions)).toList();
     }
 
-    /** Runs the release with this launcher from the next start on; null means this build. */
+    /**
+     * Selects the version that the node runs from its next start on.
+     *
+     * @param release the launcher of an earlier release, or null for this build
+     */
     NodeProcess use(@Nullable Path release) {
         launcher = release;
         return this;

@@ -108,7 +108,10 @@ class OAuthLoginTest {
         return factory.newConnection();
     }
 
-    /** The client sends update-secret only through a refresh service, so this sends the method on channel 0 itself. */
+    /**
+     * Sends connection.update-secret directly on channel 0, because the Java client sends it only through a credentials
+     * refresh service.
+     */
     private static void updateSecret(Connection connection, String token) throws Exception {
         Field field = AMQConnection.class.getDeclaredField("_channel0");
         field.setAccessible(true);

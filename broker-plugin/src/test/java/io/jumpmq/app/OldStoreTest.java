@@ -217,7 +217,7 @@ class OldStoreTest {
         return plan;
     }
 
-    /** The nodes come back on other ports than the recorded ones, which might be in use. */
+    /** The nodes start on free ports, because the ports that are stored in the fixture might be in use. */
     @ParameterizedTest
     @MethodSource("clusters")
     @Tag("slow")
@@ -238,7 +238,8 @@ class OldStoreTest {
     }
 
     /**
-     * The release was killed while it moved 3,000 messages from n1 to n2. Both have those that n2 had not confirmed.
+     * The fixture's release was killed while it moved a queue with 3,000 messages from n1 to n2. The messages that n2
+     * had not yet confirmed are stored on both nodes.
      */
     @Test
     @Tag("slow")
@@ -312,8 +313,8 @@ class OldStoreTest {
     }
 
     /**
-     * Asserts that the nodes have the fixture's contents. Messages are taken at the second start only, to show that
-     * what the first start converted has lasted.
+     * Asserts that the nodes have the fixture's contents. Callers set {@code takeMessages} only after the second start,
+     * to show that the data that the first start converted survives a restart.
      */
     private static void assertHolds(String fixture, List<JumpMq> nodes, boolean takeMessages) throws Exception {
         JsonNode expected =

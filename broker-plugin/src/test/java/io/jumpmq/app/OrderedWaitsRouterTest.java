@@ -9,11 +9,11 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A router leads no queue, so all that it shows of an ordered ring comes from the nodes. */
+/** A router leads no queue, so it must get everything that its API shows of an ordered ring's waits from the nodes. */
 @Tag("slow")
 class OrderedWaitsRouterTest extends RouterScenario {
     @Test
-    void aRouterEstimatesShowsAndReleasesAWait() throws Exception {
+    void aRingWaitCanBeEstimatedShownAndReleasedThroughARouter() throws Exception {
         Channel channel = channel(router);
         channel.confirmSelect();
         channel.exchangeDeclare(

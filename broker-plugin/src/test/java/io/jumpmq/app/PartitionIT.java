@@ -146,7 +146,10 @@ class PartitionIT {
         Ledger.check(ledgers, nodes.all().get(0), names);
     }
 
-    /** Isolates the leader, because it has the most uncommitted changes to discard. */
+    /**
+     * Isolates the catalog leader, because that node has the most uncommitted changes to discard when the partition
+     * heals.
+     */
     @Test
     void bothSidesOfAPartitionAgreeSoonAfterItAndHaveLostNothing() throws Exception {
         List<Ledger> ledgers = publish();
@@ -160,7 +163,8 @@ class PartitionIT {
         long cut = System.nanoTime();
         NodeProcess.await(
                 "it notices", () -> !alone.get("cluster").path("quorum").asBoolean(true));
-        // Wait until the node knows that it has no quorum: before that, the others could still re-elect it.
+        // The change is tried only once the node knows that it has no quorum. Before that, the others could still
+        // re-elect it.
         long refusedMillis = refuse(alone);
         System.out.printf("Alone for %,d ms; a change is refused after %,d ms%n", millisSince(cut), refusedMillis);
         NodeProcess.await(
@@ -217,9 +221,9 @@ class PartitionIT {
     }
 
     /**
-     * Declares a queue at a leader whose links work in one direction only: its log entry reaches the others, but their
-     * replies do not reach it. It therefore forwards the declaration to its successor, which has it already, and the
-     * client repeats it as well.
+     * Declares a queue through a catalog leader that can send but not receive: its log entry reaches the other nodes,
+     * but their replies are lost. The old leader later forwards the declaration to the new leader, which already has
+     * it, and the client repeats the declaration too. The queue must be created only once.
      */
     private void declareAtDeafLeader() {
         NodeProcess deaf = leader();

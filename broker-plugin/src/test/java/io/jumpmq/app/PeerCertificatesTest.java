@@ -114,12 +114,12 @@ class PeerCertificatesTest {
     }
 
     @Test
-    void boringSslSendsTheCompletedChainToo() throws Exception {
+    void theBoringSslListenerAlsoAddsTheMissingIntermediateCaToItsChain() throws Exception {
         assertThat(admitted(AMQP, "TLSv1.3")).contains("none");
     }
 
     @Test
-    void linksCheckDatesAndDepthInBothDirectionsButNeedNoRoot() throws Exception {
+    void clusterLinksCheckValidityDatesAndChainDepthOnBothSidesButNeedNoRootCa() throws Exception {
         Settings settings = settings("cluster.ssl_options", "cluster.port", "depth = 1");
         SSLContext node =
                 ClusterSettings.of(settings, Map.of(), "127.0.0.1", "n").tlsContext();

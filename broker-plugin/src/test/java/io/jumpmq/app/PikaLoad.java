@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Like {@link ClusterLoad}, but with pika and on its own ring. It runs {@code cluster_ledger.py}, which exits by itself
- * when it waits too long.
+ * Like {@link ClusterLoad}, but with pika clients and a separate ring. It runs {@code cluster_ledger.py}, which exits
+ * by itself when it waits too long.
  */
 final class PikaLoad implements AutoCloseable {
     private final Process process;
@@ -34,7 +34,7 @@ final class PikaLoad implements AutoCloseable {
         ask("progress");
     }
 
-    /** Stops publishing, and checks the ledger. All nodes must be up. */
+    /** Stops publishing, and fails if the clients have found a fault such as a lost message. All nodes must be up. */
     void check() throws IOException {
         System.out.println("pika " + ask("check"));
     }

@@ -29,7 +29,7 @@ class PythonToolsIT {
             JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
 
     @Test
-    void aCeleryWorkerRunsTasksBehindCountdowns() throws Exception {
+    void aCeleryWorkerRunsTasksAlsoWhileEarlierTasksWaitForTheirCountdown() throws Exception {
         assumeTrue(Installed.has("Celery (python3-celery)", python(), "-c", "import celery"));
         String url = "amqp://guest:guest@127.0.0.1:" + broker.port() + "//";
 

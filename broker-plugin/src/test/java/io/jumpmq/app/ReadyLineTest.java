@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class ReadyLineTest {
     @Test
-    void theReadyLinesAddressesIncludeTheConfiguredPaths() {
+    void listenerAddressesInTheStartupMessageIncludeTheConfiguredHttpPaths() {
         InetSocketAddress address = InetSocketAddress.createUnresolved("host", 1);
         assertThat(Stream.of(Listener.Service.values())
                         .map(service -> new Listener(service, address, null).described(new HttpPaths("/mq", "/stats"))))

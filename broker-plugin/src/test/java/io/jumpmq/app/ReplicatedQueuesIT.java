@@ -36,8 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
  * SIGSTOP, a flipped bit and a wiped disk. No confirmed message may be lost, no publish nacked and no consumer
  * cancelled.
  *
- * <p>Each of {@code -Dreplicas.rounds} has every fault once, and {@code -Dreplicas.kills} kills. {@code
- * -Dreplicas.seed} picks the nodes.
+ * <p>{@code -Dreplicas.rounds} sets the number of rounds. A round has as many kills as {@code -Dreplicas.kills} says,
+ * and each other fault once. {@code -Dreplicas.seed} decides which nodes are affected.
  */
 @Tag("slow")
 class ReplicatedQueuesIT {
@@ -154,8 +154,8 @@ class ReplicatedQueuesIT {
     }
 
     /**
-     * Flips a bit in the log of a queue's leader. After a leader transfer and back, that node has to read its backlog
-     * from the damaged file.
+     * Flips a bit in the message log of a queue's leader. Leadership is then transferred away and back, which forces
+     * that node to read the queue's backlog from the damaged file.
      */
     private void flipBit(String queue) throws Exception {
         NodeProcess leader = anyLeader();

@@ -16,13 +16,16 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A router follows a retirement by gossip, and its publishers keep their order. */
+/**
+ * A router learns through gossip that a queue retires from its ring. The messages that are published through the router
+ * must stay in order.
+ */
 @Tag("slow")
 class RetirementRouterTest extends RouterScenario {
     private static final String PATH = "rings/%2F/x/retirements";
 
     @Test
-    void aRoutersMessagesStayInOrder() throws Exception {
+    void messagesPublishedThroughARouterStayInOrderDuringARetirement() throws Exception {
         Channel channel = channel(router);
         channel.confirmSelect();
         channel.exchangeDeclare("x", "x-consistent-hash", true);

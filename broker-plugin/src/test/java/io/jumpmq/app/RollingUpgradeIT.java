@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledIfSystemProperty(named = "upgrade.from", matches = ".+")
 class RollingUpgradeIT {
-    /** A ring without load, whose weights change after each step. */
+    /** The API path of a ring without traffic, whose weights the test changes after each step of the upgrade. */
     private static final String CHANGING = "rings/%2F/changing";
 
     private static final String ELASTIC = "{\"arguments\": {\"x-queue-type\": \"elastic\"}, \"durable\": true}";
@@ -111,8 +111,8 @@ class RollingUpgradeIT {
     }
 
     /**
-     * Waits until all clients make progress and any node may be stopped. Then it changes a ring through one node, and
-     * waits until all route alike.
+     * Waits until all clients make progress and no node is quorum-critical. Then it changes a ring's weights through
+     * one node, and waits until all nodes and the router have the same ring.
      */
     private void awaitService(NodeProcess through, List<ClusterLoad> loads) {
         loads.forEach(ClusterLoad::awaitProgress);

@@ -51,13 +51,14 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
-    void everyApiCountsWhatPassesThroughARouterOnce() throws Exception {
+    void nodesAndRoutersAllCountAMessageFromARoutersClientOnce() throws Exception {
         declareRing("counted", "classic");
         Channel channel = channel(router);
         Channel direct = channel(node);
         for (int i = 0; i < 2_000; i++) {
             channel.basicPublish("counted", "hot", null, new byte[1]);
-            // A new binding makes the router and the node check again how the messages in flight are routed.
+            // A new binding changes the catalog, so the router and the node check the routes of the messages in flight
+            // again. That must not count those messages twice.
             if (i % 200 == 0) {
                 direct.queueBind("counted0", "amq.direct", "counted" + i);
             }
@@ -294,7 +295,7 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
-    void aRouterThatLagsBehindTheNodesRetainedChangesLoadsASnapshot() throws Exception {
+    void aRouterLoadsACatalogSnapshotIfTheNodesNoLongerHaveTheChangesItMissed() throws Exception {
         Channel direct = channel(node);
         direct.exchangeDeclare("replaced", "fanout", true);
         channel(router).exchangeDeclare("replaced", "fanout", true);
@@ -311,8 +312,8 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
-    @Order(Order.DEFAULT + 1) // Last, since the node stays down.
-    void whenTheNodeThatItFollowsStopsARouterClosesOnlyConnectionsWithExclusiveQueues() throws Exception {
+    @Order(Order.DEFAULT + 1) // This test runs last, because the node that it stops stays down.
+    void whenItsUplinkNodeStopsARouterClosesOnlyConnectionsWithExclusiveQueues() throws Exception {
         Channel owner = channel(router);
         String exclusive = owner.queueDeclare().getQueue();
         Channel publisher = channel(router);

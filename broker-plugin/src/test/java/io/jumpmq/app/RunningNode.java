@@ -2,7 +2,7 @@ package io.jumpmq.app;
 
 import io.jumpmq.management.node.Node;
 
-/** Gives tests of other packages the management view of an embedded broker. */
+/** Gives tests in other packages access to the node object of an embedded broker, on which the management API works. */
 public final class RunningNode {
     private RunningNode() {}
 

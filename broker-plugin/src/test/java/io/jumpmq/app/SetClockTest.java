@@ -82,7 +82,7 @@ class SetClockTest {
                 assertThat(isThere(channel)).isTrue();
                 pass(1_000);
                 // An event loop reads the clock once per turn, so a turn that is still running may not have seen the
-                // new time.
+                // new time yet. Hence the polling.
                 await().until(() -> !isThere(channel));
             }
         }

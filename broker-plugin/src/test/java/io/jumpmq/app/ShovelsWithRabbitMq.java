@@ -60,7 +60,7 @@ class ShovelsWithRabbitMq {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void anotherNodeContinuesWhenTheWorkersNodeIsKilled(boolean pulls) throws Exception {
+    void anotherNodeTakesOverAShovelWhenTheNodeThatRunsItIsKilled(boolean pulls) throws Exception {
         NodeProcess.startThree(folder, nodes);
         try (ShovelSite rabbit = new ShovelSite(rabbitUri, Api.asGuest())) {
             String runner;

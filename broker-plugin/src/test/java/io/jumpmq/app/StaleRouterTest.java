@@ -91,7 +91,7 @@ class StaleRouterTest extends RouterScenario {
     }
 
     @Test
-    void aMessageFollowsANewBindingBehindAnotherExchange() throws Exception {
+    void aMessageFollowsANewBindingOfADownstreamExchange() throws Exception {
         Channel direct = declare("inner", "fanout", null);
         direct.exchangeDeclare("outer", "fanout");
         direct.exchangeBind("inner", "outer", "");
@@ -218,8 +218,9 @@ class StaleRouterTest extends RouterScenario {
 
         for (int i = 0; i < 400; i++) {
             if (i == 200) {
-                // The node has refused the earlier messages, which were routed by the stale ring. This message follows
-                // them on the same lane, and must wait neither for them nor for the catalog.
+                // The node has refused the earlier messages, because the router routed them by its outdated ring. This
+                // message, for another queue, follows them on the same lane. It must wait neither for them nor for the
+                // router's catalog to catch up.
                 Channel other = channel.getConnection().createChannel();
                 other.confirmSelect();
                 other.basicPublish("", type + "-other", MessageProperties.PERSISTENT_BASIC, new byte[1]);

@@ -76,7 +76,8 @@ class StrangeNodesIT {
         String reason = "speaks versions 0 to 0 of the link protocol";
         try (Socket older = new Socket(InetAddress.getLoopbackAddress(), first.clusterPort)) {
             older.setSoTimeout(60_000);
-            // Length, OPENING, magic, oldest and newest version, MEMBERS, loop, no TLS.
+            // The fields of the link's opening frame: length, frame type, magic number, oldest and newest protocol
+            // version, kind of link (MEMBERS), event loop number, and no TLS.
             older.getOutputStream()
                     .write(HexFormat.of().parseHex("0000000b 00 4a4d504c 00 00 01 0000 00".replace(" ", "")));
             assertThat(older.getInputStream().readAllBytes())
@@ -132,7 +133,7 @@ class StrangeNodesIT {
         assertThat(third.log()).contains("Stopping this node: this node was removed from its cluster");
     }
 
-    /** The other nodes knew the previous node at this address. */
+    /** The other nodes must not mistake the new node for the forgotten one that had the same address. */
     @Test
     @Tag("long")
     void aNewNodeAtTheAddressOfAForgottenOneJoinsWithoutWarnings() throws Exception {

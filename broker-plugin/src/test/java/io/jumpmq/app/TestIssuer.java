@@ -82,7 +82,9 @@ final class TestIssuer implements AutoCloseable {
         return "https://localhost:" + server.getAddress().getPort() + "/realm";
     }
 
-    /** Configuration lines for a broker that accepts only this issuer's tokens, and then those given. */
+    /**
+     * Configuration lines for a broker that accepts only this issuer's tokens, followed by the lines in {@code more}.
+     */
     String[] settings(String... more) {
         List<String> lines = new ArrayList<>(List.of(
                 "auth_backends.1 = rabbit_auth_backend_oauth2",

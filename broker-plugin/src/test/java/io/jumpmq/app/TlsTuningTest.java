@@ -16,7 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The settings password, versions, ciphers and depth, on the AMQP listener and on an HTTP one. */
+/**
+ * Tests the TLS settings {@code password}, {@code versions}, {@code ciphers} and {@code depth}, on the AMQP listener
+ * and on an HTTP listener.
+ */
 class TlsTuningTest {
     private static final String AMQP = "ssl_options";
     private static final String HTTP = "management.listener.ssl_opts";

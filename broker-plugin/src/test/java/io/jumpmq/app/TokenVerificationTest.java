@@ -165,7 +165,7 @@ class TokenVerificationTest {
     }
 
     @Test
-    void unusableKeysNeitherHideOthersNorKeepAWithdrawnOneValid() throws Exception {
+    void malformedKeysInAKeySetAreSkippedAndAWithdrawnKeyIsStillDropped() throws Exception {
         String unusable = """
             {"keys": [null, 7, {}, {"kty": "RSA", "kty": "RSA"}, {"kty": "EC", "crv": "BP-256", "x": "AA", "y": "AA"},
              {"kty": "RSA", "n": "AQ", "e": "AQAB", "key_ops": ["ssa"]},

@@ -48,7 +48,10 @@ class WaitDrainedTest {
         BROKER.close();
     }
 
-    /** Sets weights, and checks once whether the queues are drained. */
+    /**
+     * Runs {@code ring set --wait-drained} with a timeout of 0, so that it checks only once whether the queues are
+     * drained.
+     */
     static CommandLineRun setAndCheck(JumpMq at, String exchange, String... arguments) {
         Stream<String> fixed = Stream.of(
                 "ring",

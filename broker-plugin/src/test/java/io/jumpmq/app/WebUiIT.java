@@ -86,7 +86,7 @@ class WebUiIT {
     }
 
     private void play(String scenario, JumpMq broker) throws Exception {
-        // The program is copied beside the modules, where Node looks for them.
+        // Copy the program next to node_modules, so that Node.js finds its libraries.
         Path program = MODULES.resolveSibling("web-ui.js");
         Files.writeString(program, Files.readString(PROGRAM));
         String pages = "http://127.0.0.1:" + broker.managementPort() + "/";

@@ -54,7 +54,10 @@ class AmqpFailuresTest {
         return uri(silent.getLocalPort()) + "?connection_timeout=100";
     }
 
-    /** Runs a command for which the default broker is down and the embedded broker never responds. */
+    /**
+     * Runs a command line. The default broker's address refuses connections, and the embedded broker to which {@code
+     * demo} then falls back never responds.
+     */
     private int run(String line) {
         Console console = new Console(
                 InputStream.nullInputStream(),

@@ -292,7 +292,7 @@ class ManagementCommandsTest {
     // The uniformity command.
 
     @Test
-    void theUniformityTestRunsAgainstABroker() {
+    void theUniformityCommandRunsAgainstABroker() {
         String[] experiment = {
             "uniformity", "--exchange", "even", "--queues", "u1=1,u2=1,u3=2,u4=2", "--uri", broker.uri()
         };

@@ -22,7 +22,7 @@ class ProcessArgumentsTest {
     }
 
     @Test
-    void aRawCommandLineWithTooFewArgumentsIsIgnored() {
+    void javasOwnArgumentsAreUsedIfTheRawCommandLineHasTooFew() {
         assertThat(ProcessArguments.utf8("java\0".getBytes(UTF_8), "a", "b")).containsExactly("a", "b");
         assertThat(ProcessArguments.utf8(new byte[0], "a")).containsExactly("a");
     }

@@ -14,13 +14,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every key that the documents name exists, except for those that they list as unsupported. */
+/**
+ * Checks that every configuration key that the documentation names exists, except for those that it lists as
+ * unsupported.
+ */
 class DocumentedKeysTest {
     private static final Path DOCUMENTS = Path.of("..", "docs");
     private static final Path CHART_SCHEMA = Path.of("src/dist/chart/values.schema.json");
     private static final String MISSING = "## Missing features";
 
-    /** A key with a dot, between backticks or before {@code = value}. */
+    /**
+     * Matches a configuration key that contains a dot and stands between backticks, with or without {@code = value}.
+     */
     private static final Pattern KEY = Pattern.compile("`([a-z_]+(?:\\.[a-z0-9_*]+)+)(?: = [^`]*)?`");
 
     /** Names that only look like keys: files, hosts, AMQP methods and exchanges, and API fields. */

@@ -23,7 +23,10 @@ class ErlangSettingsTest {
         return new Settings.Builder(Map.of(VARIABLE, text)).environment().buildLeniently();
     }
 
-    /** Reads the files as in the container image, which may have only conf.d. */
+    /**
+     * Writes and reads configuration files in the container image's layout: a conf.d directory and advanced.config,
+     * without a main configuration file.
+     */
     private Settings files(String conf, String advanced, Map<String, String> environment) throws IOException {
         Path more = Files.createDirectories(folder.resolve("conf.d"));
         Files.writeString(more.resolve("10.conf"), conf);
@@ -151,7 +154,7 @@ class ErlangSettingsTest {
     }
 
     @Test
-    void theVariablesOfTheEnvironmentScriptAreReported() throws IOException {
+    void variablesSetInRabbitMqEnvConfGetAWarning() throws IOException {
         Files.writeString(folder.resolve("rabbitmq-env.conf"), "# NODENAME=a\nSERVER_START_ARGS='-rabbit heartbeat 7'");
         assertThat(files("", "", Map.of()).warnings())
                 .singleElement()

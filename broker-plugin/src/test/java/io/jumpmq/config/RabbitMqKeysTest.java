@@ -42,7 +42,7 @@ class RabbitMqKeysTest {
     }
 
     @Test
-    void eachTableRowMatchesAnUnsupportedSchemaKey() throws IOException {
+    void eachKeyListedAsUnsupportedIsARabbitMqKeyThatJumpMqLacks() throws IOException {
         List<String> keys = lines("rabbitmq-schema-keys.txt").stream()
                 .map(RabbitMqKeysTest::inAFile)
                 .toList();

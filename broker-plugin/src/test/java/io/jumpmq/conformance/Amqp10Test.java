@@ -260,7 +260,7 @@ class Amqp10Test {
     }
 
     @Test
-    void theHighestPriorityIsServedFirst() throws Exception {
+    void theConsumerWithTheHighestPriorityIsServedFirst() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         Receiver low = receiver(queue, 10);
         Receiver high = connection.openReceiver(

@@ -79,7 +79,7 @@ class BlockingClientTest {
                     send(client, out -> publish(out, "q", new byte[1_000]));
                 }
             }
-            if (Epoll.isAvailable()) { // Other transports notice the close only when they read again.
+            if (Epoll.isAvailable()) { // Only the epoll transport notices a closed socket while reading is paused.
                 Awaitility.await().until(() -> channel.consumerCount("q") == 0);
             }
             assertThat(channel.messageCount("q")).isZero();

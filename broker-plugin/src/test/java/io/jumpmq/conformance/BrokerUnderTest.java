@@ -60,8 +60,8 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
     private @Nullable Channel channel;
 
     /**
-     * Connections to the other nodes of a cluster. A test's queues are declared on each in turn, so that those nodes
-     * lead them.
+     * Connections to the other nodes of a cluster. A test's queues are declared through these connections in turn, so
+     * that their leaders are not on the node of the test's own connection.
      */
     private final List<Connection> elsewhere = new ArrayList<>();
 
@@ -93,7 +93,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         factory.setExceptionHandler(new DefaultExceptionHandler() {
             @Override
             public void handleUnexpectedConnectionDriverException(Connection connection, Throwable exception) {
-                // Many of these tests make the broker close a connection, so that is not logged.
+                // Ignore the exception instead of logging it: many of these tests make the broker close a connection.
             }
         });
         return factory;
@@ -272,7 +272,9 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return next(channel(), queue, true);
     }
 
-    /** Waits for the queue's next message, and returns it. */
+    /**
+     * Waits for the queue's next message, and returns it. If {@code acknowledged} is true, it is fetched with no-ack.
+     */
     static GetResponse next(Channel channel, String queue, boolean acknowledged) {
         return await().until(() -> channel.basicGet(queue, acknowledged), Objects::nonNull);
     }

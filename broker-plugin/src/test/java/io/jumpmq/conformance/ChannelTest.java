@@ -47,8 +47,8 @@ class ChannelTest {
     }
 
     /**
-     * When a client receives close-ok for a channel or a connection, its deliveries are already back in their places,
-     * ahead of later messages.
+     * When a client receives close-ok for a channel or a connection, its unacknowledged deliveries are already requeued
+     * at their original positions, ahead of later messages.
      */
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})

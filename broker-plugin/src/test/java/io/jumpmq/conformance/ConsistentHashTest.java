@@ -154,7 +154,10 @@ class ConsistentHashTest {
         }
     }
 
-    /** This runs against RabbitMQ too, since matching RabbitMQ is the purpose of this algorithm. */
+    /**
+     * This test also runs against RabbitMQ, since the hash algorithm {@code rabbitmq} exists to match RabbitMQ's
+     * routing.
+     */
     @Test
     void theRabbitmqAlgorithmPlacesEveryKeyAsRabbitmqDoes() throws Exception {
         String exchange = exchange(Map.of("hash-algorithm", "rabbitmq"));
@@ -235,7 +238,7 @@ class ConsistentHashTest {
 
     @Test
     @JumpMqOnly("there the first binding wins, and any unbind removes it")
-    void theLastBindingWinsAndAStaleUnbindIsHarmless() throws Exception {
+    void aQueuesLatestBindingSetsItsWeightAndUnbindingAnOlderOneChangesNothing() throws Exception {
         String exchange = exchange(null);
         String one = bound(exchange, "1");
         String other = bound(exchange, "1");

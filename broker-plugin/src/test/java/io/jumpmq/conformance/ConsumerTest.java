@@ -196,10 +196,11 @@ class ConsumerTest {
     }
 
     /**
-     * This repeats many times on two connections: once a client has its cancel-ok, the queue must already be deleted.
+     * Once a client has its cancel-ok, another connection must already find the queue deleted. The test repeats this
+     * many times to catch a race.
      */
     @Test
-    void anAutoDeleteQueueIsDeletedBeforeItsLastConsumerGetsTheAnswer() throws Exception {
+    void anAutoDeleteQueueIsDeletedBeforeItsLastConsumerGetsCancelOk() throws Exception {
         Channel consumes = broker.connect().createChannel();
         for (int i = 0; i < 30; i++) {
             String queue =

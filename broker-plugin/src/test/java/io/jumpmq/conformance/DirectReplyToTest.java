@@ -28,7 +28,7 @@ class DirectReplyToTest {
         return new BasicProperties.Builder().replyTo(REPLY_TO).build();
     }
 
-    /** Publishes a request and returns the address that the server sees. */
+    /** Publishes a request, and returns the reply-to address that the request's consumer sees. */
     private String request(Channel client, @Nullable String queueName) throws Exception {
         String queue = queueName == null ? client.queueDeclare().getQueue() : queueName;
         client.basicPublish("", queue, wantingReplies(), "request".getBytes(UTF_8));

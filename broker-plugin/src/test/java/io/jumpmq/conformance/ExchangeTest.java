@@ -77,21 +77,21 @@ class ExchangeTest {
     }
 
     @Test
-    void anotherTypeIsNotEquivalent() throws Exception {
+    void redeclaringWithAnotherTypeIsRefused() throws Exception {
         String exchange = broker.exchange("direct");
         assertThat(broker.reply(c -> c.exchangeDeclare(exchange, "fanout", false, false, null)))
                 .isEqualTo(inequivalent(exchange, "'type' for EXCHANGE: received 'fanout' but current is 'direct'"));
     }
 
     @Test
-    void anotherDurabilityIsNotEquivalent() throws Exception {
+    void redeclaringWithAnotherDurabilityIsRefused() throws Exception {
         String exchange = broker.exchange("direct");
         assertThat(broker.reply(c -> c.exchangeDeclare(exchange, "direct", true, false, null)))
                 .isEqualTo(inequivalent(exchange, "'durable' for EXCHANGE: received 'true' but current is 'false'"));
     }
 
     @Test
-    void anotherAutoDeleteIsNotEquivalent() throws Exception {
+    void redeclaringWithAnotherAutoDeleteFlagIsRefused() throws Exception {
         String exchange = broker.exchange("direct");
         assertThat(broker.reply(c -> c.exchangeDeclare(exchange, "direct", false, true, null)))
                 .isEqualTo(
@@ -99,14 +99,14 @@ class ExchangeTest {
     }
 
     @Test
-    void anotherInternalFlagIsNotEquivalent() throws Exception {
+    void redeclaringWithAnotherInternalFlagIsRefused() throws Exception {
         String exchange = broker.exchange("direct");
         assertThat(broker.reply(c -> c.exchangeDeclare(exchange, "direct", false, false, true, null)))
                 .isEqualTo(inequivalent(exchange, "'internal' for EXCHANGE: received 'true' but current is 'false'"));
     }
 
     @Test
-    void anotherAlternateExchangeIsNotEquivalent() throws Exception {
+    void redeclaringWithAnotherAlternateExchangeIsRefused() throws Exception {
         String exchange = broker.exchange("direct", Map.of("alternate-exchange", "amq.fanout"));
         assertThat(broker.reply(c -> c.exchangeDeclare(
                         exchange, "direct", false, false, Map.of("alternate-exchange", "amq.direct"))))
@@ -121,7 +121,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anAddedAlternateExchangeIsNotEquivalent() throws Exception {
+    void redeclaringWithAnAddedAlternateExchangeIsRefused() throws Exception {
         String exchange = broker.exchange("direct");
         assertThat(broker.reply(c -> c.exchangeDeclare(
                         exchange, "direct", false, false, Map.of("alternate-exchange", "amq.fanout"))))

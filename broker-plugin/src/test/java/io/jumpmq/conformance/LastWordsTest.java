@@ -69,7 +69,8 @@ class LastWordsTest {
             try (RawAmqp raw = RawAmqp.open()) {
                 send(raw, followedByBulk(connectionClose()));
                 raw.expect(RawAmqp.CONNECTION_CLOSE_OK);
-                raw.send(connectionClose()); // The socket stays open until the client hangs up.
+                // A second close is answered too: the socket stays open until the client closes it.
+                raw.send(connectionClose());
                 raw.expect(RawAmqp.CONNECTION_CLOSE_OK);
             }
         }
@@ -116,7 +117,7 @@ class LastWordsTest {
         }
     }
 
-    /** The client keeps sending until it has read the close. */
+    /** The client keeps sending until the broker's connection.close arrives. */
     @Test
     void theClientReadsTheReasonOfAShutdown() throws Exception {
         JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start();

@@ -117,7 +117,7 @@ class MessageTest {
         assertThat(after.get("")).hasToString("a name may be empty");
     }
 
-    /** Names, types and values of headers that many clients cannot send, and some read as other types. */
+    /** Encoded headers with field types that many clients cannot send, and that some clients decode as other types. */
     private static List<Octets> rareHeaders() {
         return List.of(
                 new Octets().shortText("octet").u8('B').u8(200),

@@ -77,7 +77,7 @@ class PermissionTest {
         return name;
     }
 
-    /** RabbitMQ names the missing permission. */
+    /** The start of the expected error. Only RabbitMQ's text names the missing permission. */
     private static String refusedAccessTo(String permission) {
         return "channel 403 ACCESS_REFUSED - " + expected("", permission + " ") + "access to ";
     }

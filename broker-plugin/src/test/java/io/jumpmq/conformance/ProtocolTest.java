@@ -85,7 +85,7 @@ class ProtocolTest {
     }
 
     @Test
-    void startOffersVersionMechanismsAndLocale() throws Exception {
+    void connectionStartOffersVersionMechanismsAndLocale() throws Exception {
         try (RawAmqp raw = RawAmqp.connect()) {
             raw.sendHeader(0, 0, 9, 1);
             Frame start = raw.expect(CONNECTION_START);
@@ -189,7 +189,7 @@ class ProtocolTest {
     }
 
     @Test
-    void tuneProposesTheLimits() throws Exception {
+    void connectionTuneProposesTheLimits() throws Exception {
         try (RawAmqp raw = RawAmqp.connect()) {
             raw.sendHeader(0, 0, 9, 1);
             raw.expect(CONNECTION_START);
@@ -528,7 +528,7 @@ class ProtocolTest {
     }
 
     @Test
-    void heartbeatsComeAtHalfTheAgreedTime() throws Exception {
+    void theBrokerSendsHeartbeatsOnAnIdleConnection() throws Exception {
         try (RawAmqp raw = RawAmqp.open(2047, 131_072, 1)) {
             Frame frame = raw.read();
             assertThat(frame).isNotNull();
@@ -578,7 +578,7 @@ class ProtocolTest {
     }
 
     @Test
-    void aNonzeroTicketIsIgnored() throws Exception {
+    void theReservedTicketFieldOfAMethodIsIgnored() throws Exception {
         try (RawAmqp raw = RawAmqp.openChannel()) {
             raw.send(1, QUEUE_DECLARE, a -> a.u16(17).shortText("").u8(4).emptyTable());
             raw.expect(QUEUE_DECLARE_OK);

@@ -72,7 +72,7 @@ class QosTest {
     }
 
     @Test
-    void theConsumersAndTheChannelsLimitsBothApply() throws Exception {
+    void perConsumerAndPerChannelLimitsBothApply() throws Exception {
         String queue = queueOf(10);
         Channel channel = broker.anotherChannel();
         channel.basicQos(2, false);
@@ -169,7 +169,7 @@ class QosTest {
     }
 
     @Test
-    void fetchedMessagesCountWhenTheChannelsLimitIsSet() throws Exception {
+    void unacknowledgedGetsCountTowardsANewChannelLimit() throws Exception {
         String queue = queueOf(6);
         Channel channel = broker.anotherChannel();
         for (int i = 0; i < 3; i++) {

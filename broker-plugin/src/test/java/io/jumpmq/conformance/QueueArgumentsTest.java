@@ -110,7 +110,7 @@ class QueueArgumentsTest {
                 "x-initial-cluster-size",
                 "x-stream-max-segment-size-bytes"
             })
-    void argumentsOfOtherTypesOfQueuesAreRefused(String name) throws Exception {
+    void argumentsOfOtherQueueTypesAreRefusedForAClassicQueue(String name) throws Exception {
         String queue = unique("q");
         assertThat(broker.reply(c -> c.queueDeclare(queue, false, true, false, Map.of(name, 5))))
                 .isEqualTo("channel 406 PRECONDITION_FAILED - invalid arg '" + name + "' for queue '" + queue

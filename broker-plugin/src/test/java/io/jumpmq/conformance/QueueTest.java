@@ -175,14 +175,14 @@ class QueueTest {
     }
 
     @Test
-    void anotherDurabilityIsNotEquivalent() throws Exception {
+    void redeclaringWithAnotherDurabilityIsRefused() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         assertThat(redeclare(queue, true, false, false, null))
                 .isEqualTo(inequivalent(queue, "durable", "'true' but current is 'false'"));
     }
 
     @Test
-    void anotherAutoDeleteIsNotEquivalent() throws Exception {
+    void redeclaringWithAnotherAutoDeleteFlagIsRefused() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         assertThat(redeclare(queue, false, false, true, null))
                 .isEqualTo(inequivalent(queue, "auto_delete", "'true' but current is 'false'"));
@@ -197,7 +197,7 @@ class QueueTest {
     }
 
     @Test
-    void anotherArgumentIsNotEquivalent() throws Exception {
+    void redeclaringWithAnotherArgumentValueIsRefused() throws Exception {
         Map<String, Object> arguments = Map.of(
                 "x-max-length",
                 5,
@@ -223,7 +223,7 @@ class QueueTest {
     }
 
     @Test
-    void aMissingArgumentIsNotEquivalent() throws Exception {
+    void redeclaringWithoutAnArgumentIsRefused() throws Exception {
         String queue = broker.sharedQueue(Map.of("x-message-ttl", 5_000, "x-dead-letter-exchange", "dlx"));
         assertThat(redeclare(queue, false, false, false, Map.of("x-dead-letter-exchange", "dlx")))
                 .isEqualTo(inequivalent(
@@ -234,7 +234,7 @@ class QueueTest {
     }
 
     @Test
-    void anAddedArgumentIsNotEquivalent() throws Exception {
+    void redeclaringWithAnAddedArgumentIsRefused() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         assertThat(redeclare(queue, false, false, false, Map.of("x-max-length", 7L)))
                 .isEqualTo(inequivalent(queue, "x-max-length", "the value '7' of type 'long' but current is none"));

@@ -244,7 +244,10 @@ final class RawAmqp implements AutoCloseable {
         return frame;
     }
 
-    /** Reads and describes the broker's connection.close. The broker must close the socket after the answer. */
+    /**
+     * Reads the broker's connection.close, answers with close-ok, and checks that the broker then closes the socket.
+     * Returns a description of the close.
+     */
     String connectionClose() throws IOException {
         String close = expect(CONNECTION_CLOSE).close();
         send(0, CONNECTION_CLOSE_OK);

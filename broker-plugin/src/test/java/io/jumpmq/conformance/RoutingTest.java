@@ -235,7 +235,7 @@ class RoutingTest {
     }
 
     @Test
-    void headersThatBeginWithXAreComparedWhenAsked() throws Exception {
+    void headersThatBeginWithXAreComparedWithAllWithXAndAnyWithX() throws Exception {
         assertThat(matches(Map.of("x-match", "all-with-x", "x-a", 1), Map.of("x-a", 1)))
                 .isTrue();
         assertThat(matches(Map.of("x-match", "all-with-x", "x-a", 1), Map.of("x-a", 2)))

@@ -50,7 +50,7 @@ class UniformityTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
 
-    /** Puts a key where the exchange looks for it. */
+    /** Stores a key in the header or property that the exchange hashes. */
     private interface Carrier {
         void put(AMQP.BasicProperties.Builder properties, String key);
     }

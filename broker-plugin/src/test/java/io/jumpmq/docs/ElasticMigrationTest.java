@@ -108,8 +108,9 @@ class ElasticMigrationTest {
     }
 
     /**
-     * Processes deliveries from the old queues until the command in {@code change} returns. Stopping then makes the
-     * test fail if the command has not waited for those deliveries.
+     * Processes up to this many deliveries from the old queues, but none once the command in {@code change} has
+     * returned. If the command returns without waiting for the old queues, their deliveries stay unprocessed and the
+     * test fails.
      */
     private void workOnOldQueues(int messages, Future<?> change) {
         for (int done = 0; done < messages && !oldWork.isEmpty() && !change.isDone(); done++) {

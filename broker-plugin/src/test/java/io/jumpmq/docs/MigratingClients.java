@@ -20,7 +20,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** A publisher and consumers that can each change brokers, with a ledger of the messages that they processed. */
+/**
+ * A publisher and consumers that can each switch from one broker to another during a migration. They record every
+ * message that they process.
+ */
 final class MigratingClients implements AutoCloseable {
     static final String VHOST = "shop";
     static final String USER = "shop-app";
@@ -97,7 +100,10 @@ final class MigratingClients implements AutoCloseable {
         }
     }
 
-    /** Publishes to every key in each round. A timer does so too, as long as the publisher runs. */
+    /**
+     * Publishes one message per key in each of these rounds, and waits for the confirms. A timer also calls this method
+     * as long as the publisher runs.
+     */
     void publish(int rounds) {
         AMQP.BasicProperties properties =
                 new AMQP.BasicProperties.Builder().deliveryMode(2).userId(USER).build();
@@ -178,7 +184,7 @@ final class MigratingClients implements AutoCloseable {
 
     /**
      * Checks that each key's messages were all processed, in order and from one queue, and that they took these paths
-     * one after another.
+     * (see {@link Entry}) one after another.
      */
     synchronized void assertLedger(String... paths) {
         List<Integer> inOrder = IntStream.range(0, confirmedRounds).boxed().toList();

@@ -155,7 +155,7 @@ class ApiFuzzTest {
         api.put("exchanges/%2f/ring", "{\"type\":\"x-consistent-hash\",\"durable\":true}")
                 .expect(201);
         api.post("bindings/%2f/e/ring/q/q", "{\"routing_key\":\"1\"}").expect(201);
-        // A limit and a policy that a refused request could remove by mistake.
+        // Create a limit and a policy, so that the test notices if a refused request removes one by mistake.
         api.put("vhost-limits/%2f/max-queues", "{\"value\":1000}").expect(204);
         api.put("policies/%2f/p", "{\"pattern\":\"^q\",\"definition\":{\"max-length\":1000}}")
                 .expect(201);

@@ -248,7 +248,7 @@ class ClusterOperationsTest {
     }
 
     @Test
-    @Order(Integer.MAX_VALUE) // Last, since the node stays down.
+    @Order(Integer.MAX_VALUE) // This test runs last, because the node that it stops stays down.
     void whenANodeStopsItsQueuesAreDownAndTheOtherNodesAreQuorumCritical() throws Exception {
         assertThat(get(0, "nodes/n1").path("cluster_links"))
                 .hasSize(2)

@@ -46,7 +46,7 @@ class CorsTest {
     }
 
     @Test
-    void aNamedOriginMayReadAndChange() throws Exception {
+    void aListedOriginMayReadAndWrite() throws Exception {
         try (JumpMq broker = broker(DASHBOARD)) {
             Answer read = ask(broker, "GET /api/whoami", GUEST + from(DASHBOARD));
             assertThat(read.status()).isEqualTo(200);
@@ -117,7 +117,7 @@ class CorsTest {
     }
 
     @Test
-    void anyOriginMayReadWithoutTheBrowsersPassword() throws Exception {
+    void aWildcardOriginAllowsOnlyReadsAndNoBrowserCredentials() throws Exception {
         try (JumpMq broker = broker("*")) {
             for (String origin : new String[] {"https://evil.example", "null", "*"}) {
                 Answer read = ask(broker, "GET /api/whoami", GUEST + from(origin));

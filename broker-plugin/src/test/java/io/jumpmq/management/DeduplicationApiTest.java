@@ -104,8 +104,8 @@ class DeduplicationApiTest {
     void aRestartAppliesOnlyTheCurrentPolicyAndNotReplacedOnesInTheJournal() throws Exception {
         setPolicy("{\"max-length\": 1, \"message-ttl\": 0}");
         channel.queueDeclare("q", true, false, false, null);
-        // These declarations lengthen the replay between the two policies, so that a queue that started too early would
-        // apply the first one.
+        // These declarations separate the two policies in the catalog's journal. If the queue started before the
+        // restart had replayed the whole journal, it would apply the first policy and drop its messages.
         for (int i = 0; i < 300; i++) {
             channel.queueDeclareNoWait("other" + i, true, false, false, null);
         }
@@ -209,7 +209,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void aHeaderNameMustBeShortText() {
+    void theDeduplicationHeadersNameMustBeAStringOf1To255Bytes() {
         for (Object name : List.of("", "x".repeat(256), true, new byte[] {1}, List.of("a"))) {
             Map<String, Object> arguments = Map.of("x-deduplication-header", name);
             assertThatThrownBy(() -> connection.createChannel().queueDeclare("q", true, false, false, arguments))

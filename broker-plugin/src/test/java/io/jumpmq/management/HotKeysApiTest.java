@@ -29,7 +29,10 @@ class HotKeysApiTest {
         return Api.json(run("members QUEUE --format json").out());
     }
 
-    /** One key has four fifths of the messages. */
+    /**
+     * Creates an elastic queue with this {@code x-balance} mode and two members, and publishes 5,000 messages, of which
+     * 4,000 have the key "acme".
+     */
     private ElasticScene scene(String balance) throws Exception {
         ElasticScene scene = new ElasticScene(Api.embedded(), queue, Map.of("x-balance", balance));
         scene.join("a", 1);
@@ -65,7 +68,7 @@ class HotKeysApiTest {
     }
 
     @Test
-    void theNamesOfKeysNeedReadPermission() throws Exception {
+    void seeingTheNamesOfHotKeysNeedsReadPermission() throws Exception {
         scene("load").close();
         String name = Api.unique("monitor");
         api.put("users/" + name, "{\"password\":\"secret\",\"tags\":\"monitoring\"}");

@@ -59,7 +59,7 @@ class KedaScalerTest {
     }
 
     @Test
-    void aQueueHasItsCountsAndRates() {
+    void theApiReturnsTheQueuesCountsAndRates() {
         await().untilAsserted(() -> assertHasWhatTheScalerReads(
                 api.get("queues/%2F/" + queue).expect(200).json()));
     }

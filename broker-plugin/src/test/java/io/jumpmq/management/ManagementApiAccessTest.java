@@ -80,7 +80,7 @@ class ManagementApiAccessTest extends ManagementApiScenario {
                 .expect(201);
         api.put("vhosts/" + vhost, "").expect(204);
         JsonNode document = api.get("vhosts/" + vhost).expect(200).json();
-        // RabbitMQ clears the description and the tags with the second request.
+        // In RabbitMQ the second PUT, which has no body, clears the description and the tags. JumpMQ keeps them.
         assertThat(document.path("description").asText()).isEqualTo(expected("for a test", ""));
         assertThat(document.path("tags").path(0).asText()).isEqualTo(expected("a", ""));
         api.put("queues/" + vhost + "/q", "{}").expect(201);

@@ -115,7 +115,7 @@ class ManagementApiClusterTest extends ManagementApiScenario {
     }
 
     @Test
-    void minorRoutesRespond() {
+    void miscellaneousGetRoutesReturn200AndUnknownOnesAreRefused() {
         for (String path : List.of(
                 "cluster-name",
                 "extensions",

@@ -198,7 +198,8 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
             expect(queue, 2, 17, 1_700_000_000L, 3, 0);
             channel.basicGet(queue, true);
             channel.basicGet(queue, false);
-            // RabbitMQ's head is the oldest message, delivered or not; JumpMQ's is the next one to deliver.
+            // RabbitMQ reports the timestamp of the oldest message, delivered or not. JumpMQ reports that of the next
+            // message to deliver.
             expect(queue, 1, 7, Api.isRabbitMq() ? Long.valueOf(1_700_000_000) : null, 1, 1);
         }
     }
@@ -211,7 +212,7 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
                 JsonNode document = answer.has("items") ? answer.path("items").path(0) : answer;
                 assertThat(document.path("messages_persistent").asInt()).isEqualTo(persistent);
                 assertThat(document.path("message_bytes_persistent").asInt()).isEqualTo(bytes);
-                // RabbitMQ keeps only the head of this queue in memory.
+                // RabbitMQ keeps only the first message of this queue in memory, whereas JumpMQ keeps all.
                 assertThat(document.path("messages_ready_ram").asInt()).isEqualTo(expected(ready, 1));
                 assertThat(document.path("messages_unacknowledged_ram").asInt()).isEqualTo(unacknowledged);
                 JsonNode head = document.path("head_message_timestamp");

@@ -215,7 +215,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
         api.get("queues?page=x").expect(400);
     }
 
-    /** This order keeps the queues of a virtual host together across pages. */
+    /** Sorting by virtual host first keeps the queues of one virtual host together across pages. */
     @Test
     void listsAreByVirtualHostAndThenByNameUnlessSortedByName() {
         String prefix = Api.unique("z");

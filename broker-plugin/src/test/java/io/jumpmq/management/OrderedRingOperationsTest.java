@@ -165,7 +165,8 @@ class OrderedRingOperationsTest {
         api.post("queues/%2F/old/move", "{\"exchange\": \"x\", \"count\": 1}").expect(200);
         ring("set x old=0 third=1 --yes");
         ring("set x third=0 new=1 --yes");
-        channel.queueDelete("third"); // Neither this deletion nor the move before the wait counts as lost order.
+        // Neither this deletion nor the first move, which came before the ring wait, may be reported as lost key order.
+        channel.queueDelete("third");
 
         api.post("queues/%2F/old/move", "{\"exchange\": \"x\", \"count\": 3}").expect(200);
 
@@ -212,7 +213,7 @@ class OrderedRingOperationsTest {
     }
 
     @Test
-    void aTimeoutIsShownInTheRingAndItsHistory() {
+    void aRingWaitTimeoutIsShownInTheRingAndItsHistory() {
         assertThat(ring("show x").out()).contains("Changes keep each key in order");
         setTimeout(1);
 

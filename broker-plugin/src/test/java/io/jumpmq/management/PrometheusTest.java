@@ -64,7 +64,10 @@ class PrometheusTest {
             "delivered_get_manual_ack",
             "get_empty");
 
-    /** With {@code -Dprometheus.uri}, the list itself is checked against RabbitMQ. */
+    /**
+     * Compares the metric families with the list in {@code families.txt}. With {@code -Dprometheus.uri}, it compares a
+     * real RabbitMQ's metrics with that list instead.
+     */
     @Test
     void familiesAreThoseOfRabbitMq() throws Exception {
         FieldsTest.Section expected =
@@ -113,7 +116,7 @@ class PrometheusTest {
     }
 
     @Test
-    void familiesHaveTheTypesThatRabbitMqGivesThem() throws Exception {
+    void metricFamiliesHaveTheSameTypesAsInRabbitMq() throws Exception {
         Map<String, String> types = scrape("/metrics").types();
         assertThat(types)
                 .containsEntry("rabbitmq_connections", "gauge")

@@ -168,7 +168,10 @@ class RabbitMqExportsTest {
                 .hasMessageContaining("read access to topic 'strongx'");
     }
 
-    /** The channel may close before the next request is sent, or in response to it. */
+    /**
+     * Asserts that the channel is closed because its last publish lacked topic permission. The close may arrive before
+     * the next request is sent or in response to it, so the error may or may not be wrapped.
+     */
     private static void assertThatTopicIsRefused(Channel channel, String why) {
         assertThatThrownBy(() -> channel.queueDeclarePassive("shop.a"))
                 .satisfies(thrown -> assertThat(thrown.getCause() == null ? thrown : thrown.getCause())

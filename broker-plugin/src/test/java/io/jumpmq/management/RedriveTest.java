@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A redrive returns dead letters to their origin, the queue in which they died, in order. Those that cannot return stay
- * where they are.
+ * A redrive returns dead letters, in order, to the queue in which they died, which the test names call their
+ * <i>origin</i>. Dead letters that cannot return stay in the dead-letter queue.
  */
 class RedriveTest extends KeyScenario {
     private static final String REDRIVE = "queues/%2F/dead/redrive";
@@ -99,7 +99,7 @@ class RedriveTest extends KeyScenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void ifTwoRingsShareQueuesTheOneThatRoutedToTheOriginDecides(boolean failsInFirst) throws Exception {
+    void ifTwoRingsShareQueuesADeadLetterFollowsTheRingThatRoutedItToItsOrigin(boolean failsInFirst) throws Exception {
         String entry = "shared-" + failsInFirst;
         channel.exchangeDeclare(entry, "fanout");
         ring(entry + "1", "a", "b");
@@ -123,7 +123,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void aKeyIsFollowedThroughATopicAndNestedRingsAfterItsOriginIsDeleted() throws Exception {
+    void aDeadLetterWhoseOriginIsDeletedIsRoutedAgainThroughATopicExchangeAndNestedRings() throws Exception {
         ring("outer");
         ring("inner1", "first");
         ring("inner2", "third");
@@ -182,7 +182,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void aRingThatContainsTheOriginReroutesADeadLetterAfterMoreChangesThanItsHistoryHolds() throws Exception {
+    void aDeadLetterGoesToItsKeysNewQueueEvenAfterMoreRingChangesThanTheHistoryHolds() throws Exception {
         channel.exchangeDeclare("entry", "fanout");
         ring("busy", "a");
         channel.exchangeBind("busy", "entry", "");

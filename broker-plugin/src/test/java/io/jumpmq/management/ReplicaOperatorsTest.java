@@ -182,7 +182,7 @@ class ReplicaOperatorsTest {
         }
 
         @Test
-        void aQueueThatAsksForMoreReplicasThanThereAreNodesSaysSo() throws Exception {
+        void aQueueThatAsksForMoreReplicasThanThereAreNodesIsReportedAsUnderReplicated() throws Exception {
             declare(1, "big", 5);
             assertThat(queue("big").at("/replication/under_replicated").asBoolean())
                     .isTrue();
@@ -257,7 +257,8 @@ class ReplicaOperatorsTest {
             } finally {
                 succeed("ctl revive");
             }
-            // The two queues must return to their preferred leader, n1, and the rebalance must allow for that.
+            // After the revive, the two queues that n1 led before the drain return to it. The rebalance must take that
+            // into account, and not move other queues to n1.
             await().untilAsserted(
                             () -> assertThat(succeed("queues -s rebalance all")).isEqualTo("n1\t2\nn2\t2\nn3\t2\n"));
             assertThat(first)
@@ -392,7 +393,7 @@ class ReplicaOperatorsTest {
 
         @Test
         @Order(1)
-        void documentsRingAndMetricsDistinguishDownFromUnderReplicated() throws Exception {
+        void queueStatusRingStatusAndMetricsDistinguishDownFromUnderReplicated() throws Exception {
             await().untilAsserted(() -> {
                 assertThat(succeed("ctl -s list_queues name state online under_replicated"))
                         .isEqualTo("one\tdown\t[]\ttrue\nthree\trunning\t[n1, n2]\ttrue\ntwo\tdown\t[n1]\ttrue\n");

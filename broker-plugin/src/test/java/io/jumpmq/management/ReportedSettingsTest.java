@@ -40,8 +40,9 @@ class ReportedSettingsTest {
     }
 
     /**
-     * When the broker reports RabbitMQ version 3, it omits the field instead of showing "unlimited". NServiceBus tries
-     * to override any delivery limit that it sees, even "unlimited", and fails if the broker has version 3.
+     * If the broker is set to report RabbitMQ version 3, a queue without a delivery limit has no {@code delivery_limit}
+     * field instead of the value "unlimited". NServiceBus tries to override any delivery limit that it sees, even
+     * "unlimited", and fails to do so if the broker reports version 3.
      */
     @ParameterizedTest
     @CsvSource({"3.10.8, -1, ''", "3.10.8, 20, 20", "4.2.0, -1, unlimited"})

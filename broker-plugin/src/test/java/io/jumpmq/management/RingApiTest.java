@@ -155,7 +155,7 @@ class RingApiTest {
     }
 
     @Test
-    void aChangeForAnotherEpochIsRefused() {
+    void aChangeWithAnOutdatedIfEpochIsRefused() {
         long epoch = set("{\"weights\":{\"q1\":1,\"q2\":1}}")
                 .path("after")
                 .path("epoch")
@@ -241,7 +241,10 @@ class RingApiTest {
         api.get("rings/%2f/orders/locate?hex=zz").expect(400);
     }
 
-    /** Keys go where {@code locate} says, message counts are exact, and the sample of keys is even. */
+    /**
+     * Checks that keys go where {@code locate} says, that the ring's message counts are exact, and that the keys which
+     * it samples are evenly spread.
+     */
     @Test
     void theObservedSharesMatchTheRoutedMessages() throws Exception {
         set("{\"weights\":{\"q1\":1,\"q2\":1,\"q3\":2,\"q4\":2}}");

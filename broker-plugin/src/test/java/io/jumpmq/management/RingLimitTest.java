@@ -39,8 +39,8 @@ class RingLimitTest {
     }
 
     /**
-     * Definitions with the queues q0 to q1676 at the maximum weight, "rest" with the remaining buckets, and "more"
-     * unbound.
+     * Definitions of a ring with the maximum number of buckets. The queues q0 to q1676 have the maximum weight, the
+     * queue "rest" has the remaining buckets, and the queue "more" is not bound.
      */
     private static String largest() {
         String queues = IntStream.range(0, FULL)

@@ -33,7 +33,10 @@ class RingOutageTest {
     private static final List<JumpMq> NODES = new ArrayList<>();
     private static final List<Channel> CHANNELS = new ArrayList<>();
 
-    /** n1 routes the keys 0 to 999, n2 the keys 500 to 1499, and n3 one key 2,000 times. */
+    /**
+     * Starts the cluster, and publishes the keys 0 to 999 through n1, the keys 500 to 1499 through n2, and one key
+     * 2,000 times through n3.
+     */
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
         NODES.addAll(EmbeddedCluster.start(

@@ -42,7 +42,8 @@ class RingPausesFailoverTest {
     }
 
     @Test
-    void movingAPausedKeyNeedsConsentDuringAFailoverButNotIfItsQueueStaysDown(@TempDir Path folder) throws Exception {
+    void aRingChangeThatMovesAPausedKeyNeedsConfirmationDuringAFailoverButNotIfItsQueueStaysDown(@TempDir Path folder)
+            throws Exception {
         nodes.addAll(EmbeddedCluster.start(
                 3,
                 folder,

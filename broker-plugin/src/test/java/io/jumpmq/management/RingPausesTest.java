@@ -16,7 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The key "customer" is paused in the elastic queue {@code old}, which has all keys of the unordered ring {@code x}.
+ * Tests ring changes that would move a paused key to another queue, which an operator must explicitly accept. The key
+ * "customer" is paused in the elastic queue {@code old}, which has all keys of the unordered ring {@code x}.
  */
 class RingPausesTest {
     private static final String MOVE = "{\"weights\": {\"old\": 0, \"new\": 1}}";

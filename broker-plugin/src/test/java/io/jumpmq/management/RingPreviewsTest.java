@@ -84,7 +84,7 @@ class RingPreviewsTest {
     }
 
     @Test
-    void scalingAllWeightsMovesKeysThatNeedNotMove() {
+    void aPreviewWarnsThatScalingAllWeightsMovesKeysNeedlessly() {
         assertThat(preview("x", "\"a\": 10, \"b\": 10").path("moved_minimum").numberValue())
                 .isEqualTo(0.0);
         assertThat(ring("preview x a=10 b=10").out())
@@ -123,7 +123,7 @@ class RingPreviewsTest {
     }
 
     @Test
-    void evenKeysWithAnUnevenLoadAreReportedEverywhere() throws Exception {
+    void anUnevenMessageLoadIsReportedEvenIfTheKeysAreSpreadEvenly() throws Exception {
         publish(2_000, i -> "key-" + i);
         assertThat(api.get("rings/%2F/x").json().at("/load/verdict").asText()).isEqualTo("even");
         assertThat(ring("show x").out()).doesNotContain("uneven");

@@ -106,7 +106,7 @@ class ShovelApiTest {
     }
 
     @Test
-    void eachRouteNeedsItsTag() {
+    void eachShovelRouteRequiresTheRightUserTag() {
         admin.put(SHOVEL, body("amqp://")).expect(201);
         Api monitor = user("monitoring");
         monitor.put(SHOVEL, body("amqp://")).expect(401);

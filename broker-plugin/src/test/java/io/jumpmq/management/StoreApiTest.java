@@ -120,7 +120,7 @@ class StoreApiTest {
         assertThat(scrape.value("jumpmq_store_flush_seconds_bucket", Map.of("le", "+Inf")))
                 .isEqualTo(flushes);
         assertThat(value(scrape, "jumpmq_store_flush_seconds_sum")).isPositive();
-        // A flush may end between the reading of two counters, so this one comes from a later scrape.
+        // Scrape again for this counter: within one scrape, a flush may end between the reading of two counters.
         assertThat(value(scrape(), "rabbitmq_io_sync_ops_total")).isGreaterThanOrEqualTo(flushes);
         assertThat(value(scrape, "rabbitmq_io_write_bytes_total")).isGreaterThan(50 * BODY_BYTES);
         assertThat(value(scrape, "rabbitmq_queue_messages_persistent")).isEqualTo(50);

@@ -93,7 +93,7 @@ class UserWithoutPermissionsTest {
     }
 
     @Test
-    void theCommandLineDoesNotGuessWhereAHiddenKeyMoves() {
+    void ringPreviewOmitsTheShareOfMovedMessagesIfTheUserMayNotSeeTheKeys() {
         String uri = "http://nobody:p@127.0.0.1:" + broker.managementPort();
         CommandLineRun preview = CommandLineRun.of("ring", "preview", "ring", "q1=1", "--uri", uri);
         assertThat(preview.out()).contains("50.0% of all keys move").doesNotContain("of the messages");
@@ -115,13 +115,13 @@ class UserWithoutPermissionsTest {
     }
 
     @Test
-    void aChangeIsRefusedBeforeItsBodyIsParsed() {
+    void anUnauthorizedRingChangeIsRefusedBeforeItsBodyIsParsed() {
         nobody.put(RING, "no JSON").expect(401);
         nobody.put(RING + "/weights", "no JSON").expect(401);
     }
 
     @Test
-    void theWorkForAListIsLimited() {
+    void aListRequestWithTooManyColumnsOrSortKeysOrACostlyRegexIsRefused() {
         nobody.get("queues?columns=" + "a,".repeat(5_000)).expect(400);
         nobody.get("queues?sort=" + "a.".repeat(5_000)).expect(400);
         String costlyForAll = Api.encoded(".?".repeat(38) + "!");

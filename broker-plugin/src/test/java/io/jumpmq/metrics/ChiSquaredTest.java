@@ -7,10 +7,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ChiSquaredTest {
-    /** The gamma function sums a series for a small statistic, and a continued fraction for a large one. */
+    /**
+     * The p-value comes from the incomplete gamma function, which uses a series for a small statistic and a continued
+     * fraction for a large one. The two cases cover both.
+     */
     @ParameterizedTest
     @CsvSource({"5, 0.5", "30, 18"})
-    void twoDegreesOfFreedomHaveAnExponentialTail(int deviation, double statistic) {
+    void thePValueForTwoDegreesOfFreedomMatchesItsClosedForm(int deviation, double statistic) {
         ChiSquared fit = ChiSquared.of(new long[] {100 + deviation, 100 - deviation, 200}, new int[] {1, 1, 2});
 
         assertThat(fit.statistic()).isEqualTo(statistic);

@@ -38,7 +38,7 @@ final class ApiTypes {
                 loader);
     }
 
-    /** Returns those roots that are public, and all types that they expose. */
+    /** Returns the public types among {@code roots}, and every type that their signatures expose, transitively. */
     static SortedSet<String> reachable(List<String> roots, ClassLoader loader) throws ClassNotFoundException {
         Deque<String> pending = new ArrayDeque<>();
         for (String root : roots) {

@@ -192,7 +192,10 @@ public final class KeyedWorkload {
         return seen;
     }
 
-    /** Sends traffic to the keys of one member until the queue has given some of them to the other. */
+    /**
+     * Publishes to the keys of one of two members, until load balancing has moved some of those keys to the other
+     * member.
+     */
     private void moveBuckets() throws Exception {
         declareElastic("balance", Map.of("x-balance", "load", "x-member-grace", TEN_YEARS, "x-member-ttl", TEN_YEARS));
         ObjectNode before = connectMembers();

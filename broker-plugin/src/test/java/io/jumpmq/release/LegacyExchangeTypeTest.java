@@ -156,7 +156,7 @@ class LegacyExchangeTypeTest {
     }
 
     @Test
-    void theNewestBindingOfADestinationIsInEffect() throws Exception {
+    void aLegacyTypeRoutesByTheNewestBindingOfEachDestination() throws Exception {
         channel.queueBind("a", "regions", "west");
         channel.queueBind("a", "regions", "centre");
         channel.queueUnbind("a", "regions", "west");
@@ -171,7 +171,8 @@ class LegacyExchangeTypeTest {
     @Test
     void aLegacyTypesSnapshotSurvivesRestarts() throws Exception {
         channel.queueUnbind("a", "regions", "north");
-        for (int restart = 0; restart < 2; restart++) { // One replays the journal, one reads the snapshot.
+        // The first restart replays the journal, and the second reads the snapshot.
+        for (int restart = 0; restart < 2; restart++) {
             connection.close();
             broker.close();
             start();

@@ -65,7 +65,8 @@ public final class Recorder {
     }
 
     /**
-     * Lists the class files of a jar's API, and of further types. The JUnit extension loads only beside JUnit's API.
+     * Writes the names of the class files of the jar's public API, and of the {@code further} types, to a file. It
+     * needs JUnit's API jar, without which the JUnit extension's classes cannot be loaded.
      */
     private static void api(Path file, File jar, File junit, List<String> further) throws Exception {
         try (ZipFile zip = new ZipFile(jar);

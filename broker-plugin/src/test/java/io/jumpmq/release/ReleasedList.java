@@ -16,9 +16,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What this build offers, to be compared with a checked-in list of what was released. The file has subjects, such as a
- * route or a command, each followed by its indented items. An item is {@code name} or {@code name: type}; the former
- * stands for any type.
+ * Collects what this build offers to users, and compares it with a checked-in list of what earlier releases offered.
+ * The list consists of <i>subjects</i>, such as an HTTP route or a command. Each is followed by its indented
+ * <i>items</i>, such as response fields or flags. An item is {@code name: type}, or just {@code name} if any type is
+ * allowed.
  *
  * <p>New subjects and items pass. This command adds them to the lists, and never removes anything:
  *

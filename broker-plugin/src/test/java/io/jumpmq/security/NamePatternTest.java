@@ -22,7 +22,7 @@ class NamePatternTest {
     }
 
     @Test
-    void aMatchThatExceedsTheStepLimitFails() {
+    void aMatchThatBacktracksTooMuchIsAborted() {
         NamePattern pattern = NamePattern.of(COSTLY);
         assertThat(pattern.fits(NAME)).isFalse();
         assertThatThrownBy(() -> pattern.search(NAME))

@@ -47,7 +47,7 @@ class ScopeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"openid", "read:*", "read:*/*/*/*", "delete:*/*", "read:%zz/*"})
-    void otherScopesAreNotParsedAsPermissions(String text) {
+    void aScopeThatLacksThePermissionSyntaxIsIgnored(String text) {
         assertThat(Scope.parse(text)).isEmpty();
     }
 }

@@ -21,7 +21,7 @@ public final class PingFormat implements MessageFormat {
 
     private PingFormat() {}
 
-    /** The header of a client's message, which is always persistent. */
+    /** Creates the header of a message that a client publishes. Such messages are always persistent. */
     public static MessageHeader ofClients(String name) {
         return new PingHeader(
                 FieldTable.of(Map.of("persistent", true, "headers", FieldTable.of(Map.of("from", name)))));
@@ -51,7 +51,7 @@ public final class PingFormat implements MessageFormat {
         return Arrays.copyOfRange(body, 1, body.length - 1);
     }
 
-    /** Encodes a payload as a body. */
+    /** Encloses a payload in angle brackets, which makes it a body of this format. */
     static byte[] body(byte[] payload) {
         return ("<" + new String(payload, US_ASCII) + ">").getBytes(US_ASCII);
     }

@@ -26,7 +26,9 @@ import org.openjdk.jmh.annotations.Warmup;
 public class BindBenchmark {
     private static final int BUCKETS = 1_000_000;
 
-    /** The weight of each existing destination: a hundred large ones, or a million small ones. */
+    /**
+     * The weight of each existing destination. The ring then has a hundred large destinations, or a million small ones.
+     */
     @Param({"10000", "1"})
     public int weight;
 
@@ -48,7 +50,7 @@ public class BindBenchmark {
         return ring.unbind(-1, 1);
     }
 
-    /** A destination from anywhere in the ring leaves with one bucket and gets one again: two changes. */
+    /** Two changes: a destination from anywhere in the ring loses one bucket, and gets one back. */
     @Benchmark
     public RingChange<Integer> unbindAndBindAnywhere() {
         turn = (int) ((turn + 514_229L) % (BUCKETS / weight));

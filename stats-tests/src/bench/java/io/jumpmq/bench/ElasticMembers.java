@@ -112,8 +112,9 @@ public final class ElasticMembers {
     }
 
     /**
-     * Gives the first member a backlog that it never acknowledges. That member gets the same buckets whenever 11 others
-     * have joined it, so the backlog will be its alone.
+     * Gives the first member a backlog that it never acknowledges. The other 11 members leave, and only the first
+     * member's keys get messages. When 11 members join again, the first gets the same buckets as before, so the whole
+     * backlog stays with it.
      */
     private void stall(int backlog, int bytes) throws Exception {
         for (int member = 0; member < MEMBERS; member++) {

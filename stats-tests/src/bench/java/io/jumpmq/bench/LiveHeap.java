@@ -12,9 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The client of {@code pauses.sh}. Its consumer leaves the newest messages unacknowledged, so the broker cannot page
- * them out, and each survives into the old generation. The payload is a header, because a queue releases the bodies of
- * its deliveries. Arguments: URI, the gigabytes to hold, the payload's size.
+ * The client of {@code pauses.sh}, which measures garbage collection pauses with a large live heap. Its consumer leaves
+ * the newest messages unacknowledged, so the broker cannot page them out, and each survives into the old generation.
+ * The payload is in a header, because a queue frees the body of a message once it has delivered it. Arguments: URI, the
+ * gigabytes to hold, the payload's size.
  */
 public final class LiveHeap {
     private static final int OVERHEAD_BYTES = 200;
@@ -50,7 +51,7 @@ public final class LiveHeap {
                 if (!window.tryAcquire(1, TimeUnit.MINUTES)) {
                     throw new TimeoutException("no delivery for a minute: the messages may exceed the watermark");
                 }
-                ByteBuffer.wrap(payload).putLong(sent); // Unique, or the broker would share one copy.
+                ByteBuffer.wrap(payload).putLong(sent); // Make each payload unique, or the broker would share one copy.
                 publisher.basicPublish("", queue, properties, new byte[0]);
             }
         }

@@ -40,7 +40,7 @@ public final class Scale {
     private static final String LAUNCHER = System.getenv().getOrDefault("JUMPMQ", "./jumpmq");
     private static final String SECONDS = System.getenv().getOrDefault("DURATION", "3");
 
-    /** Connections that are opened together. */
+    /** How many idle connections are opened at a time. */
     private static final int BATCH = 100;
 
     private static final int CORES = Runtime.getRuntime().availableProcessors();
@@ -239,7 +239,7 @@ public final class Scale {
         }
         for (Socket socket : connections.subList(before, before + count)) {
             DataInputStream in = new DataInputStream(socket.getInputStream());
-            for (int answer = 0; answer < 3; answer++) { // start, tune, open-ok
+            for (int answer = 0; answer < 3; answer++) { // Skip connection.start, tune and open-ok.
                 in.readNBytes(3);
                 in.readNBytes(in.readInt() + 1);
             }
@@ -261,8 +261,8 @@ public final class Scale {
     }
 
     /**
-     * A chart of microseconds against the growing quantity, with logarithmic axes: from {@code low} to {@code high},
-     * and over the whole curve.
+     * A chart of CPU microseconds per message against the quantity that the curve varies. Both axes are logarithmic.
+     * The vertical axis runs from 10 to the power {@code low} to 10 to the power {@code high}.
      */
     private record Picture(Curve curve, double low, double high) {
         private static final int WIDTH = 480;

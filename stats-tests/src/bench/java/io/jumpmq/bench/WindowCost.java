@@ -170,7 +170,7 @@ public final class WindowCost {
                 .build();
     }
 
-    /** The median of the rounds, and their range. */
+    /** Prints the median and the range of a value over all rounds. */
     private static void print(String what, int rounds, IntToDoubleFunction ofRound) {
         double[] values =
                 IntStream.range(0, rounds).mapToDouble(ofRound).sorted().toArray();

@@ -10,7 +10,10 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.JI_Result;
 
-/** A writer changes a ring while a reader reads it. The epoch and the array that the reader sees must match. */
+/**
+ * A jcstress test in which one thread changes a ring while another reads it. The epoch and the buckets that the reader
+ * sees must belong to the same state of the ring.
+ */
 @JCStressTest
 @Outcome(id = "0, 0", expect = Expect.ACCEPTABLE, desc = "before all changes")
 @Outcome(id = "1, 11", expect = Expect.ACCEPTABLE, desc = "1 is bound with weight 2")
@@ -29,7 +32,7 @@ public class RingReads {
         ring.remove(1);
     }
 
-    /** The reader, which reports the array's destinations as the digits of a number. */
+    /** The reader. It reports the epoch, and the buckets' destinations as the digits of one number. */
     @Actor
     public void read(JI_Result seen) {
         RingState<Integer> state = ring.state();

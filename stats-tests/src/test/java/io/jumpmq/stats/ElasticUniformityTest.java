@@ -28,7 +28,10 @@ class ElasticUniformityTest {
                 3, 1, 9, 2, 5, 1, 20, 7, 4, 6, 1, 5
             });
 
-    /** Sizes of rings, of which the queue owns the last quarter. */
+    /**
+     * The bucket counts of the rings in front of the elastic queue. The queue owns the last quarter of each ring's
+     * buckets.
+     */
     private static final int[] RINGS = {48, 2_048, 48_000};
 
     @Test
@@ -57,7 +60,9 @@ class ElasticUniformityTest {
         assertThat(holm.rejected(ErrorBudget.ELASTIC / 2)).isEmpty();
     }
 
-    /** The control: the same test fails if the queue hashes with the exchange's seed. */
+    /**
+     * A negative control: the uniformity test must fail if the queue hashes keys with the same seed as the exchange.
+     */
     @Test
     void reusingTheExchangesHashSeedWouldSkewTheMembersShares() {
         Holm holm = new Holm();

@@ -43,7 +43,8 @@ enum KeyFamily {
     IPV4("IPv4 text") {
         @Override
         int write(long index, Scratch out) {
-            long address = (index * 0x9e3779b1L) & 0xffffffffL; // An odd factor makes the first 2³² addresses distinct.
+            // Multiplying by an odd number keeps the first 2³² addresses distinct.
+            long address = (index * 0x9e3779b1L) & 0xffffffffL;
             out.start();
             for (int shift = 24; shift >= 0; shift -= 8) {
                 out.decimal((address >>> shift) & 0xff);
@@ -87,7 +88,9 @@ enum KeyFamily {
             int length = 1 + (int) (index & 63);
             long counter = index >>> 6;
             if (length < 8 && counter >>> (8 * length) != 0) {
-                length += 57; // Overflow goes to lengths 58 to 64, whose own keys differ in the eighth byte.
+                // This length has run out of values, so use one from 58 to 64. The eighth byte is 1 here and 0 in the
+                // regular keys of those lengths, which keeps all keys distinct.
+                length += 57;
                 return out.start()
                         .bigEndian(counter, 7)
                         .fill((byte) 1, 1)

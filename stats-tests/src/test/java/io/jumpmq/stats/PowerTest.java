@@ -14,12 +14,15 @@ import org.junit.jupiter.api.Test;
 class PowerTest {
     private static final int BUCKETS = 48;
 
-    /** The strictest significance level that any of the 18 cases of the 48-bucket test can get. */
+    /**
+     * The strictest significance level that Holm's method gives any of the 18 cases of the test for a heavy bucket in
+     * {@link UniformityTest}.
+     */
     private static final double ALPHA = ErrorBudget.UNIFORMITY / 2 / 18;
 
     @Test
     void theBiasOfAModuloOfTooFewBitsIsDetected() {
-        // 4,096 values into 48 buckets: 16 of them get 86 values, the others 85.
+        // A 12-bit hash has 4,096 values. Modulo 48, 16 buckets get 86 of them and the others 85.
         assertIsFound((hash, buckets) -> (int) (hash & 0xfff) % buckets);
     }
 
@@ -30,7 +33,7 @@ class PowerTest {
 
     @Test
     void aBucketThatIsOnePercentTooHeavyIsDetected() {
-        // Diverts one in 4,700 of the other buckets' keys, which is 1/47 · 47/48 · 1 % of all keys.
+        // Diverting one key in 4,700 to bucket 17 gives that bucket 47/4,700 = 1 % more than its share.
         assertIsFound((hash, buckets) -> {
             int bucket = HashAlgorithm.JUMP.bucket(hash, buckets);
             boolean diverted = Long.remainderUnsigned(KeyFamily.mix(hash), 4_700) == 0;
@@ -39,7 +42,7 @@ class PowerTest {
     }
 
     @Test
-    void theOverflowOfMathAbsIsDetected() {
+    void aBucketChosenWithMathAbsIsNegativeForTheSmallestInt() {
         BucketChoice slip = (hash, buckets) -> Math.abs((int) hash) % buckets;
         // Only one hash in 2³² is affected, so no random sample finds this bug. Only a test of corner cases can.
         assertThat(slip.bucket(Integer.MIN_VALUE, BUCKETS)).isNegative();
@@ -54,7 +57,7 @@ class PowerTest {
             counts[roundRobin.bucket(i, BUCKETS)]++;
         }
         assertThat(GoodnessOfFit.uniform(counts).pValue()).isGreaterThan(1 - 1e-9);
-        // Two keys in three are assigned at random and the third in turn. No single p-value is unusual, but their
+        // Two keys in three are assigned at random, and the third round-robin. No single p-value is unusual, but their
         // distribution is.
         double p = PValueTest.uniformityOfPValues(
                 HashAlgorithm.JUMP,
@@ -65,8 +68,9 @@ class PowerTest {
     }
 
     @Test
-    void powerAgreesWithSimulation() {
-        // A 3 % excess on one of 48 buckets, alpha 0.01: the share of 300 samples in which it is found.
+    void theComputedStatisticalPowerMatchesASimulation() {
+        // Compute the sample size that should detect a 3 % excess in one of 48 buckets with a probability of 0.8, at
+        // alpha = 0.01. About 80 % of 300 such samples must then detect it.
         double effect = Power.effectOfOneHeavyBucket(BUCKETS, 0.03);
         int sample = (int) Power.sampleSize(BUCKETS - 1, 0.01, 0.8, effect);
         int found = 0;
@@ -77,7 +81,7 @@ class PowerTest {
             long[] counts = BucketCounts.of(hashes, PowerTest::withThreePercentExcess, BUCKETS);
             found += GoodnessOfFit.uniform(counts).pValue() <= 0.01 ? 1 : 0;
         }
-        assertThat((double) found / runs).isCloseTo(0.8, within(0.1)); // 4.3 standard errors.
+        assertThat((double) found / runs).isCloseTo(0.8, within(0.1)); // The margin of 0.1 is 4.3 standard errors.
     }
 
     private static int withThreePercentExcess(long hash, int buckets) {

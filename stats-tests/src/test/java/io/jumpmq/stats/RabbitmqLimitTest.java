@@ -7,14 +7,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Shows why {@code rabbitmq} is not the default: its bucket depends on 21 bits of the key's hash, so beyond about a
- * million keys the unevenness of those 2²¹ seeds becomes measurable. H₀: 48 equally likely buckets.
+ * Shows why the hash algorithm {@code rabbitmq} is not the default. It derives a key's bucket from only 21 bits of the
+ * key's hash, which seed a random number generator. Those 2²¹ seeds do not divide evenly among the buckets, and beyond
+ * about a million keys that becomes measurable. H₀: 48 equally likely buckets.
  */
 class RabbitmqLimitTest {
     private static final int BUCKETS = 48;
 
     @Test
-    void rabbitmqIsUnevenAtTenMillionKeysAndTheOthersAreNot() {
+    void onlyTheRabbitmqAlgorithmIsUnevenAtTenMillionKeys() {
         Report report =
                 new Report("rabbitmq-limit", "48 buckets, keys order-0 …: chi-squared on 47 degrees of freedom");
         report.line("| keys | algorithm | chi-squared | p |").line("|---|---|---|---|");

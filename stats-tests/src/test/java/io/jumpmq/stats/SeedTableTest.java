@@ -23,15 +23,15 @@ class SeedTableTest {
     private static final int MAX_QUEUES = 20;
 
     /**
-     * The distance between the rows' key numbers. Each row needs its own keys: rows that share keys would exceed the
-     * critical value together.
+     * Each table row takes its keys from a separate range of numbers, and the ranges start this far apart. Rows that
+     * shared keys would not be independent, and would tend to exceed the critical value together.
      */
     private static final long ROW_OFFSET = 1_000_000;
 
     /**
-     * Chi-squared for 2…20 queues with 10,000 messages each, beside the critical values at 0.05 and 0.01. Even with a
-     * perfect hash, about one of the 19 rows exceeds the first value. The assertion fails by chance for one table in a
-     * million.
+     * Tabulates chi-squared for 2 to 20 queues with 10,000 messages each, beside the critical values at 0.05 and 0.01.
+     * Even with a perfect hash, about one of the 19 rows exceeds the critical value at 0.05. The assertion allows for
+     * that, and fails by chance for one table in a million.
      */
     @Test
     void keysSpreadEvenlyOverTwoToTwentyQueues() {
@@ -66,10 +66,11 @@ class SeedTableTest {
      * length of the arcs before its points. Such arcs are exponentially distributed whatever the hash, so only more
      * points make the shares more even.
      *
-     * <p>Setting: 48 equal queues, as in issue 37 of rabbitmq-consistent-hash-exchange (2018). That report's standard
-     * deviations, about 2,400 before and 120 after, fit 700,000 messages and 36 points a queue: for jump, √(14,583 ·
-     * 47/48) = 119.5; for the ring 14,583/√36 = 2,430. The message count and the points are inferred from that, not
-     * quoted.
+     * <p>The test uses 48 equal queues, as does issue 37 of rabbitmq-consistent-hash-exchange (2018). That issue
+     * reports standard deviations of about 2,400 messages with the circle and 120 with jump hash. These fit 700,000
+     * messages (14,583 per queue) and 36 points per queue: jump hash then gives √(14,583 · 47/48) = 119.5, and the
+     * circle 14,583/√36 = 2,430. The message count and the number of points are inferred in this way, and not quoted
+     * from the issue.
      */
     @Test
     void jumpHashSpreadsKeysMoreEvenlyThanARingOfRandomPoints() {
@@ -88,7 +89,8 @@ class SeedTableTest {
                 double circle = 0;
                 for (int i = 0; i < queues * points; i++) {
                     double length = arc.sample();
-                    share[i % queues] += length; // Which queue owns which arc does not matter: they are exchangeable.
+                    // All arcs have the same distribution, so it does not matter which queue gets which.
+                    share[i % queues] += length;
                     circle += length;
                 }
                 for (int queue = 0; queue < queues; queue++) {

@@ -21,9 +21,10 @@ class UniformityTest {
     private static final int SAMPLE = 1 << 20;
 
     /**
-     * The {@code rabbitmq} algorithm draws from 2²¹ seeds whose own counts are uneven. At 4,800 buckets a million keys
-     * reveal this (field data: chi-squared 7,171 on 4,799 degrees of freedom). It is therefore tested with a sample
-     * below its known limit, which {@link RabbitmqLimitTest} demonstrates.
+     * The smaller sample size for the {@code rabbitmq} algorithm. That algorithm reduces every key to one of 2²¹ seeds,
+     * which do not divide evenly among the buckets. At 4,800 buckets a million keys reveal this (field data:
+     * chi-squared 7,171 on 4,799 degrees of freedom). The sample therefore stays below that known limit, which {@link
+     * RabbitmqLimitTest} demonstrates.
      */
     private static final int RABBITMQ_SAMPLE = 100_000;
 
@@ -72,7 +73,8 @@ class UniformityTest {
     @Test
     void noBucketOf48IsEvenOnePercentTooHeavy() {
         int cases = KeyFamily.values().length * 2;
-        double alpha = ErrorBudget.UNIFORMITY / 2 / cases; // Holm's strictest level for a single case.
+        // The strictest significance level that Holm's method gives a case.
+        double alpha = ErrorBudget.UNIFORMITY / 2 / cases;
         double effect = Power.effectOfOneHeavyBucket(POWER_BUCKETS, EXCESS);
         long sample = Power.sampleSize(POWER_BUCKETS - 1, alpha, POWER, effect);
         Holm holm = new Holm();

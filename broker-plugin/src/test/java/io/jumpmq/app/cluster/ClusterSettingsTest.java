@@ -84,7 +84,10 @@ class ClusterSettingsTest {
                 .isNotNull();
     }
 
-    /** The node name "n1" has no host part, and is not itself a host name that resolves. */
+    /**
+     * The node name "n1" has no host part and is not a resolvable host name, so the node must find another name to
+     * announce to its peers.
+     */
     @Test
     void aNodeAnnouncesAHostNameThatResolves() {
         ClusterSettings named =

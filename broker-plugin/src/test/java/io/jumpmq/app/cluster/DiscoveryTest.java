@@ -19,7 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which nodes each discovery backend finds, which host a node announces, and when it may found a cluster. */
+/**
+ * Tests which nodes each peer discovery backend finds, which host name a node announces to its peers, and when a node
+ * may create a new cluster. With Kubernetes discovery only one pod may create it, the <i>seed</i>.
+ */
 class DiscoveryTest {
     private static final String K8S = "cluster_formation.peer_discovery_backend = rabbit_peer_discovery_k8s";
     private static final String DNS = "cluster_formation.peer_discovery_backend = dns";
@@ -77,7 +80,7 @@ class DiscoveryTest {
         "rabbit@mq-4.mq, cluster_formation.k8s.ordinal_start = 4, mq-4.mq",
         "rabbit@mq-2.mq, cluster_formation.k8s.seed_node = rabbit@mq-2, mq-2.mq"
     })
-    void theSeedAnnouncesItsDnsName(String name, String line, String host) {
+    void theSeedPodAnnouncesItsDnsName(String name, String line, String host) {
         environment.put("HOSTNAME", "pod-0");
         hosts.set(host, 10);
         ClusterSettings seed = node(name, K8S, line);
@@ -87,7 +90,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void theSeedFoundsAClusterOnlyIfEveryExistingPodHasAnswered() {
+    void theSeedPodCreatesAClusterOnlyIfEveryExistingPodHasAnswered() {
         hosts.set("mq-1.mq", 11).set("mq-2.mq", 12);
         ClusterSettings seed = node("rabbit@mq-0.mq", K8S, THREE);
         assertThat(obstacle(seed, SETTLED, "mq-2: timeout").orElseThrow()).contains("mq-2: timeout");

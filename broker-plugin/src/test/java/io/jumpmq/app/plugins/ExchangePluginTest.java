@@ -176,7 +176,7 @@ class ExchangePluginTest {
     }
 
     @Test
-    void theExampleRoutesByTheOrderOfItsBindings() throws Exception {
+    void theExamplePluginRoutesEachKeyToTheSameQueueAfterRestarts() throws Exception {
         declare();
         Map<String, String> ways = ways();
         assertThat(ways.values()).contains("q1", "q2", "q3").doesNotContain("rest");

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.cli.demo.TroubledFleet.Reading;
 import org.junit.jupiter.api.Test;
 
-/** The measurements of {@code demo compare}, on a clock that the test sets. */
+/**
+ * Tests the measurements of {@code demo compare}, in which the messages of one key keep failing. The test sets the
+ * clock.
+ */
 class TroubledFleetTest {
     private long nowMillis;
     private final TroubledFleet fleet = new TroubledFleet(10, () -> nowMillis);
@@ -19,7 +22,7 @@ class TroubledFleetTest {
     }
 
     @Test
-    void theFailingKeyCountsInTheBacklogButNotInTheWait() {
+    void theFailingKeysMessagesCountInTheBacklogButNotInTheWaitingTime() {
         publish(FAILING_KEY, 100, 101, 102);
         fleet.process(1, 100, 1);
 
@@ -27,7 +30,7 @@ class TroubledFleetTest {
     }
 
     @Test
-    void aKeyCountsAsHeldUpIfAnotherKeysRetryIsProcessedBeforeIt() {
+    void aKeyCountsAsHeldUpIfItWaitsWhileItsConsumerFailsTwiceInARow() {
         fleet.setKeyFails(true);
         publish(FAILING_KEY, 100, 100, 101);
         assertThat(fleet.process(1, FAILING_KEY, 0)).isFalse();
@@ -37,8 +40,8 @@ class TroubledFleetTest {
         assertThat(fleet.process(1, FAILING_KEY, 0)).isTrue();
         fleet.process(1, 100, 1);
         fleet.process(1, 100, 2);
-        fleet.process(2, 101, 3); // This key has another consumer.
-        fleet.process(1, 102, 4); // This message was published after the failures.
+        fleet.process(2, 101, 3); // Not held up: another consumer processes this key.
+        fleet.process(1, 102, 4); // Not held up: this message was published after the failures.
 
         assertThat(fleet.read()).isEqualTo(new Reading(5, 0, 0, 2, 1));
     }

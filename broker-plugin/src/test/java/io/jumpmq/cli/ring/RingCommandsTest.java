@@ -97,7 +97,7 @@ class RingCommandsTest {
     }
 
     @Test
-    void previewPredictsWhatSetThenDoes() throws IOException {
+    void ringPreviewPredictsTheResultOfRingSet() throws IOException {
         String[] changes = {"q5=3", "q1=0"};
         JsonNode preview = Json.MAPPER.readTree(CommandLineRun.of(
                         "ring", "preview", "--file", ring, "--set", changes[0], "--set", changes[1], "--format", "json")
@@ -115,7 +115,7 @@ class RingCommandsTest {
     }
 
     @Test
-    void theMovementMatrixIsPrinted() {
+    void aPreviewPrintsTheShareOfKeysThatMovesBetweenEachPairOfQueues() {
         assertThat(CommandLineRun.of("ring", "preview", "--file", ring, "--set", "q5=3", "--set", "q1=0")
                         .out())
                 .contains("bind q5 with weight 3", "remove q1", "37.5% of all keys move")

@@ -12,7 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class WaitEstimateTest {
-    /** The queue {@code c} has the largest backlog, but gains keys. */
+    /**
+     * The queue {@code c} has the largest backlog, but the change only adds keys to it, so no other queue waits for it.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             600  | 50  | for about 12 s, until a has settled 600 messages.

@@ -81,7 +81,7 @@ class KeyTablesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"eu,1~eu,2~eu,2", "key,1~key,2~key,3", "Doe, Jo~Roe, Al", "key~a~b", "a~\"b,c\"~d"})
-    void aListThatMayBeATableIsReadAsAListWithANote(String list) {
+    void aKeyListThatResemblesATableIsReadAsAListWithAHintAboutThePlainOption(String list) {
         assertThat(byMessage(list, "").out())
                 .isNotEmpty()
                 .isEqualTo(byMessage(list, "--plain").out());

@@ -8,7 +8,9 @@ import io.jumpmq.cli.common.ExitCodes;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** The uniformity test reports what it changes on a broker, and why the broker refused a request. */
+/**
+ * Tests that the {@code uniformity} command reports what it changes on a broker, and why the broker refused a request.
+ */
 class LiveUniformityTest {
     @AutoClose
     private final JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start();
@@ -20,7 +22,7 @@ class LiveUniformityTest {
     }
 
     @Test
-    void namesWhatItBindsAndDeletes() {
+    void theCommandNamesTheQueuesThatItBindsAndDeletes() {
         assertThat(run("--queues a=1,b=2 --load 300 --reset").err().lines())
                 .containsExactly(
                         "jumpmq: binding queues to exchange 'x', replacing their existing weights: a=1, b=2",
@@ -35,7 +37,7 @@ class LiveUniformityTest {
                 .contains("a is not empty")
                 .doesNotContain("binding");
 
-        // If c had been bound, it would now receive nearly all messages.
+        // If the refused run had bound c with weight 100, c would now receive nearly all messages.
         run("--queues d=1,e=1 --load 300");
         assertThat(run("--queues c=1,d=1 --analyze").out()).containsPattern("(?m)^c +0 ");
     }
@@ -58,7 +60,7 @@ class LiveUniformityTest {
     }
 
     @Test
-    void leftoverMessagesComeWithTheCommandThatRemovesThem() {
+    void theErrorForLeftoverMessagesSuggestsACommandThatRemovesThem() {
         String load = "--queues a=1,b=1 --load 300";
         run(load);
         String command =

@@ -24,7 +24,10 @@ import org.w3c.dom.Document;
 class MessageLoadTest {
     private static final String HOT = "<hot>&\u001b\uffff";
 
-    /** 1,000 messages for each of four buckets, and 4,000 with one key: its bucket gets 5,000, and expects 2,000. */
+    /**
+     * One line per message: 1,000 distinct keys for each of four buckets, and one hot key 4,000 times. The hot key's
+     * bucket gets 5,000 messages, where an even share would be 2,000.
+     */
     private static final String KEYS = IntStream.range(0, 4)
             .boxed()
             .flatMap(bucket -> IntStream.range(0, 10_000)

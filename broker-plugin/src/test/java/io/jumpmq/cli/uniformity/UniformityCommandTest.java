@@ -61,7 +61,10 @@ class UniformityCommandTest {
         assertThat(run.out()).contains("not uniform (p < 0.001)");
     }
 
-    /** By hand: 30 keys, 20 and 10 where 15 and 15 were expected: 25/15 + 25/15 = 10/3; p = erfc(√(10/6)) = 0.0679. */
+    /**
+     * Two equal queues get 20 and 10 of 30 keys, where 15 each were expected. Chi-squared is 25/15 + 25/15 = 10/3, and
+     * p = erfc(√(10/6)) = 0.0679.
+     */
     @Test
     void theStatisticsMatchAHandCalculation() {
         Uniformity result = Uniformity.of(List.of("a", "b"), new long[] {20, 10}, new int[] {3, 3}, 0, 0.05);

@@ -20,13 +20,13 @@ class LeaderBalanceTest {
     }
 
     @Test
-    void leavesADifferenceOfOneAlone() {
+    void noLeaderMovesIfTheNodesDifferByAtMostOneQueue() {
         assertThat(LeaderBalance.plan(List.of(new Lead<>(1, "a", ALL), new Lead<>(2, "b", ALL))))
                 .isEmpty();
     }
 
     @Test
-    void choosesOnlyCandidatesAndCountsQueuesThatCannotMove() {
+    void aLeaderMovesOnlyToAnEligibleNodeAndImmovableQueuesCountTowardsANodesLoad() {
         assertThat(LeaderBalance.plan(
                         List.of(new Lead<>(1, "a", List.<String>of()), new Lead<>(2, "a", List.of("a", "c")))))
                 .isEqualTo(Map.of(2, "c"));

@@ -15,7 +15,7 @@ class QueueEventLogTest {
     }
 
     @Test
-    void aFractionalWeightIsLoggedWithoutItsInternalScale() {
+    void aFractionalWeightIsLoggedAsADecimalAndNotAsItsInternalInteger() {
         Assignment before = Assignment.empty(16).join("a", 1, true).join("b", 1, true);
         Assignment after = before.join("a", 100, true).join("b", 25, true);
         assertThat(QueueEventLog.describe(new QueueEvent.Reassigned(before, 1, after, 100)))
@@ -23,7 +23,7 @@ class QueueEventLogTest {
     }
 
     @Test
-    void namesTheCauseAndTheShareThatMoved() {
+    void aReassignmentIsLoggedWithItsCauseAndTheShareOfKeysThatMoved() {
         Assignment left = two.leave("b", 1);
         assertThat(describe(one, two))
                 .isEqualTo("member 'b' joined with weight 1; 50.0 % of keys moved (8 of 16 buckets); members now: 2");
@@ -34,7 +34,7 @@ class QueueEventLogTest {
     }
 
     @Test
-    void staysShortWhenManyMembersChange() {
+    void theLogLineStaysShortWhenManyMembersChange() {
         Assignment.Edit edit = one.edit();
         for (int i = 0; i < 100; i++) {
             edit.join("m" + i, 1, false);

@@ -18,7 +18,7 @@ class RouterRequestsTest {
     }
 
     @Test
-    void routersThatAreDownDoNotUseUpTheLimit() {
+    void routersThatAreDownDoNotCountTowardsTheMaximumNumberOfRoutersQueried() {
         List<MemberState> routers =
                 IntStream.range(0, 1_000).mapToObj(i -> router(i, i % 2 == 0)).toList();
         assertThat(new RouterRequests()

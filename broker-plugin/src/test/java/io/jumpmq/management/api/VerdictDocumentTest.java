@@ -29,7 +29,7 @@ class VerdictDocumentTest {
     }
 
     @Test
-    void onlyAMemberWithAGeneratedIdIsGivenWithItsConsumerTag() {
+    void theBacklogSummaryAddsTheConsumerTagOnlyForAMemberWithAGeneratedId() {
         assertThat(summary(Kind.SLOW_MEMBER, "amq.member-1"))
                 .isEqualTo("Member 'amq.member-1' (consumer tag 'second') is too slow for its keys.");
         assertThat(summary(Kind.BUSY_MEMBER, "worker")).isEqualTo("Member 'worker' has a backlog, but is not slow.");

@@ -156,8 +156,9 @@ final class DefinitionsStory extends Story {
     }
 
     /**
-     * Compares two exports. A ring with an exclusive queue is not exported, so the new broker may have an additional
-     * ring. An import starts new epochs.
+     * Compares the original broker's export with the export of the broker that imported it. A ring's buckets are not
+     * exported if it has an exclusive queue, so the importing broker may export an additional ring. Ring epochs are not
+     * compared, because an import restarts them.
      */
     private void assertSame(JsonNode exported, JsonNode imported) {
         exported.properties().forEach(section -> {

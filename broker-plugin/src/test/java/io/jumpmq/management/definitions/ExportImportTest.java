@@ -21,7 +21,8 @@ class ExportImportTest {
     }
 
     /**
-     * An export of a ring with an exchange and a queue, from a broker that has more queues than its limit now allows.
+     * Returns an export whose objects could not be created under its own policy and limit. A ring with an exchange
+     * among its destinations was made ordered afterwards, and the queue limit was set below the number of queues.
      */
     private static String restrictedAfterwards() {
         try (JumpMq broker = start()) {
@@ -104,7 +105,10 @@ class ExportImportTest {
         }
     }
 
-    /** Replaces the objects of {@link #exportWith} by those of an export, and returns the report. */
+    /**
+     * Deletes the queue and the exchange that {@link #exportWith} created, imports an export, and returns the import's
+     * report.
+     */
     private static String importAnew(JumpMq broker, String export) {
         Api api = Api.of(broker);
         api.delete("queues/%2f/q").expect(204);

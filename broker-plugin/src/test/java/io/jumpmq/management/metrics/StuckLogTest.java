@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class StuckLogTest {
     @Test
-    void warnsAfterAMinuteAndThenOnceAnHour() {
+    void stuckKeysAreLoggedAfterAMinuteAndThenOnceAnHour() {
         QueueRecord queue = new CatalogUnderTest().queue("orders", Map.of());
         List<String> lines = new ArrayList<>();
         StuckLog log = new StuckLog(lines::add);

@@ -16,7 +16,7 @@ class AvailabilityTest {
     }
 
     @Test
-    void aNodeThatIsRevivedInAMinorityStaysPaused() {
+    void aRevivedNodeStaysPausedWhileItHasNoQuorum() {
         availability.pauseInMinority(true);
         availability.drain();
         availability.revive();

@@ -23,7 +23,8 @@ class ConnectionSurveyTest {
     private static final InetSocketAddress NOWHERE = new InetSocketAddress(0);
 
     /**
-     * A connection that reports, as its user name, the loop turn in which it was described. Every fifth one is closed.
+     * A fake connection. In place of a user name, it reports the event loop and the turn in which it was asked to
+     * describe itself. Every fifth connection is closed.
      */
     private record Asked(int number, Loop loop) implements Connections.Live {
         @Override

@@ -13,7 +13,10 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The histories of single objects return the recorded values, and stay within their memory limit. */
+/**
+ * Tests the sample histories that the API keeps for individual queues and other objects: they must return the recorded
+ * values, and stay within their memory limit.
+ */
 class HistoriesTest {
     private static final long START = 1_700_000_040_000L;
     private static final int STEP = 5_000;
@@ -62,7 +65,7 @@ class HistoriesTest {
     }
 
     @Test
-    void theTimeBeforeTheFirstChangeAlsoHasOneSampleAMinute() {
+    void aHistoryHasOneSampleAMinuteAlsoBeforeItsValueFirstChanged() {
         Histories histories = new Histories(1 << 20);
         for (int i = 0; i <= 48; i++) {
             histories.add("q", START + (long) i * STEP, i < 30 ? 5 : 6);
@@ -159,7 +162,7 @@ class HistoriesTest {
     }
 
     @Test
-    void anAnswerHasABoundedNumberOfSamples() {
+    void oneApiResponseHasABoundedNumberOfSamples() {
         Histories histories = new Histories(1 << 26);
         for (int i = 0; i < 130; i++) {
             for (int key = 0; key < 1000; key++) {

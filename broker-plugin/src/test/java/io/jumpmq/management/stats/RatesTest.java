@@ -25,7 +25,7 @@ class RatesTest {
     }
 
     @Test
-    void keysThatASampleLeavesOutAreForgotten() {
+    void objectsThatAreMissingFromASampleAreForgotten() {
         sample(1_000, 10);
         sample(6_000, 10);
 

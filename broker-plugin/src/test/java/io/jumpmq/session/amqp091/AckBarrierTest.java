@@ -23,8 +23,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests acknowledgements from a consumer that republishes a message and then acknowledges it, without waiting for the
- * confirm.
+ * Tests a consumer that publishes a copy of a message and then acknowledges the original, without waiting for the
+ * confirm. The broker defers that acknowledgement until the copy's queue has answered, so that a failure cannot lose
+ * both.
  */
 class AckBarrierTest {
     private static final String CONSUME = """
@@ -51,7 +52,7 @@ class AckBarrierTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"basic.ack", "basic.reject"})
-    void theNextDeliveryComesAtOnceButTheAcknowledgedMessageIsKeptUntilThePublishIsAnswered(String settlement) {
+    void anAcknowledgedMessageIsKeptUntilItsCopyIsAcceptedWithoutDelayingTheNextDelivery(String settlement) {
         relayWithStalledLink(settlement);
         assertThat(figures(nodes.near, "in").unacknowledged()).isEqualTo(2);
         nodes.goOn();

@@ -22,7 +22,7 @@ class FlowControlTest {
     private static final int BODY_BYTES = 100_000;
     private static final int PREFETCH = 20;
 
-    /** A number of messages that exceeds a publisher's credit window. */
+    /** Enough messages to use up a publisher's flow-control credit. */
     private static final int WINDOW = 12;
 
     private final SteppedBroker broker = new SteppedBroker();
@@ -85,7 +85,7 @@ class FlowControlTest {
     void consumersOfLargeMessagesCountAsFastByTheirByteRate() {
         publish(200);
         consume();
-        broker.advance(30); // Less than a message for each millisecond, but 2 MB in all.
+        broker.advance(30); // Too slow by message count (under one per millisecond), but fast by bytes (2 MB).
         publish(WINDOW);
         assertThat(publisher.isPaused()).isTrue();
     }
@@ -135,7 +135,7 @@ class FlowControlTest {
     }
 
     @Test
-    void anAlarmLetsAConnectionWithoutCreditAcknowledge() {
+    void duringAnAlarmAThrottledConnectionIsReadAgainUntilItsNextPublish() {
         fallBehind();
         broker.broker().memory().limit(0);
         broker.settle();

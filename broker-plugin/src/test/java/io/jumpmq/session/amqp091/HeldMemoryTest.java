@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The memory that clients hold with partial uploads and unread output is limited. */
+/**
+ * Tests the limit on the memory that clients occupy with unread output and with <i>uploads</i>, which are messages
+ * whose body has only partly arrived.
+ */
 class HeldMemoryTest {
     private static final int LIMIT_BYTES = 8 << 20;
     private static final int FRAME_BYTES = 100_000;
@@ -51,7 +54,8 @@ class HeldMemoryTest {
             body(client, 1, 1);
             clients.add(client);
         }
-        int admitted = 2 * LIMIT_BYTES / (15 * FRAME_BYTES) + 1; // One upload may exceed the connections' memory limit.
+        // The +1 is the one upload that may exceed the connections' memory limit.
+        int admitted = 2 * LIMIT_BYTES / (15 * FRAME_BYTES) + 1;
         assertThat(clients.subList(0, admitted)).noneMatch(SteppedClient::isPaused);
         assertThat(clients.subList(admitted, 30)).allMatch(SteppedClient::isPaused);
         assertThat(memory.heldBytes()).isLessThan((admitted * 15L + 2L * (30 - admitted)) * FRAME_BYTES);
@@ -339,7 +343,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void tooManyUnreadAnswersSuspendDecodingEvenBehindAnUnreadDelivery() {
+    void theBrokerStopsDecodingWhenTooManyRepliesPileUpBehindAnUnreadDelivery() {
         SteppedClient worker = beginWorkers(1).get(0);
         int delivered = worker.written().readableBytes();
         tell(worker, out -> {
@@ -392,7 +396,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void deliveriesToAClientThatDoesNotReadAreNotWritten() {
+    void theOutputBufferOfAClientThatDoesNotReadStaysBounded() {
         SteppedClient publisher = connect();
         SteppedClient consumer = connect();
         tell(

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HomeCongestionTest {
     private static final int BODY_BYTES = 100_000;
 
-    /** Far more messages than may be in flight. */
+    /** Far more messages than may be in flight to a remote queue. */
     private static final int MANY = 500;
 
     private final TwoNodes nodes = new TwoNodes();
@@ -115,7 +115,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void aLightPublisherContinuesBrieflyAfterOthersHaveUsedUpTheCredit() {
+    void anotherPublisherMaySendAFewMessagesAfterARemoteQueuesCreditIsUsedUp() {
         nodes.stall();
         publishMany(toFar, "far");
         int count = 0;
@@ -243,7 +243,10 @@ class HomeCongestionTest {
         assertThat(toFar.isPaused()).isFalse();
     }
 
-    /** The connection must be read until then, because its acknowledgements may be what ends the alarm. */
+    /**
+     * The broker must keep reading the connection until that publish, because the client's acknowledgements may be what
+     * ends the alarm.
+     */
     @Test
     void aRemoteAlarmBlocksAConnectionOnlyAtItsNextPublishToThatNode() {
         publish(toFar, "far");

@@ -72,7 +72,7 @@ class OvertakingConfirmsTest {
     }
 
     @Test
-    void manyConfirmsShareOneFrameIfTheDelayedOneFollowsSoon() throws IOException {
+    void manyConfirmsShareOneMultipleAckIfTheStalledQueueConfirmsSoon() throws IOException {
         publish("near", MANY);
         nodes.goOn();
         play("< 1 basic.ack delivery-tag=102 multiple=true");

@@ -40,7 +40,8 @@ class PipeliningTest {
     }
 
     @Test
-    @SuppressWarnings("FutureReturnValueIgnored") // The queue's new id shows that it was deleted.
+    // The deletion's future is not needed: the queue's new id shows that it was deleted.
+    @SuppressWarnings("FutureReturnValueIgnored")
     void aQueueThatIsDeletedBeforeDeclareOkIsDeclaredAgain() {
         SteppedBroker broker = new SteppedBroker();
         SteppedClient client = broker.connect(ConnectionSettings.DEFAULT);
@@ -48,7 +49,8 @@ class PipeliningTest {
         write(first, 1, declare("q"));
         client.receive(ByteBufUtil.getBytes(first));
         long id = Objects.requireNonNull(broker.vhost().queue("q")).id();
-        // Runs in the catalog's turn that finds the existing queue, before the client's loop gets the answer.
+        // The deletion runs just after the catalog has found the existing queue for the second declaration, and before
+        // the client's event loop gets that answer.
         broker.execute(() ->
                 broker.broker().commands().administer(List.of(new Command.DeleteQueue(SteppedBroker.VHOST, "q", id))));
         ByteBuf second = Unpooled.buffer();

@@ -25,7 +25,7 @@ class PublishArgumentsTest {
     }
 
     @Test
-    void shortArgumentsKeepNoBytesOfEarlierLongOnes() {
+    void aShortExchangeNameOrKeyKeepsNoBytesOfThePreviousLongerOne() {
         read(encoded("e".repeat(255), "k".repeat(255), 1));
         assertThat(arguments.exchange()).asString(UTF_8).isEqualTo("e".repeat(255));
         assertThat(arguments.routingKey()).asString(UTF_8).isEqualTo("k".repeat(255));

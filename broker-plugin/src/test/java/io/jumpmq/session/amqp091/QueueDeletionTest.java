@@ -122,8 +122,8 @@ class QueueDeletionTest {
         change(declare);
         other.play("> 1 " + declare);
         broker.advance(1_000);
-        commit(); // The declaration finds the queue.
-        commit(); // The expiry deletes it.
+        commit(); // The redeclaration finds that the queue still exists.
+        commit(); // The expiry deletes the queue.
         commit();
         other.play("< 1 queue.declare-ok\n" + publish("routing-key=q mandatory=true") + "< 1 basic.ack delivery-tag=1");
         assertThat(ready("q")).isEqualTo(1);
@@ -207,7 +207,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void deletingADrainedQueueFailsWhileADeliveryIsUnacknowledged() {
+    void deleteIfDrainedFailsWhileADeliveryIsUnacknowledged() {
         change("queue.declare queue=q");
         other.play(publish("routing-key=q") + "< 1 basic.ack\n> 1 basic.get queue=q\n" + content("basic.get-ok"));
         var deletion = new OperatorChannel(broker.broker())

@@ -170,7 +170,9 @@ final class RandomConversation {
         }
     }
 
-    /** Adds the commands that guarantee a delivery. */
+    /**
+     * Adds commands that declare a queue, consume from it and publish, so that the conversation includes deliveries.
+     */
     private void deliver(int channel) {
         add(channel, new Method.QueueDeclare("", false, false, true, false, false, pick(TABLES)));
         add(channel, new Method.BasicConsume("", "", false, random.nextBoolean(), false, false, FieldTable.EMPTY));

@@ -229,7 +229,7 @@ class RemoteQueueTest {
         nodes.cut();
         nodes.cut(); // Cut twice: a link that has been up for a while reconnects at once after the first cut.
         play(publish("dropped"));
-        // Three drops: two were in flight.
+        // Three messages count as dropped: the two that were in flight, and the one published after the cut.
         assertThat(link()).isEqualTo(new LinkFigures(QueueLag.NONE, QueueLag.NONE, 3));
     }
 
@@ -326,7 +326,10 @@ class RemoteQueueTest {
         play("< 1 basic.cancel-ok consumer-tag=c");
     }
 
-    /** The node that answers a declaration has applied it, but the queue's leader may apply it a moment later. */
+    /**
+     * A client gets declare-ok once its own node has applied the declaration. The queue's leader may apply it a moment
+     * later, so a message can get there first.
+     */
     @Test
     void aMessageThatArrivesBeforeItsQueueExistsWaitsWithoutDelayingOthers() throws IOException {
         open("cancels");

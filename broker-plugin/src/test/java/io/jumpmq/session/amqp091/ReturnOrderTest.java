@@ -143,7 +143,10 @@ class ReturnOrderTest {
             return out;
         }
 
-        /** One client disconnects with deliveries in flight, and another starts consuming before they are requeued. */
+        /**
+         * One client disconnects with deliveries in flight, and another starts consuming before those deliveries are
+         * requeued.
+         */
         private void hangUp(Client leaving, Client next, int count) {
             clients.stream().filter(client -> client != leaving).forEach(Client::cancel);
             SteppedClient publisher = broker.connect(ConnectionSettings.DEFAULT);

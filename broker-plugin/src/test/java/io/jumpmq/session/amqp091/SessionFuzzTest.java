@@ -28,14 +28,17 @@ class SessionFuzzTest {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     /**
-     * The most that one frame may make the broker allocate: a body's first array, plus a margin. The announced body
-     * size must not count.
+     * The most memory that one frame may make the broker allocate: the initial buffer for a message body, plus a
+     * margin. It must not depend on the body size that the frame announces.
      */
     private static final long BYTES_PER_FRAME = 256 << 10;
 
     private static final long BYTES_PER_TURN = 16 << 10;
 
-    /** How many times the output may have been copied, including by this test's growing buffers. */
+    /**
+     * The allocation allowed per byte of the broker's output. The output is copied several times, also by this test's
+     * growing buffers.
+     */
     private static final int COPIES = 16;
 
     private static final int FRAME_MAX = ConnectionSettings.DEFAULT.frameMaxBytes();
@@ -77,7 +80,7 @@ class SessionFuzzTest {
             System.gc();
             assertThat(ended.stream().filter(machine -> machine.get() != null))
                     .as("connections that something holds on to, before seed %d", seed)
-                    .hasSizeLessThanOrEqualTo(1); // The last connection may still be on the stack.
+                    .hasSizeLessThanOrEqualTo(1); // The test's stack may still reference the last connection.
             assertThat(brokers).allMatch(broker -> broker.backlog() == 0);
         }
         assertThat(tally.opened)

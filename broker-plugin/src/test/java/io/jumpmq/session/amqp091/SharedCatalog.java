@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class SharedCatalog {
     private final List<Member> members = new ArrayList<>();
 
-    /** Creates the log for one more broker. */
+    /** Adds a broker, and returns its view of the shared log. */
     Member join() {
         Member member = new Member();
         members.add(member);

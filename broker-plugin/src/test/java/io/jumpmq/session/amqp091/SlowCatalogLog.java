@@ -48,7 +48,7 @@ final class SlowCatalogLog implements CatalogLog {
         proposals.remove().answer.accept(List.of(outcomes));
     }
 
-    /** Commits in log order, as a replicated log would. */
+    /** Commits the oldest waiting proposal, since a replicated log commits in order. */
     void commit() {
         commit(Integer.MAX_VALUE);
     }

@@ -72,7 +72,8 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
     }
 
     /**
-     * Passes bytes to the connection without running the other loops, so that the test can interleave another event.
+     * Passes bytes to the connection, but does not yet run the resulting tasks on other loops, so that the test can
+     * interleave another event.
      */
     void receiveUnsettled(byte[] bytes) {
         if (!closed) {

@@ -182,8 +182,8 @@ class TopologyChangesTest {
     }
 
     /**
-     * Otherwise a client could bind with a forbidden key to a topic exchange that did not exist yet when the permission
-     * was checked.
+     * The binding's permission check waits until the exchange is declared. Otherwise the check would not know that it
+     * is a topic exchange, and would let a forbidden binding key pass.
      */
     @Test
     void aBindingWaitsForItsExchangeIfTopicPermissionsMayApply() {

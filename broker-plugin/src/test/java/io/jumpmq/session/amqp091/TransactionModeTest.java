@@ -40,7 +40,7 @@ class TransactionModeTest {
             });
     private final SteppedClient client = broker.connect(ConnectionSettings.DEFAULT);
 
-    /** Wraps a queue so that the test decides when publishes are answered. */
+    /** Wraps a queue so that the test decides when the queue confirms or refuses each publish. */
     private QueuePort slow(QueuePort queue) {
         return (QueuePort) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {QueuePort.class}, (proxy, method, arguments) -> {

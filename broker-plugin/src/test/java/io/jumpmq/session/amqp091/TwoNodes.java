@@ -57,7 +57,7 @@ final class TwoNodes {
     /**
      * Creates one of the two brokers.
      *
-     * @param clients the node to which this broker's clients appear to be connected
+     * @param clients the node that this broker records as the one to which its clients are connected
      */
     private SteppedBroker node(int place, Incarnation clients, SharedCatalog.Member catalog) {
         SteppedBroker node = new SteppedBroker(simulation, clients, catalog, loops -> {
@@ -98,10 +98,11 @@ final class TwoNodes {
                         SteppedBroker.VHOST,
                         queue,
                         node.vhost().requireQueue(queue).id())));
-        node.broker().commands().loop().run(() -> {}); // A loop sends its messages at the end of a turn.
+        // Run an empty turn, at whose end the loop sends its pending messages.
+        node.broker().commands().loop().run(() -> {});
     }
 
-    /** A queue's port on its leader. */
+    /** The {@link QueuePort} of a queue on the node that leads it. */
     QueuePort queue(String name) {
         return (name.equals("far") ? far : near).vhost().requireQueue(name).port();
     }

@@ -145,7 +145,7 @@ class AlarmTest {
     }
 
     @Test
-    void aMessageThatHasBegunIsCompletedAndDoesNotCountTowardsTheAlarm() {
+    void aPartlyTransferredMessageMayBeCompletedAndDoesNotCountTowardsTheAlarm() {
         talk.fill(0);
         byte[] message = Conversation.message("x".repeat(100_000));
         Transfer transfer = talk.transfer(9);
@@ -173,7 +173,7 @@ class AlarmTest {
     }
 
     @Test
-    void aClientThatIgnoresTheWindowIsNoLongerRead() {
+    void theBrokerStopsReadingFromAClientThatIgnoresTheSessionWindow() {
         talk.fill(0);
         raiseAlarm();
         byte[] message = Conversation.message("x".repeat(100_000));
@@ -205,7 +205,7 @@ class AlarmTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 200})
-    void blockedAndUndecodedMessagesOutliveABrokenSocket(int messages) {
+    void messagesReceivedDuringAnAlarmArePublishedAfterItAlthoughTheSocketHasClosed(int messages) {
         talk.fill(0);
         raiseAlarm();
         byte[] message = Conversation.message("x".repeat(100_000));

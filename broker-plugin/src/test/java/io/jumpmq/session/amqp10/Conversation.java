@@ -31,8 +31,8 @@ import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.apache.qpid.proton.message.Message;
 
 /**
- * One session of a {@link FrameClient} with a node that has the queue "q". After each step, the node has run all its
- * tasks.
+ * A test helper for one AMQP 1.0 session between a {@link FrameClient} and a simulated node that has the queue "q".
+ * Each method that sends a frame also runs all of the node's resulting tasks.
  */
 final class Conversation {
     static final String QUEUE = "q";
@@ -95,7 +95,7 @@ final class Conversation {
         assertThat(node.failures()).isEmpty();
     }
 
-    /** The frames of one type that the broker sent in the last step. */
+    /** The frames of one type that the broker has sent in response to the last action. */
     <B> List<B> heard(Class<B> type) {
         return heard.stream().filter(type::isInstance).map(type::cast).toList();
     }

@@ -67,8 +67,8 @@ class CreditTest {
         final List<Long> unsettled = new ArrayList<>();
 
         /**
-         * The end of the session's window, counted in transfers since the begin: as the client knows it, and as it was
-         * last sent to the broker.
+         * The transfer count at which the session's incoming window ends. {@code window} is the client's current value,
+         * and {@code toldWindow} the one that it last sent to the broker.
          */
         long window = 1 << 20;
 
@@ -148,7 +148,7 @@ class CreditTest {
 
         void flow(LinkModel link, long credit, boolean drain) {
             client.full(false);
-            hear(); // Check the frames received so far against the old limits.
+            hear(); // Check the frames received so far, before the credit and the window change.
             toldWindow = Math.max(window, transfers);
             link.limit = link.delivered + credit;
             link.draining = drain;

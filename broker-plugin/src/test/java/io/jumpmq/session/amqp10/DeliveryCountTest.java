@@ -70,7 +70,7 @@ class DeliveryCountTest {
     }
 
     @Test
-    void theAnnotationCountsAllReturnsAndTheHeaderCountsOnlyFailures() {
+    void theCountAnnotationIncludesEveryRequeueAndTheHeadersDeliveryCountOnlyFailures() {
         expectCounts(after(Released.getInstance()), 1, 0);
         expectCounts(after(new Modified()), 2, 0);
         expectCounts(after(failed()), 3, 1);

@@ -74,7 +74,7 @@ class EchoTest {
         Flow session = client.hear(Flow.class);
         assertThat(session.getHandle()).isNull();
         assertThat(session.getNextIncomingId().intValue()).isEqualTo(2);
-        assertThat(session.getNextOutgoingId().intValue()).isEqualTo(3); // The broker's ids begin with 1.
+        assertThat(session.getNextOutgoingId().intValue()).isEqualTo(3); // The broker's transfer ids begin with 1.
         assertThat(session.getEcho()).isFalse();
 
         flow(1, 2, 5, 2, true);

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Links as members of an elastic queue. */
+/** Tests AMQP 1.0 consumer links as members of an elastic queue. */
 class ElasticLinkTest {
     private static final String ELASTIC = "elastic";
 

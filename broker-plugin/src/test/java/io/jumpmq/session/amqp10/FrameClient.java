@@ -280,12 +280,15 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
         return full ? 2 << 20 : reads ? 0 : out.readableBytes();
     }
 
-    /** From now on, all output counts as unwritten until it is {@linkplain #hear heard}. */
+    /**
+     * Simulates a client that stops reading: from now on, the broker's output counts as unsent until the test calls
+     * {@link #hear()}.
+     */
     void stopReading() {
         reads = false;
     }
 
-    /** Sets whether the client's socket refuses further output. */
+    /** Sets whether the broker sees the socket as unwritable, as when its send buffer is full. */
     void full(boolean now) {
         if (full && !now && !closed) {
             full = false;

@@ -15,7 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** PUT /auth/tokens checks every link of its connection against the user's current permissions. */
+/**
+ * Tests that a token refresh ({@code PUT /auth/tokens} on the management node) checks every link of the connection
+ * against the user's current permissions.
+ */
 class PermissionRecheckTest {
     private static final int MANAGEMENT = 1;
 

@@ -13,7 +13,10 @@ import org.apache.qpid.proton.amqp.messaging.Accepted;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A deduplication window lets a connection publish a message again while it has not settled the original. */
+/**
+ * Tests that a queue's deduplication window does not drop a message that a connection republishes while it still holds
+ * the original as an unsettled delivery.
+ */
 class RepublishedCopyTest {
     private static final byte[] ORDER = Conversation.message("order", message -> message.setMessageId("17"));
 

@@ -93,7 +93,7 @@ class ReturnedDeliveriesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"link", "session", "connection"})
-    void anOrderlyEndCountsNoFailure(String what) {
+    void aLinkThatEndsWithoutAnErrorCountsNoFailure(String what) {
         end(worker(Map.of()), what, null);
 
         assertThat(worker(Map.of()).received())
@@ -103,7 +103,7 @@ class ReturnedDeliveriesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"link", "session", "connection"})
-    void anEndWithAnErrorCountsAsAFailureOnlyForAMessageThatWasDeliveredAlone(String what) {
+    void aLinkThatEndsWithAnErrorCountsAFailureOnlyIfItHeldASingleDelivery(String what) {
         ErrorCondition error = new ErrorCondition(AmqpError.INTERNAL_ERROR, "crashed");
         end(worker(Map.of()), what, error);
         Conversation second = worker(Map.of());
@@ -131,7 +131,10 @@ class ReturnedDeliveriesTest {
                 .containsExactly(0L, 0L);
     }
 
-    /** Qpid JMS drains its link before it releases, and other clients set the credit to zero. */
+    /**
+     * A link is stopped when it has no credit. Before they release prefetched messages, Qpid JMS drains its link, and
+     * other clients set the credit to zero.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aReleaseAfterTheLinkWasStoppedStartsNoRetryDelay(boolean drains) {

@@ -152,7 +152,8 @@ class UnsignedFieldsTest {
             talk.grant(handle, 1);
         }
         talk.publish(9, Conversation.EMPTY_MESSAGE);
-        assertThat(talk.last(Transfer.class).getHandle().intValue()).isEqualTo(2); // The broker's third link.
+        // The broker's handle 2 belongs to the third link that was attached: the consumer with the huge priority.
+        assertThat(talk.last(Transfer.class).getHandle().intValue()).isEqualTo(2);
     }
 
     @Test

@@ -31,7 +31,10 @@ public enum Figure {
         this.higherIsBetter = higherIsBetter;
     }
 
-    /** Whether a measurement can have this result. The time of a step that exceeded its limit is infinite. */
+    /**
+     * Whether this value is a plausible measurement of this quantity. Some durations may be infinite, which stands for
+     * an operation that exceeded its time limit.
+     */
     boolean allows(double value) {
         return switch (this) {
             case IMPORT, PUBLISH_TO_ALL, FAILOVER, CONNECT, SUBSCRIBE, RECONNECT -> value > 0;

@@ -8,10 +8,10 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * One run of one workload.
+ * The result of one run of one benchmark workload.
  *
- * @param subject the broker, or the size, that was measured
- * @param figures empty if the run failed
+ * @param subject what was measured: a broker's name, or the size of the workload when sizes are compared
+ * @param figures the measured values; empty if the run failed
  */
 public record Outcome(int round, String subject, String workload, Map<Figure, Double> figures) {
     private static final String FAILED = "FAILED";

@@ -26,8 +26,9 @@ public record Results(String conditions, List<Outcome> outcomes) {
     }
 
     /**
-     * Returns the table rows that compare two brokers or sizes. A figure gets a row if both were measured in the same
-     * round at least once, or if one of them has no value in any round.
+     * Returns the table rows that compare two brokers, or two sizes of a workload. There is one row for each workload
+     * and measured quantity. A row uses only the repetitions in which both sides were measured, and is left out if
+     * there are none. If one side was never measured, the row has all values of the other side.
      */
     public List<Row> compare(String reference, String subject) {
         List<Row> rows = new ArrayList<>();

@@ -5,8 +5,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * One figure of one workload, for the measured broker (the subject) and the broker that it is compared with (the
- * reference). Each list is empty, or has a value for each round.
+ * One measured quantity of one workload, for the broker under test (the subject) and the broker that it is compared
+ * with (the reference). Each list is empty, or has a value for each round, that is, each repetition of the workload.
  */
 public record Row(String workload, Figure figure, List<Double> references, List<Double> subjects) {
     int rounds() {

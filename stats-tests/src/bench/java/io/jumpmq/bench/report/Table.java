@@ -11,14 +11,17 @@ import java.util.Locale;
 public record Table(Results results, String reference, String subject) {
     private static final double TOLERATED_LOSS = 0.03;
 
-    /** The rows that have a ratio. */
+    /** The rows for which the ratio of subject to reference can be computed. */
     public List<Row> rows() {
         return results.compare(reference, subject).stream()
                 .filter(Row::hasRatio)
                 .toList();
     }
 
-    /** The number of rounds and the conditions, the table, and every failure of either subject. */
+    /**
+     * The Markdown text: the number of repetitions, the conditions of the run, the table, and every failed run of
+     * either broker.
+     */
     public String markdown() {
         List<Row> rows = results.compare(reference, subject);
         int rounds = rows.stream().mapToInt(Row::rounds).max().orElse(0);
@@ -58,8 +61,8 @@ public record Table(Results results, String reference, String subject) {
     }
 
     /**
-     * Formats the median of the rounds. It adds the worst round if the median would hide it: when the median is zero,
-     * or that round exceeded the time limit.
+     * Formats the median of a measurement's repetitions. It adds the worst value if the median would hide it: when the
+     * median is zero, or when the worst run exceeded the time limit.
      */
     private static String cell(List<Double> values) {
         if (values.isEmpty()) {

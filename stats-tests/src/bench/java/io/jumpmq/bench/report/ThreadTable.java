@@ -21,10 +21,15 @@ public record ThreadTable(Results results) {
     private static final String COMPILERS = "JIT compilers";
     private static final double SMALLEST_SHARE = 0.01;
 
-    /** The precision of a results file. */
+    /**
+     * Threads that used less CPU per message than this are left out, because a results file has only three decimals.
+     */
     private static final double SMALLEST_MICROS = 0.001;
 
-    /** The outcomes for one run's CPU per message, by thread name. */
+    /**
+     * Converts one run's CPU microseconds per message, given by thread name, to one {@link Outcome} for each group of
+     * threads.
+     */
     public static List<Outcome> outcomes(int round, String workload, Map<String, Double> micros) {
         Map<String, Double> groups = new TreeMap<>();
         micros.forEach((thread, value) -> groups.merge(group(thread), value, Double::sum));

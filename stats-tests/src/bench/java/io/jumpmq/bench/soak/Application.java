@@ -32,7 +32,10 @@ final class Application {
         }
     }
 
-    /** Publishes a batch, and replaces a consumer, or a ring's oldest queue, before all of it has arrived. */
+    /**
+     * Publishes messages, and changes the topology while they are in flight. A ring gets a new queue in place of its
+     * oldest one, and a single queue has a consumer replaced.
+     */
     void step() throws Exception {
         String oldest = consumers.keySet().iterator().next();
         if (kind.isRing()) {

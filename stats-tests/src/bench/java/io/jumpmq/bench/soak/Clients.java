@@ -26,7 +26,10 @@ final class Clients {
     private final Count.Totals totals;
     private final Map<Node, Connection> lasting = new HashMap<>();
 
-    /** The socket of each single-channel connection, so that the connection can be reset when its channel is closed. */
+    /**
+     * The sockets of the connections that were opened for just one channel. Closing such a channel may reset its
+     * socket.
+     */
     private final Map<Connection, Socket> sockets = new HashMap<>();
 
     @FunctionalInterface

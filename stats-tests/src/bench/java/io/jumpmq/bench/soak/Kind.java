@@ -6,8 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The kinds of topology in the soak test. One with a single queue uses a fanout exchange, and one with more uses a
- * ring.
+ * The kinds of topology in the soak test. A topology with a single queue uses a fanout exchange, and one with several
+ * uses a ring.
  */
 enum Kind {
     CLASSIC("classic", 1),

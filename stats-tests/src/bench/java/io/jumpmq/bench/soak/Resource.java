@@ -4,7 +4,7 @@ package io.jumpmq.bench.soak;
  * The resources that the soak test samples on each node, each with the growth that is allowed in a third of the run.
  */
 enum Resource {
-    /** The live heap. Its allowance covers the catalog's log, which grows to about 3 MB before each snapshot. */
+    /** The live heap. Its allowed growth covers the catalog's log, which grows to about 3 MB before each snapshot. */
     HEAP("live heap, MB", 3),
 
     /** The live instances of JumpMQ's own classes show a leak that is too small for {@link #HEAP}. */

@@ -24,8 +24,8 @@ record Backlog(Client client, int messages) implements Workload {
         double out = draining.perSecond(messages);
         double cpu = whole.cpuMicrosEach(messages);
 
-        // The consumer may have disconnected before sending its last acknowledgements, so a prefetch of messages may
-        // remain.
+        // The consumer may have disconnected before sending its last acknowledgements, so up to its prefetch count of
+        // messages may remain.
         long left = topology.depth(broker);
         if (left > PREFETCH) {
             throw new IOException(left + " messages were not consumed");

@@ -18,7 +18,7 @@ import javax.net.ssl.TrustManagerFactory;
 
 /** The running nodes of one product, on an empty data directory. Clients use the first node. */
 public final class Broker implements AutoCloseable {
-    /** The number of nodes, and the protocol of the measured clients. */
+    /** The number of nodes, and whether the benchmark's clients use TLS. */
     public enum Layout {
         SINGLE(1, false),
         SINGLE_WITH_TLS(1, true),
@@ -68,7 +68,7 @@ public final class Broker implements AutoCloseable {
             ProcessBuilder command =
                     product.node(directory, ports, number, configuration + (layout.tls ? tlsListener(own) : ""));
             nodes.add(new Node(command, own, directory.resolve("n" + number)));
-            // The others join the first, and can start together.
+            // Wait only for the first node. The others join it, and can start in parallel.
             node(1).awaitReady();
         }
         for (Node node : nodes) {
@@ -112,7 +112,9 @@ public final class Broker implements AutoCloseable {
         return (layout.tls ? "amqps" : "amqp") + "://guest:guest@127.0.0.1:" + port(1);
     }
 
-    /** The port of a node for the measured clients. */
+    /**
+     * The port to which the benchmark's clients connect on this node: AMQPS if the layout uses TLS, and AMQP otherwise.
+     */
     int port(int number) {
         Ports ports = node(number).ports;
         return layout.tls ? ports.amqps() : ports.amqp();
@@ -133,7 +135,7 @@ public final class Broker implements AutoCloseable {
         trust.init(trusted);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, trust.getTrustManagers(), null);
-        // Each connection simulates a separate client, so few should resume a TLS session.
+        // Each connection simulates a separate client, so keep the connections from resuming each other's TLS sessions.
         context.getClientSessionContext().setSessionCacheSize(1);
         return context.getSocketFactory();
     }

@@ -31,7 +31,10 @@ enum Client {
         }
     },
 
-    /** {@code jumpmq perf} of the current build. It writes frames in batches, so that the broker limits the rate. */
+    /**
+     * {@code jumpmq perf} of the current build. It writes frames in batches, so that the broker and not the client is
+     * the bottleneck.
+     */
     BATCHING {
         @Override
         int execute(List<String> options, Consumer<String> lines) throws IOException {
@@ -49,7 +52,7 @@ enum Client {
 
     abstract int execute(List<String> options, Consumer<String> lines) throws IOException;
 
-    /** Runs to the end, and passes each line to the listener as it is printed. */
+    /** Runs the load generator until it exits, and passes each line of its output to the listener as it is printed. */
     void run(Broker broker, Topology topology, String options, Consumer<String> listener) throws IOException {
         String all = "-h " + broker.uri() + " " + topology.options() + " " + options;
         StringBuilder output = new StringBuilder();
@@ -62,7 +65,7 @@ enum Client {
         }
     }
 
-    /** Passes on complete lines at each flush. */
+    /** An output stream that passes its complete lines to a listener at each flush. */
     private static final class Lines extends ByteArrayOutputStream {
         private final Consumer<String> listener;
 

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /**
- * One product's broker during one part of the benchmark suite. It starts and warms up once, and again after a failure,
- * so that one failure does not spoil the other workloads.
+ * A running RabbitMQ or JumpMQ that takes part in a comparison. It is started and warmed up once for all workloads, and
+ * again after a failure, so that one failure does not spoil the other workloads.
  */
 final class Contestant implements AutoCloseable {
     private final Product product;
@@ -69,8 +69,8 @@ final class Contestant implements AutoCloseable {
     }
 
     /**
-     * Runs a workload. A single node is suspended between its workloads. A cluster is not: its nodes would elect new
-     * leaders.
+     * Runs a workload. A single-node broker is suspended with SIGSTOP between its workloads, so that it takes no CPU
+     * from the other broker. A cluster is not suspended, because its nodes would elect new leaders.
      */
     private Map<Figure, Double> run(Workload workload) throws Exception {
         Broker broker = running.orElseThrow();

@@ -18,8 +18,8 @@ final class Fleet implements AutoCloseable {
     private static final int AT_ONCE = 2_000;
 
     /**
-     * The most TLS handshakes at once. The clients share the broker's cores, and with more handshakes all of them can
-     * time out again and again.
+     * The maximum number of concurrent TLS handshakes. The clients share the broker's cores, so with more handshakes
+     * all of them can time out again and again.
      */
     private static final int AT_ONCE_WITH_TLS = 200;
 
@@ -43,7 +43,7 @@ final class Fleet implements AutoCloseable {
         threads = Executors.newFixedThreadPool(sockets instanceof SSLSocketFactory ? AT_ONCE_WITH_TLS : AT_ONCE);
     }
 
-    /** Each client connects to one of the ports, and then acts. */
+    /** Connects all clients, spread evenly over these ports, and runs the action on each connection. */
     void connect(List<Integer> ports, Action action) throws Exception {
         List<Callable<Boolean>> clients = new ArrayList<>();
         for (int i = 0; i < size; i++) {

@@ -17,7 +17,10 @@ final class Growth {
 
     private static final String LOAD = "-x 2 -s 1024 -f persistent -c 1000 -q 500";
 
-    /** A workload whose size is a multiple of {@code base}. */
+    /**
+     * One quantity that is scaled, such as the number of queues: its unit, its base size, and the workload for a given
+     * size.
+     */
     private record Dimension(String unit, int base, IntFunction<Workload> workload) {
         Workload.Titled times(int factor) {
             return new Workload.Titled(String.format("%,d %s", base, unit), workload.apply(base * factor));

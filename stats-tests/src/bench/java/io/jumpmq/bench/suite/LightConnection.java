@@ -40,7 +40,8 @@ final class LightConnection {
             socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), HANDSHAKE_MILLIS);
             socket.setSoTimeout(HANDSHAKE_MILLIS);
             socket.setTcpNoDelay(true);
-            socket.setSoLinger(true, 0); // Otherwise closed sockets would keep most local ports for a minute.
+            // Close with a reset: sockets in TIME_WAIT would occupy most local ports for a minute.
+            socket.setSoLinger(true, 0);
             logIn();
             call(CHANNEL, new AMQImpl.Channel.Open(""), AMQP.Channel.OpenOk.class);
             socket.setSoTimeout(0);
@@ -80,7 +81,10 @@ final class LightConnection {
         bytes.writeTo(socket.getOutputStream());
     }
 
-    /** Reads one frame. The client's own reader has a different signature in the version that PerfTest brings. */
+    /**
+     * Reads one frame, and returns its payload. The Java client's frame reader is not used, because its signature
+     * differs in the client version that PerfTest depends on.
+     */
     private byte[] readPayload() throws IOException {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         byte[] header = new byte[HEADER_BYTES];

@@ -53,7 +53,7 @@ record ManyConnections(int count) {
         }
     }
 
-    /** Records a step's duration, and the broker's CPU time per connection. */
+    /** Runs one phase of the benchmark, and records its duration and the broker's CPU time per connection. */
     private void time(Trial trial, Figure figure, Trial.Step step) throws Exception {
         Stopwatch stopwatch = new Stopwatch(trial.broker);
         trial.time(figure, step);

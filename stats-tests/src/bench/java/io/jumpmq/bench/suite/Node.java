@@ -167,7 +167,8 @@ public final class Node {
     void kill() {
         Stream.concat(tree().stream(), processes.stream()).forEach(ProcessHandle::destroyForcibly);
         process.onExit().join();
-        processes = List.of(); // Stop counting the CPU of dying descendants, whose times will vanish.
+        // Forget the processes, because their CPU times can no longer be read once they have exited.
+        processes = List.of();
     }
 
     private List<ProcessHandle> living() throws IOException {

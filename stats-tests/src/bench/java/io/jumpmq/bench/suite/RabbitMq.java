@@ -59,7 +59,7 @@ record RabbitMq(Path home) implements Product {
         Map<String, String> variables = command.environment();
         variables.put("HOME", directory.toString());
         variables.put("ERL_EPMD_ADDRESS", "127.0.0.1");
-        // RabbitMQ serves no metrics here, so that port is free.
+        // Give epmd the first node's metrics port, which is free because RabbitMQ's Prometheus plugin is not enabled.
         variables.put("ERL_EPMD_PORT", Integer.toString(nodes.get(0).metrics()));
         variables.put("RABBITMQ_NODENAME", node + "@localhost");
         variables.put("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1");

@@ -52,7 +52,8 @@ record Round(int number, Recorder recorder) {
     }
 
     void fail(String subject, String workload, Exception failure) throws InterruptedException {
-        // Ctrl-C also reaches the clients and brokers. Let the recorder close before their exit counts as a failure.
+        // Ctrl-C also stops the clients and brokers. Wait, so that the recorder is closed by then and does not record
+        // their exit as a failure.
         Thread.sleep(500);
         Throwable cause = failure.getCause() == null ? failure : failure.getCause();
         recorder.add(

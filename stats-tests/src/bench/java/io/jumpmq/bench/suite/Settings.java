@@ -14,12 +14,12 @@ public final class Settings {
         return count("ROUNDS");
     }
 
-    /** How long a steady load is measured. */
+    /** How many seconds a steady load is measured. */
     static int seconds() {
         return count("DURATION");
     }
 
-    /** How long each broker runs its first load. */
+    /** The duration of the load that warms up each new broker. */
     static int warmUpSeconds() {
         return count("WARM_UP");
     }
@@ -53,7 +53,7 @@ public final class Settings {
         return Duration.ofSeconds(count("IDLE"));
     }
 
-    /** How long one step of a trial may take. */
+    /** The time limit for one step of a {@link Trial}, such as an import of queues. */
     static Duration stepLimit() {
         return Duration.ofSeconds(count("LIMIT"));
     }

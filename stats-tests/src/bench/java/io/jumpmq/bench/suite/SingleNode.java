@@ -72,8 +72,8 @@ final class SingleNode {
     }
 
     /**
-     * Warms a broker up with one long load, whose figures it returns. Three short loads follow, which reach the code
-     * that the long one does not, and warm PerfTest up.
+     * Warms a broker up with one long load, and returns that load's measurements. Three short loads follow. They
+     * exercise broker code that the long load does not reach, and also warm PerfTest up.
      */
     private static Map<Figure, Double> warmUp(Broker broker) throws Exception {
         Map<Figure, Double> figures = Workload.first(BATCHING, 48, RING).run(broker);

@@ -18,7 +18,7 @@ record Topology(String exchange, int queues) {
         return exchange + "-" + number;
     }
 
-    /** The options with which either client uses it. */
+    /** The command-line options that make PerfTest or {@code jumpmq perf} use this exchange and its queues. */
     String options() {
         return "-p -e " + exchange + " --queue-pattern " + exchange + "-%d --queue-pattern-from 1 --queue-pattern-to "
                 + queues + (queues == 1 ? " -k " + queue(1) : " -K");

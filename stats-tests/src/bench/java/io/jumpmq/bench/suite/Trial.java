@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Runs a sequence of timed steps on a new broker, and records their figures. A step that exceeds the time limit is
- * recorded as such and ends the trial. The figures before it are kept.
+ * Runs a sequence of timed steps, such as importing queues or reconnecting clients, on a newly started broker, and
+ * records their measurements. A step that exceeds the time limit is recorded as such, and ends the trial. The earlier
+ * measurements are kept.
  */
 final class Trial {
     final Broker broker;
@@ -44,7 +45,10 @@ final class Trial {
         this.title = title;
     }
 
-    /** Runs the script for each product and round. Its first figures get this title. */
+    /**
+     * Runs the script on a new broker of each product, once per repetition. Measurements are recorded under this title
+     * until the script calls {@link #continueAs}.
+     */
     static void compare(String title, Broker.Layout layout, Script script, Recorder recorder)
             throws InterruptedException {
         for (Round round : Round.all(recorder)) {

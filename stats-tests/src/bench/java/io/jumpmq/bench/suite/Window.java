@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The measured seconds of a steady load. The broker's CPU is read whenever the client reports a second, so connecting,
- * the warm-up and disconnecting do not count.
+ * The part of a steady load that is measured. The load generator prints a report each second, and the broker's CPU time
+ * is read at each report. Connecting, the warm-up and disconnecting therefore do not count.
  */
 final class Window {
     private static final Pattern TIME = Pattern.compile("\\btime +([\\d.]+) s, sent");
@@ -52,7 +52,10 @@ final class Window {
         this.reports = reports;
     }
 
-    /** Runs a load and returns its measured seconds. The warm-up lasts no longer than the measurement. */
+    /**
+     * Runs a load, and returns the reports that follow its warm-up. The warm-up is shortened to at most {@code
+     * seconds}.
+     */
     static Window measure(
             Broker broker, Client client, Topology topology, String options, int warmUpSeconds, int seconds)
             throws IOException {
@@ -99,7 +102,10 @@ final class Window {
         };
     }
 
-    /** The number of messages since the first report, which only marks the start. */
+    /**
+     * The number of messages in the window, summed from the reported rates. The first report only marks the window's
+     * start.
+     */
     private double count(ToDoubleFunction<Report> rate) {
         double sum = 0;
         for (int i = 1; i < reports.size(); i++) {

@@ -8,10 +8,10 @@ import java.util.Map;
 interface Workload {
     Map<Figure, Double> run(Broker broker) throws Exception;
 
-    /** A workload with the title of its rows. */
+    /** A workload with the title under which its results appear in the table. */
     record Titled(String title, Workload workload) {}
 
-    /** A steady load on classic queues of its own. */
+    /** A workload that declares this many classic queues, and measures a steady load on them. */
     static Workload steady(Client client, int queues, String options, int warmUpSeconds, Figure... figures) {
         return timed(client, queues, options, warmUpSeconds, Settings.seconds(), figures);
     }

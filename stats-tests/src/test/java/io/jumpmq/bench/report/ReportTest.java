@@ -11,7 +11,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReportTest {
-    /** A run in which one workload failed once, and which was interrupted in round 4. */
+    /**
+     * The results file of a benchmark run in which one workload failed once, and which was interrupted in its fourth
+     * repetition.
+     */
     private static final List<String> LINES = List.of(
             "# On a test machine.",
             "1\tOld\tSmall\tCPU=10.000 RATE=1000.000",
@@ -58,7 +61,7 @@ class ReportTest {
     }
 
     @Test
-    void aTableShowsStepsOverTheLimitAndCountsOfZeroWithoutARatio() {
+    void aTableShowsTimedOutMeasurementsAndCountsOfZeroWithoutARatio() {
         List<String> lines = List.of(
                 "# On a test machine.",
                 "1\tOld\tMany\tIMPORT=Infinity DECLARED_DOWN=0.000",
@@ -103,7 +106,7 @@ class ReportTest {
     }
 
     @Test
-    void theThreadTableShowsACoreLimitForSingleThreadsButNotForThreadPools() {
+    void theThreadTableShowsHowASingleThreadLimitsScalingButNoLimitForThreadPools() {
         List<Outcome> outcomes = new ArrayList<>(table.results().outcomes());
         outcomes.addAll(ThreadTable.outcomes(
                 1,

@@ -42,19 +42,21 @@ class AutoBalanceTest {
     }
 
     @Test
-    void slowMultiThreadedConsumersAreRelievedEvenWithUnlimitedPrefetch() {
+    void balancingKeepsLatencyLowWithSlowMultiThreadedConsumersAndUnlimitedPrefetch() {
         Scenario pools = EVEN.withThreads(8).withTwoSlowConsumers();
         assertThat(new Fleet(pools, Balance.AUTO, 0, SEED).runUntil(150).p99(120, 150))
                 .isLessThan(2);
     }
 
     /**
-     * Each of the hottest keys can keep only one thread busy. Moving all other keys away from them would overload the
-     * rest.
+     * A key's messages are processed one at a time, so each of the hottest keys can keep only one of its consumer's
+     * threads busy. The balancer must leave other keys with that consumer, or the remaining consumers would be
+     * overloaded.
      */
     @Test
     void keysThatAreTooHotForOneThreadDelayOnlyThemselves() {
-        // The backlog of the hot keys is more than half of the messages in the queue.
+        // More than half of the queued messages belong to the hot keys, so the test checks the 30th percentile of the
+        // latency, which reflects the other keys.
         Scenario pools = EVEN.withThreads(8).withZipf(1.0).withLoad(0.9);
         assertThat(new Fleet(pools, Balance.AUTO, 20, SEED).runUntil(120).percentile(30, 100, 120))
                 .isLessThan(1);
@@ -67,7 +69,7 @@ class AutoBalanceTest {
     }
 
     @Test
-    void aHalfLoadedQueueNeedsFewerConsumers() {
+    void theDiagnosisRecommendsFewerConsumersAtHalfLoad() {
         Verdict verdict = verdict(EVEN.withLoad(0.5), Balance.KEYS);
         assertThat(verdict.kind()).isEqualTo(Kind.KEEPS_UP);
         assertThat(verdict.neededConsumers()).isBetween(7, 8);

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Checks the targets of {@code x-balance=auto}, and measures its figures in docs/hot-keys.md. Each figure is the worst
- * result over several seeds, and is written to {@code target/balance/}.
+ * Checks that {@code x-balance=auto} meets its latency and bucket movement targets, and produces the numbers in
+ * docs/hot-keys.md. Each number is the worst result over several seeds, and is written to {@code target/balance/}.
  */
 class AutoTargetsTest {
     private static final Path FOLDER = Path.of("target", "balance");
@@ -33,7 +33,10 @@ class AutoTargetsTest {
     private static final double ANY = Double.POSITIVE_INFINITY;
     private static final Map<String, String> FIGURES = new TreeMap<>();
 
-    /** A scenario with its limits: the p99 latency in seconds, the moved buckets in percent, and the utilisation. */
+    /**
+     * A scenario with its targets: the maximum p99 latency in seconds, the maximum percentage of buckets moved, and the
+     * minimum utilisation of the consumers.
+     */
     @SuppressWarnings("ImmutableEnumChecker") // A scenario is immutable.
     enum Case {
         ZIPF_08(EVEN.withZipf(0.8), 2, ANY, 0),

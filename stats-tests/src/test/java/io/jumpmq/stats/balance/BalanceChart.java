@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Draws the busiest member's load over the first two minutes. */
+/** Draws a chart of the load on an elastic queue's busiest member during the first two minutes of load balancing. */
 final class BalanceChart {
     private static final int SECONDS = 120;
     private static final List<String> COLOURS = List.of("#555", "#1f5fa8", "#1c7c4a", "#b4500f", "#8a3ea8");

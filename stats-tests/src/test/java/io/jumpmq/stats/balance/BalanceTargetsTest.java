@@ -44,7 +44,7 @@ class BalanceTargetsTest {
 
     @ParameterizedTest
     @CsvSource({"0.6,12", "0.8,12", "1.0,12", "1.2,12", "0.6,48", "0.8,48", "1.0,48", "1.2,48"})
-    void theBusiestMembersLoadStaysWithinTenPercentOfTheLowerBound(double exponent, int members) {
+    void theBusiestMembersLoadStaysWithinTenPercentOfTheBestPossible(double exponent, int members) {
         String name = "Zipf " + exponent + ", " + members + " members, ";
         for (long seed = 1; seed <= SEEDS; seed++) {
             Simulation simulation = new Simulation(members, seed);
@@ -74,8 +74,8 @@ class BalanceTargetsTest {
             Workload uneven = even.plus(0.5 / (members - 1.5), simulation.bucketsOfOneMember(buckets));
             double[] excess = simulation.run(uneven, 120, 1000, 1);
             assertThat(excess[0]).isGreaterThan(1.4);
-            // A new queue has only a minute of samples, so each of 48 members' estimated loads has a standard error of
-            // 3 %.
+            // A queue that starts with the uneven load has only a minute of samples. With 48 members, each estimated
+            // load then has a standard error of 3 %, so the limit is higher.
             check(name + ", after a minute", seed, excess[60], fromSecond == 0 ? 1.2 : 1.1);
             if (seed == 1 && buckets == 20) {
                 CHART.add("20 keys turn hot at 0 s", excess);

@@ -35,8 +35,9 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * The broker's real elastic queue with 12 simulated consumers. 500 messages a second arrive at random, and their work
- * is exponentially distributed. Times are in milliseconds since the start.
+ * Simulates 12 consumers of the production elastic queue, to measure latency and load balancing. 500 messages a second
+ * arrive at random, and their processing times are exponentially distributed. Times are in milliseconds since the
+ * start.
  */
 final class Fleet {
     static final int CONSUMERS = 12;
@@ -105,7 +106,8 @@ final class Fleet {
     private final PriorityQueue<Job> running = new PriorityQueue<>(Comparator.comparingDouble(Job::endMillis));
     private final long[] lastPositions = new long[BUCKETS];
 
-    // By position: when a message arrived, and when it was acknowledged, which is infinite until then.
+    // Indexed by a message's position in the queue: its arrival time, and the time of its acknowledgement, which is
+    // infinite while it is unacknowledged.
     private double[] arrivals = new double[1 << 18];
     private double[] completions = new double[1 << 18];
     private int published;

@@ -2,7 +2,10 @@ package io.jumpmq.stats.balance;
 
 import java.util.List;
 
-/** Draws the p99 latency over time, with fixed owners and with {@code auto}, on a logarithmic scale. */
+/**
+ * Draws an elastic queue's p99 latency over time on a logarithmic scale, without load balancing and with {@code
+ * x-balance=auto}.
+ */
 final class LatencyChart {
     private static final int STEP_SECONDS = 10;
     private static final List<String> COLOURS = List.of("#1f5fa8", "#1c7c4a", "#b4500f");

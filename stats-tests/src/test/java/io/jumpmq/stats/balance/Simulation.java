@@ -70,8 +70,8 @@ final class Simulation {
     }
 
     /**
-     * The busiest member's load divided by its lower bound, which is the larger of the mean load and the hottest
-     * bucket's load.
+     * The busiest member's load divided by the least that any assignment could achieve. That lower bound is the larger
+     * of the mean load and the hottest bucket's load.
      */
     private double excess(Workload workload) {
         Map<String, Double> loads = new HashMap<>();

@@ -12,8 +12,8 @@ final class Workload {
     private final double[] sums;
 
     /**
-     * A lookup table that speeds up drawing: for each equal interval of a random number, the bucket at which the search
-     * in {@link #sums} starts.
+     * A lookup table that speeds up drawing a random bucket. The range of the random number is divided into equal
+     * intervals, and each entry is the bucket at which the search in {@link #sums} starts for one interval.
      */
     private final int[] starts = new int[BUCKETS];
 

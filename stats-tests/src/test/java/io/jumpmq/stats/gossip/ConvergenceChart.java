@@ -4,7 +4,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Plots the time until all members have all items against the cluster's size, on a logarithmic axis. */
+/**
+ * Plots the time that gossip broadcasts need to reach all members against the cluster's size, which is on a logarithmic
+ * axis.
+ */
 final class ConvergenceChart {
     private static final double MAX_SECONDS = 1.5;
     private static final int LEFT = 60;
@@ -60,7 +63,7 @@ final class ConvergenceChart {
         return BOTTOM - 240 * seconds / MAX_SECONDS;
     }
 
-    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.
+    @SuppressWarnings("AnnotateFormatMethod") // Error Prone's @FormatMethod is not on the class path.
     private static String format(String format, Object... values) {
         return String.format(Locale.ROOT, format, values);
     }

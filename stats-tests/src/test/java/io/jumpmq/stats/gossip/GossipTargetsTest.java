@@ -21,8 +21,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks the targets of docs/gossip.md. Each figure is the worst result over several seeds, and is written to {@code
- * target/gossip/}.
+ * Checks the gossip protocol's targets in docs/gossip.md. A <i>member</i> here is a participant in the gossip, an
+ * <i>item</i> is one broadcast, and a <i>burst</i> is 50 broadcasts within a second. Each number is the worst result
+ * over several seeds, and is written to {@code target/gossip/}.
  */
 class GossipTargetsTest {
     private static final Path FOLDER = Path.of("target", "gossip");
@@ -37,7 +38,10 @@ class GossipTargetsTest {
         Files.writeString(FOLDER.resolve("convergence.svg"), CHART.svg());
     }
 
-    /** Runs the seeds from 1 on, and returns the largest result. */
+    /**
+     * Runs a measurement with each seed from 1 to {@code seeds}, asserts that no result exceeds the target, and returns
+     * the largest.
+     */
     private static double check(String what, double target, int seeds, LongToDoubleFunction measurement) {
         double worst = 0;
         for (long seed = 1; seed <= seeds; seed++) {
@@ -102,7 +106,7 @@ class GossipTargetsTest {
     }
 
     @Test
-    void noItemIsStillBeingSentTwoSecondsAfterTenMinutesOfBroadcasts() {
+    void gossipStopsResendingWithinTwoSecondsAfterTenMinutesOfBroadcasts() {
         Spread spread = Scenarios.bursts(300, 14, USUAL, 1);
 
         check("ten minutes at 14, seconds until equal", 2, 1, seed -> spread.seconds());
@@ -123,14 +127,14 @@ class GossipTargetsTest {
     }
 
     @Test
-    void packetLossGetsNoRunningMemberDeclaredDown() {
+    void noRunningMemberIsDeclaredDownDespitePacketLoss() {
         checkFalseDowns(20);
     }
 
     @Test
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void packetLossGetsNoRunningMemberDeclaredDownInTenThousandNodeHours() {
+    void noRunningMemberIsDeclaredDownInTenThousandNodeHoursOfPacketLoss() {
         checkFalseDowns(10_000);
     }
 

@@ -1,10 +1,11 @@
 package io.jumpmq.stats.gossip;
 
 /**
- * Round-trip times between regions, and the share of datagrams that are lost.
+ * The simulated network of the gossip tests: the round-trip times between regions, and the share of datagrams that are
+ * lost.
  *
- * @param regions members are assigned to them in turn
- * @param isUniform whether all pairs are {@value #MAX_ROUND_TRIP_MILLIS} ms apart, within a region too
+ * @param regions the number of regions, to which members are assigned round-robin
+ * @param isUniform whether every round trip takes {@value #MAX_ROUND_TRIP_MILLIS} ms, even within a region
  */
 record Network(int regions, boolean isUniform, double loss) {
     static final int MAX_ROUND_TRIP_MILLIS = 300;

@@ -3,7 +3,9 @@ package io.jumpmq.stats.gossip;
 import io.jumpmq.gossip.Counter;
 
 /**
- * The measurements. Each builds its own cluster from a seed. A time is infinite if the cluster never reached the goal.
+ * Measurements of the gossip protocol. Each builds its own simulated cluster from a seed. A <i>member</i> here is a
+ * participant in the gossip, and an <i>item</i> is one broadcast. A returned time is infinite if the cluster never
+ * reached the state that the measurement waits for.
  */
 final class Scenarios {
     private static final int BURST_ITEMS = 50;
@@ -28,7 +30,7 @@ final class Scenarios {
         return simulation;
     }
 
-    /** 50 broadcasts of 100 bytes from random members within one second. */
+    /** Sends a burst: 50 broadcasts of 100 bytes from random members within one second. */
     private static void burst(Simulation simulation) {
         for (int i = 0; i < BURST_ITEMS; i++) {
             simulation.run(1_000 / BURST_ITEMS);
@@ -36,7 +38,7 @@ final class Scenarios {
         }
     }
 
-    /** Bursts that begin two seconds apart. */
+    /** Sends this many bursts, which begin two seconds apart, and measures how they spread. */
     static Spread bursts(int count, int size, Network network, long seed) {
         Simulation simulation = warm(size, network, seed);
         for (int i = 0; i < count; i++) {
@@ -84,7 +86,7 @@ final class Scenarios {
                 + Simulation.PACKET_HEADER_BYTES * simulation.total(Counter.DATAGRAMS_SENT);
     }
 
-    /** How often a running member was declared down, at 5 % loss. */
+    /** How often a running member was wrongly declared down, at 5 % packet loss. */
     static long falseDowns(int size, int nodeHours, long seed) {
         Simulation simulation = new Simulation(size, Network.tenRegions(0.05), seed);
         simulation.run(3_600_000L * nodeHours / size + 1);

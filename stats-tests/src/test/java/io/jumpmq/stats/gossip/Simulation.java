@@ -19,8 +19,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates members that run the real gossip code, on one thread and in steps of a millisecond. The seed decides
- * everything. Datagrams have their real size, but are not encrypted, which would take most of the time.
+ * Simulates a cluster whose members run the production gossip code, on one thread and in steps of a millisecond. The
+ * seed decides everything. An <i>item</i> is one broadcast, and each member's items form a numbered <i>stream</i>.
+ * Datagrams have their real size, but are not encrypted, because encryption would take most of the run time.
  */
 final class Simulation {
     /** The IPv4 and UDP headers. */

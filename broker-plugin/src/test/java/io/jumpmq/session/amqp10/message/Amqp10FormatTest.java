@@ -135,7 +135,7 @@ class Amqp10FormatTest {
 
     @Test
     void sectionsMayBeNamedByTheirSymbols() {
-        // amqp:data:binary and amqp:header:list, true
+        // A header section with durable = true, and a data section with "hi". Both have symbolic descriptors.
         byte[] bytes = HexFormat.of()
                 .parseHex("00a310" + HexFormat.of().formatHex("amqp:header:list".getBytes(UTF_8)) + "c0020141"
                         + "00a310" + HexFormat.of().formatHex("amqp:data:binary".getBytes(UTF_8)) + "a0026869");
