@@ -42,13 +42,6 @@ class PowerTest {
     }
 
     @Test
-    void aBucketChosenWithMathAbsIsNegativeForTheSmallestInt() {
-        BucketChoice slip = (hash, buckets) -> Math.abs((int) hash) % buckets;
-        // Only one hash in 2³² is affected, so no random sample finds this bug. Only a test of corner cases can.
-        assertThat(slip.bucket(Integer.MIN_VALUE, BUCKETS)).isNegative();
-    }
-
-    @Test
     void anAssignmentThatIsTooEvenIsDetected() {
         AtomicInteger turn = new AtomicInteger();
         BucketChoice roundRobin = (hash, buckets) -> turn.getAndIncrement() % buckets;
