@@ -279,7 +279,7 @@ final class QueueHost implements LaneHandler {
         switch (order) {
             case RETIRED ->
                 throw new IllegalStateException(
-                        "the peer is finishing a queue move that a snapshot began: upgrade the peer too");
+                        "the peer is finishing a queue move that began on 0.1.0-SNAPSHOT: upgrade the peer too");
             case ANNOTATE -> deliveries.annotate(in, publishes::read);
             case SETTLE -> deliveries.settle(in);
             case SUBSCRIBE -> deliveries.subscribe(id, queue(id), in);
