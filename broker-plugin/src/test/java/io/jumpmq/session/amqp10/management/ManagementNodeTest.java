@@ -507,7 +507,7 @@ class ManagementNodeTest {
         }
     }
 
-    /** Responses go to the link, not to a socket. */
+    /** A socket output that must never be used, because responses go to the management link. */
     private static final class NoSocket implements ConnectionOutput {
         @Override
         public ByteBuf reserve(int bytes) {
