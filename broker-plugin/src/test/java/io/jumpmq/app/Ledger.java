@@ -73,8 +73,8 @@ final class Ledger {
     }
 
     /**
-     * Consumes all messages of the queues. They must include every confirmed message, and none that was never
-     * published.
+     * Consumes from the queues until every confirmed message has arrived. Fails if one is missing, or if a message
+     * arrives that was neither confirmed nor nacked.
      */
     static void check(Collection<Ledger> ledgers, NodeProcess node, List<String> queues) throws Exception {
         Set<String> promised = new HashSet<>();

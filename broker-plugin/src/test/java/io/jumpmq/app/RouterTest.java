@@ -98,7 +98,7 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
-    void metricsDistinguishRoutersFromNodes() throws Exception {
+    void aRoutersMetricsStateItsRole() throws Exception {
         assertThat(ask(router.prometheusPort(), "GET", "/metrics", "").body())
                 .contains("rabbitmq_identity_info{jumpmq_role=\"router\"");
     }
@@ -164,7 +164,7 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
-    void ringSetWaitsForRoutersAndNamesThoseThatLackTheEpoch() throws Exception {
+    void theRingSetCommandWaitsForRoutersAndNamesThoseThatLackTheNewEpoch() throws Exception {
         declareRing("awaited", "classic");
         assertThat(run("ring", "set", "awaited", "awaited0=2", "--yes", "--await-routers", "all")
                         .out())

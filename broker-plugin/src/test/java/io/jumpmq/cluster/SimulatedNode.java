@@ -139,8 +139,8 @@ final class SimulatedNode {
     }
 
     /**
-     * Makes the disk fail after this many writes, in the middle of the engine's work. The node then stops, and loses
-     * what it had not flushed.
+     * Makes the disk fail after this many writes, in the middle of the engine's work. The node then stops, and may lose
+     * any part of what it had not flushed.
      */
     void failAfter(int changes) {
         if (isUp()) {
@@ -232,10 +232,7 @@ final class SimulatedNode {
         }
     }
 
-    /**
-     * One run from a start to the next stop. It is the engine's executor, transport and clock, so that all three end
-     * together.
-     */
+    /** One run from a start to the next stop. It is the engine's executor and transport, so that both end together. */
     private final class Life implements RaftNodeExecutor, Transport {
         private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
         private final EngineGuard guard;
@@ -289,8 +286,8 @@ final class SimulatedNode {
         }
 
         /**
-         * Starts a read. With an even number of voters it goes through the log, because a query that only half of them
-         * have confirmed may be stale.
+         * Starts a read. With an even number of voters above two it goes through the log, because a query that only
+         * half of them have confirmed may be stale.
          */
         void read(Answer<CommandLog.Content> answer) {
             int voters = node.getEffectiveMembers().getVotingMembers().size();

@@ -57,7 +57,7 @@ class ConsistentHashTest {
     }
 
     @Test
-    void aWeightIsAnIntegerFromOneToTenThousand() throws Exception {
+    void aWeightThatIsNotAPositiveIntegerIsRefused() throws Exception {
         String exchange = exchange(null);
         String queue = broker.channel()
                 .queueDeclare(unique("q"), false, true, false, null)

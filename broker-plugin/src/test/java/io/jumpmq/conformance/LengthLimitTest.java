@@ -54,7 +54,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void aMessageThatIsRequeuedToAFullQueueIsDroppedFirst() throws Exception {
+    void aRequeueToAFullQueueDoesNotLetItExceedItsLimit() throws Exception {
         String queue = broker.queue(Map.of("x-max-length", 1));
         broker.publish(queue, "1");
         Channel channel = broker.anotherChannel();

@@ -25,13 +25,13 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Everything that a broker serves, read through AMQP and HTTP without consuming it.
  *
- * @param queues the names of the messages of each queue, in order
+ * @param queues each queue's messages in order, each given by the name that the test wrote at the start of its body
  * @param topology one line for each virtual host, user, permission, policy, exchange, queue and binding, as exported
- * @param rings the digest of each ring
+ * @param rings the digest and epoch of each ring
  * @param setAside the messages that are reported as damaged, each as queue and position
  * @param healthy whether the health check for damaged messages passes
- * @param faults problems that must not occur even after damage: altered bodies, duplicates, and queues that stop
- *     delivering
+ * @param faults problems that must not occur even after damage, such as altered bodies, duplicates, and queues that
+ *     stop delivering
  */
 record Contents(
         Map<String, List<String>> queues,
@@ -111,7 +111,7 @@ record Contents(
         return ring.path("digest").asText() + " at " + ring.path("epoch").asText();
     }
 
-    /** The names of all messages. */
+    /** The messages of all queues, each given by the name that the test wrote at the start of its body. */
     Set<String> messages() {
         Set<String> all = new TreeSet<>();
         queues.values().forEach(all::addAll);

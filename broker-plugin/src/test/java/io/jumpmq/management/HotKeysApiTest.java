@@ -10,7 +10,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Operators see an elastic queue's loads and hot keys, and which of them a change moves. */
+/**
+ * Operators see each member's share of an elastic queue's messages, the queue's hot keys, and which hot keys a change
+ * of members or weights would move.
+ */
 class HotKeysApiTest {
     private final Api api = Api.of(Api.embedded());
     private final String queue = Api.unique("hot");

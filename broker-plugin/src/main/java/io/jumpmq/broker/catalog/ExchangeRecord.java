@@ -108,7 +108,10 @@ public final class ExchangeRecord implements Destination {
         return declared.internal();
     }
 
-    /** The node, with its incarnation, on which the exchange was declared. */
+    /**
+     * The node, with its incarnation, on which the exchange was declared; {@link Incarnation#UNKNOWN} for a predeclared
+     * exchange.
+     */
     public Incarnation home() {
         return declared.home();
     }
@@ -157,8 +160,8 @@ public final class ExchangeRecord implements Destination {
     }
 
     /**
-     * How long a bound queue may be without consumers before it is removed from the ring; see {@link
-     * RingSettings#RETIRE_AFTER}.
+     * How long a bound queue may be without consumers before it is removed from the ring; 0 if it is never removed. See
+     * {@link RingSettings#RETIRE_AFTER}.
      */
     public long retireAfterMillis() {
         return retireAfterMillis;

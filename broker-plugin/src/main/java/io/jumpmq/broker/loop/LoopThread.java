@@ -10,7 +10,10 @@ public interface LoopThread {
     /** Runs {@code task} on the thread, after the tasks that were submitted before. Any thread may call this. */
     void execute(Runnable task);
 
-    /** Runs {@code task} when the thread has no more input, or after a few polls. On the thread itself. */
+    /**
+     * Runs {@code task} when the thread has no more input, or has polled its sockets a few times. Must be called on
+     * this thread.
+     */
     default void atRoundEnd(Runnable task) {
         execute(task);
     }
@@ -25,7 +28,10 @@ public interface LoopThread {
     /** Milliseconds since 1970 by a clock that does not jump, for deadlines. */
     long nowMillis();
 
-    /** Milliseconds since 1970 by the system clock, which may be set. It is for display. */
+    /**
+     * Milliseconds since 1970 by the system clock, which may jump. For times that are shown, stored or come from
+     * outside, such as due times and token expiry.
+     */
     default long wallMillis() {
         return nowMillis();
     }
@@ -47,8 +53,8 @@ public interface LoopThread {
     void failed(Throwable failure);
 
     /**
-     * Reports a bug that the broker can survive, because it left no state half changed. The affected client has already
-     * received an error.
+     * Reports a bug that the broker can survive, because it left no state half changed. The caller sends an error to
+     * the affected client, if there is one.
      */
     default void survived(Throwable defect) {
         failed(defect);

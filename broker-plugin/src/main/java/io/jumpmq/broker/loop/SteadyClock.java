@@ -42,7 +42,7 @@ public final class SteadyClock {
         return startedMillis + TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - startedNanos);
     }
 
-    /** The wall-clock time in milliseconds since 1970, for display. */
+    /** The system clock's time in milliseconds since 1970. It jumps when that clock is set. */
     public long wallMillis() {
         return wallMillis.getAsLong();
     }

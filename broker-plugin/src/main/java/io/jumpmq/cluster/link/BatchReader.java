@@ -5,7 +5,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
 /**
- * Receives the batches of a {@link BatchWriter}. Rejects one that is out of sequence or meant for another incarnation.
+ * Receives the batches of a {@link BatchWriter}. Rejects one that is out of sequence, is meant for another incarnation,
+ * or has a wrong checksum.
  */
 public final class BatchReader {
     private final Fragments fragments = new Fragments(Integer.MAX_VALUE);

@@ -2,7 +2,9 @@ package io.jumpmq.cluster.link;
 
 /** Why a connection between nodes is refused or closed. The code is sent to the peer. */
 enum Refusal {
-    /** An unknown code, most likely from a later version. */
+    /**
+     * Any other cause, such as a closed socket or an I/O error. Also stands for a code that this version does not know.
+     */
     OTHER(0),
     /** The input is not a frame, or not one that is allowed now. */
     BAD_FRAME(1),
@@ -13,18 +15,24 @@ enum Refusal {
     OTHER_CLUSTER(5),
     /** Another process has the same node id, and is alive. */
     CLONE(6),
-    /** A node has called itself. */
+    /**
+     * Both ends have the same node id: a node has connected to itself, or to a node that runs on a copy of its data
+     * directory.
+     */
     SELF(7),
     /** The node that answered is not the one that was called. */
     OTHER_NODE(8),
-    /** The limit of connections or lanes is exceeded. */
+    /** The peer has opened more lanes than a link allows. */
     TOO_MANY(9),
     SILENCE(10),
     /** The peer reads so slowly that the limit of unsent bytes is exceeded. */
     UNSENT(11),
     /** The node stops, or has no use for the connection any more. */
     GOODBYE(12),
-    /** The node does not serve this kind of lane, or not yet. */
+    /**
+     * The requested service is not available: the accepting node does not offer it yet, or one of the two nodes has not
+     * joined a cluster.
+     */
     NOT_SERVED(13),
     /** One end does not trust the other's certificate, or their TLS settings are incompatible. */
     TLS_FAILED(14);

@@ -92,7 +92,10 @@ class ExportImportTest {
         }
     }
 
-    /** An export with a queue, an exchange and a binding between them, all named q and with these arguments. */
+    /**
+     * Creates anew a queue q, a headers exchange q and a binding between them, all with these arguments, and returns
+     * the virtual host's export.
+     */
     private static String exportWith(JumpMq broker, Map<String, Object> arguments) throws Exception {
         try (Connection connection = DefinitionsStory.connect(broker)) {
             Channel channel = connection.createChannel();
@@ -161,7 +164,7 @@ class ExportImportTest {
     }
 
     @Test
-    void anEditedArgumentReplacesItsEncodedValueAndLeavesTheOthers() throws Exception {
+    void anArgumentEditedInAnExportOverridesItsBinaryCopyAndOtherArgumentsKeepTheirTypes() throws Exception {
         byte[] kept = {1};
         try (JumpMq broker = start()) {
             String export = exportWith(broker, Map.of("edited", new byte[] {-1, 0}, "kept", kept));

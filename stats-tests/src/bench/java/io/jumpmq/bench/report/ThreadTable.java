@@ -10,7 +10,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A Markdown table of each thread's share of JumpMQ's CPU. A single thread can use at most one core, so one with a
+ * A Markdown table of the share of JumpMQ's CPU of each thread, or group of threads, that uses at least 1 %.
+ *
+ * <p>A single thread can use at most one core, so one with a
  * share of 1/n limits the node to n busy cores. The numbers of event loops and of G1's workers grow with the cores, so
  * they set no limit. The JIT compilers' work ends after the warm-up, so the shares leave it out.
  */
@@ -22,7 +24,8 @@ public record ThreadTable(Results results) {
     private static final double SMALLEST_SHARE = 0.01;
 
     /**
-     * Threads that used less CPU per message than this are left out, because a results file has only three decimals.
+     * Groups of threads that used less CPU per message than this are left out, because a results file has only three
+     * decimals.
      */
     private static final double SMALLEST_MICROS = 0.001;
 

@@ -26,7 +26,8 @@ public interface Claimable {
     int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer);
 
     /**
-     * Grants a claim to a delivery of this leader that is still outstanding. Its old attempt number becomes invalid.
+     * Grants a claim to a delivery or bucket hold of this leader that is still outstanding. Its old attempt number
+     * becomes invalid. Returns {@code Resumed.REFUSED} if it is no longer outstanding.
      */
     int keep(Delivery delivery, @Nullable QueueConsumer consumer);
 
