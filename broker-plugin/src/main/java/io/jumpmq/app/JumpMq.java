@@ -209,7 +209,10 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** Sets the address to listen on; the default is all addresses. */
+        /**
+         * Sets the address on which the AMQP port of {@link #port(int)} listens; the default is all addresses. Other
+         * listeners have their own addresses.
+         */
         public Builder host(String newHost) {
             host = newHost;
             return this;
@@ -437,8 +440,8 @@ public final class JumpMq implements AutoCloseable {
 
         /**
          * Adds definitions in RabbitMQ's JSON format, which are imported before clients may connect. It may be called
-         * several times. If the definitions have users, a new broker gets only those users, and the same holds for
-         * virtual hosts.
+         * several times. If the definitions have users, a new broker does not get the builder's users. If they have
+         * both users and virtual hosts, it does not get the builder's virtual host either.
          */
         public Builder definitions(byte[] json) {
             definitions.add(json.clone());
@@ -455,8 +458,8 @@ public final class JumpMq implements AutoCloseable {
         }
 
         /**
-         * Sets the directory of the plugin jars that provide exchange types. Without one, only the built-in types
-         * exist.
+         * Sets the directory of the plugin jars that provide exchange types. Without one, only the built-in types and
+         * those on the class path exist.
          */
         public Builder pluginsDirectory(Path directory) {
             pluginsDirectory = directory;
@@ -513,9 +516,10 @@ public final class JumpMq implements AutoCloseable {
         }
 
         /**
-         * The commands that create a new broker's default virtual host and users, unless its imported definitions have
-         * their own. An operator who imports users does not expect guest too, and its well-known password would be a
-         * security hole.
+         * The commands that create a new broker's default virtual host and users. The users are left out if the
+         * imported definitions have users: an operator who imports users does not expect guest too, and its well-known
+         * password would be a security hole. The virtual host is left out only if the definitions have both users and
+         * virtual hosts, because the default users get their permissions in it.
          */
         List<Command> firstCommands() {
             Set<String> brought = new HashSet<>();

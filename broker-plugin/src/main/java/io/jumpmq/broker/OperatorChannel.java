@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A channel without a connection, through which the management API publishes and fetches messages. It runs on the
- * catalog's loop, and any thread may call it.
+ * broker's first event loop, and any thread may call it.
  */
 public final class OperatorChannel {
     private static final String NAME = "management";

@@ -16,8 +16,9 @@ final class Rediscovery implements AutoCloseable {
     private static final long ROUND_MILLIS = 2_000;
 
     /**
-     * While all members are reachable, only one in this many periodic runs repeats the discovery, which then serves
-     * only to detect a second cluster.
+     * While all members are reachable, the discovery serves only to detect a second cluster. A dynamic discovery is
+     * then repeated in only one of this many periodic runs, unless this node is the only member. A fixed list is not
+     * tried again at all.
      */
     private static final int QUIET_ROUNDS = 15;
 

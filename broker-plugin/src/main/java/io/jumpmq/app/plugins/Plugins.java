@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The available exchange types: the built-in ones, and those from the jars in the plugins directory. */
+/**
+ * The available exchange types: the built-in ones, those on the class path, and those from the jars in the plugins
+ * directory.
+ */
 public final class Plugins implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.plugins");
 

@@ -253,8 +253,9 @@ public sealed interface Change {
     }
 
     /**
-     * An ordered ring has moved keys to or from a queue, which raises its {@linkplain QueueRecord#epoch queue epoch}.
-     * This change is applied after the changes that begin the ring waits for those keys.
+     * Raises a queue's {@linkplain QueueRecord#epoch queue epoch}, usually because an ordered ring has moved keys to or
+     * from the queue. This change is then applied after the changes that begin the ring waits for those keys. {@link
+     * Command.RaiseQueueEpoch} has the other causes.
      */
     record QueueEpochRaised(String vhost, String name, long id, long epoch) implements Shrinking {
         @Override
@@ -555,7 +556,10 @@ public sealed interface Change {
         }
     }
 
-    /** A node has left the cluster. Earlier changes have deleted its queues and connections. */
+    /**
+     * A node has left the cluster. Earlier changes have removed its replicas, and have deleted the queues that were
+     * only on that node.
+     */
     record MemberRemoved(NodeId node) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {

@@ -79,14 +79,14 @@ public final class ClusterRecord {
     public static final int SPREAD_QUEUE_IDS = 5;
 
     /**
-     * From this version on, a queue's leader saves the stamps of consumed messages, so that the next leader recognizes
-     * a resend of them.
+     * Once all members know this version, a queue's leader saves the stamps of consumed messages, so that the next
+     * leader recognizes a resend of them.
      */
     public static final int SAVED_STAMPS = 6;
 
     /**
-     * From this version on, a message that repeats an id on purpose, such as one that an operator has moved, can be
-     * marked so that deduplication does not discard it; see {@code Exemption}.
+     * Once all members know this version, a message that repeats an id on purpose, such as one that an operator has
+     * moved, can be marked so that deduplication does not discard it; see {@code Exemption}.
      */
     public static final int EXEMPTIONS = 6;
 
@@ -165,7 +165,7 @@ public final class ClusterRecord {
         return version >= REPLICATION;
     }
 
-    /** Which nodes are down or drained; none before {@link #REPLICATION}. */
+    /** Which nodes are down, cut off or drained; none before {@link #REPLICATION}. */
     public NodeAvailability availability() {
         return availability;
     }
@@ -385,7 +385,7 @@ public final class ClusterRecord {
         windows.computeIfAbsent(decided.origin(), unused -> new RequestWindow()).add(decided);
     }
 
-    /** Forgets the requests of a node's earlier incarnations. */
+    /** Forgets the requests and the evicted connections of a node's earlier incarnations. */
     void ended(Incarnation now) {
         windows.keySet().removeIf(origin -> origin.endedBefore(now));
         evicted.keySet().removeIf(its -> its.endedBefore(now));

@@ -201,8 +201,10 @@ public sealed interface Command {
     }
 
     /**
-     * Restores a {@linkplain QueueRecord#epoch queue's epoch} from its message log, after the catalog has lost the
-     * change that raised it.
+     * Raises a {@linkplain QueueRecord#epoch queue's epoch}, unless it is that high already. A queue's leader sends
+     * this to restore the epoch from its message log, after the catalog has lost the change that raised it. The leader
+     * of a retiring queue also sends it, so that the queue begins to refuse the publishes that are still routed through
+     * it; see {@link Retirement}.
      */
     record RaiseQueueEpoch(String vhost, String name, long id, long epoch) implements InVirtualHost {
         @Override
@@ -299,7 +301,8 @@ public sealed interface Command {
     }
 
     /**
-     * Creates a virtual host with the standard exchanges. It succeeds if the virtual host exists.
+     * Creates a virtual host with the standard exchanges. If the virtual host exists, this replaces its description,
+     * its tags and its default queue type.
      *
      * @param defaultQueueType the type of durable queues that are declared without one; empty for classic
      */
@@ -543,7 +546,10 @@ public sealed interface Command {
         }
     }
 
-    /** Removes a node from the cluster permanently, with its queues and connections. */
+    /**
+     * Removes a node from the cluster permanently, with its replicas. A queue that is only on that node is deleted with
+     * its messages.
+     */
     record ForgetMember(NodeId node) implements Command {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -623,7 +629,8 @@ public sealed interface Command {
 
     /**
      * Forces one replica of an unavailable queue to become its leader and its only in-sync replica. Confirmed messages
-     * that this replica lacks are lost.
+     * that this replica lacks are lost. The command is refused if this replica is out of sync while another one is up
+     * and in sync.
      */
     record ForceLeader(String vhost, String name, NodeId node) implements InVirtualHost, OfReplicas {
         @Override

@@ -75,8 +75,8 @@ public final class QueueArguments {
     }
 
     /**
-     * Returns the settings from a declaration and its policies. The tighter of two limits wins, and otherwise the
-     * argument wins.
+     * Returns the settings from a declaration and its policies. The tighter of two limits wins. For other settings the
+     * argument wins, except for those of {@link QueueOption}, where the policy wins.
      *
      * @throws AmqpException if a value is invalid
      */

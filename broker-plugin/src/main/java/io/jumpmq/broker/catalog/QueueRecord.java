@@ -108,7 +108,8 @@ public final class QueueRecord implements Destination {
 
     /**
      * The queue epoch: the {@linkplain RingWait#epoch sequence number} of the last change of an ordered ring that moved
-     * keys to or from this queue; 0 if there was none.
+     * keys to or from this queue; 0 if there was none. The queue's {@link Retirement} also raises it, so that the queue
+     * refuses the publishes that are still routed through it.
      */
     public long epoch() {
         return epoch;

@@ -299,7 +299,10 @@ public final class RetirementRules {
         return new Change.RetirementEnded(vhost.name(), running.exchange(), running.queue());
     }
 
-    /** Refuses a retirement command before it enters the cluster's log, if an older member could not read it. */
+    /**
+     * Refuses a retirement command, or a policy with the key {@code retire-after}, before it enters the cluster's log,
+     * if an older member could not read it.
+     */
     public static void requireProposable(Command command, ClusterRecord cluster) {
         boolean isNew = command instanceof Command.OfRetirement
                 || (command instanceof Command.SetPolicy set && isNamedIn(set.policy()));
@@ -311,8 +314,8 @@ public final class RetirementRules {
     }
 
     /**
-     * Whether a node of this catalog version must not join, because retirements are running and it does not support
-     * them.
+     * Whether a node of this catalog version must not join, because it does not support retirements, and a retirement
+     * is running or a policy has the key {@code retire-after}.
      */
     public static boolean excludes(int catalogVersion, Catalog catalog) {
         return catalogVersion < VERSION

@@ -7,8 +7,9 @@ import java.util.Locale;
 /** Reads the options for delayed retries and for the delivery limit. */
 final class RetryArguments {
     /**
-     * The default maximum delay if a multiplier is set. Otherwise the maximum defaults to the minimum, as in RabbitMQ,
-     * which would leave a multiplier without effect.
+     * The default maximum delay if a multiplier is set; the queue type elastic has its own default. Without a
+     * multiplier the maximum defaults to the minimum, as in RabbitMQ, but that default would leave a multiplier without
+     * effect.
      */
     private static final long DEFAULT_EXPONENTIAL_MAX_MILLIS = 3_600_000;
 
@@ -55,7 +56,10 @@ final class RetryArguments {
         return retry.isEnabled() && retry.maxMillis() < retry.minMillis();
     }
 
-    /** Whether a queue has only some of the settings that delayed retry needs, and retry is not explicitly disabled. */
+    /**
+     * Whether delayed retry is off because a setting that it needs is missing, and not because it is explicitly
+     * disabled. This is also true for a queue without any retry setting.
+     */
     static boolean isIncomplete(QueueRecord queue) {
         return !queue.settings().retry().isEnabled()
                 && !"disabled".equals(QueueOption.RETRY_TYPE.value(queue.arguments(), queue.policy()));

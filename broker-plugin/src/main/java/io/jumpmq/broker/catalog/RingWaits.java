@@ -32,7 +32,7 @@ public final class RingWaits {
     public static final Comparator<RingWait> OLDEST_FIRST = (a, b) ->
             a.epoch() == b.epoch() ? Long.compare(a.queueId(), b.queueId()) : Long.compare(a.epoch(), b.epoch());
 
-    /** The most losses of order that are remembered. It equals the length of a ring's history. */
+    /** The most losses of order that are remembered for one ring. It equals the length of a ring's history. */
     private static final int MAX_LOST_ORDERS = 100;
 
     private final Map<Long, Set<RingWait>> byLosing = new ConcurrentHashMap<>();

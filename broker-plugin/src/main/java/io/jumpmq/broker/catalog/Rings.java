@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the changes for the commands that affect a whole ring: setting several weights in one step, and restoring an
- * exported ring. It changes no state.
+ * exported ring. It also handles the rings' histories and digests. Only {@code note}, which adds an entry to a
+ * history, changes state.
  */
 public final class Rings {
     /**

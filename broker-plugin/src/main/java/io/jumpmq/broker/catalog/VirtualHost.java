@@ -383,7 +383,8 @@ public final class VirtualHost {
      * exchanges; by its own routing key and those of its CC and BCC headers. A delayed exchange sends a message with a
      * delay to its holding queue.
      *
-     * @throws AmqpException when a CC or BCC header is not an array of strings, or a plugin's type of exchange fails
+     * @throws AmqpException when a CC or BCC header is not an array, a delayed exchange has no holding queue, or a
+     *     plugin's type of exchange fails
      */
     public void route(ExchangeRecord exchange, Message message, Routing routing) {
         route(exchange, message, routing, false);
@@ -458,7 +459,10 @@ public final class VirtualHost {
         routeOrDrop(exchange, message, routing, true);
     }
 
-    /** As {@link #route}, but drops the message if an exchange plugin fails. */
+    /**
+     * As {@link #route}, but where that method throws, as when an exchange plugin fails, this one finds no queue, so
+     * that the message is dropped.
+     */
     public void routeOrDrop(ExchangeRecord exchange, Message message, Routing routing) {
         routeOrDrop(exchange, message, routing, false);
     }
@@ -485,9 +489,9 @@ public final class VirtualHost {
     }
 
     /**
-     * The keys in a message's CC and BCC headers.
+     * The keys in a message's CC and BCC headers. Elements that are not strings are skipped.
      *
-     * @throws AmqpException when one of these is not an array of strings
+     * @throws AmqpException when one of these headers is not an array
      */
     public static List<byte[]> copies(Message message) {
         if (!message.header().mayHaveCopies()) {
@@ -521,7 +525,8 @@ public final class VirtualHost {
     /**
      * Returns a valid destination for a binding.
      *
-     * @throws AmqpException NOT_FOUND if it does not exist, ACCESS_REFUSED if it is the default exchange
+     * @throws AmqpException NOT_FOUND if it does not exist, ACCESS_REFUSED if it is the default exchange or the holding
+     *     queue of a delayed exchange
      */
     public Destination requireDestination(DestinationKind kind, String name) {
         if (kind == DestinationKind.QUEUE) {

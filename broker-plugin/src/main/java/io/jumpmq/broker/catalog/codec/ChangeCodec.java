@@ -19,8 +19,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes as bytes, for the journal and for snapshots: a tag, then the record's components in order. The format of a
- * tag never changes, so everything that was ever recorded can be read; different fields need a new tag.
+ * Changes as bytes, for the journal and for snapshots: a tag, then the record's components in order. Everything that
+ * was ever recorded must stay readable, so a tag's format can only gain optional fields at its end; any other
+ * difference needs a new tag.
  */
 public final class ChangeCodec {
     /** Records from before nodes had ids do not store the node on which an object was declared. */
