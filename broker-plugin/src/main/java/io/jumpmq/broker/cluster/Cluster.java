@@ -37,8 +37,8 @@ public interface Cluster {
     CompletableFuture<List<String>> awaitApplied(long index, long millis);
 
     /**
-     * Removes a member permanently, with its vote, its queues and its exclusive objects, without asking it. If the
-     * member is this node, it first transfers the leadership of its queues.
+     * Removes a member permanently, with its vote, its replicas and the queues that have no other replica, without
+     * asking it. If the member is this node and is the catalog's leader, it first transfers that leadership.
      */
     CompletableFuture<Void> forget(NodeId member);
 

@@ -73,8 +73,8 @@ public final class KeySample {
     }
 
     /**
-     * Computes a hash's mark with Stafford's variant 13 of the MurmurHash3 finalizer. That is a bijection, so different
-     * hashes have different marks.
+     * Computes a hash's mark with Stafford's variant 13 of the MurmurHash3 finalizer, without the lowest bit of the
+     * result. The finalizer is a bijection, so at most two hashes have the same mark.
      */
     private static long mark(long hash) {
         long mixed = (hash ^ hash >>> 30) * 0xbf58476d1ce4e5b9L;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param property message_id, correlation_id or timestamp
  */
 public record KeySource(@Nullable String header, @Nullable String property) {
-    /** Returns the header or property that is hashed; null if the message lacks it. */
+    /** Returns the routing key, header or property that is hashed; null if the message lacks it. */
     public @Nullable Object keyOf(PublishedMessage message) {
         if (header == null && property == null) {
             return message.routingKey();

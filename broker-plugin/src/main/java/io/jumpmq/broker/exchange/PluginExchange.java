@@ -34,7 +34,7 @@ public final class PluginExchange implements ExchangeType {
     /**
      * Wraps a plugin's type.
      *
-     * @throws RuntimeException if the type throws when it is asked for its name or properties
+     * @throws RuntimeException if the type throws when it is asked for its name or description
      */
     public PluginExchange(ExchangeType type, String plugin, Failures failures) {
         this.type = type;

@@ -18,8 +18,8 @@ public record Route(long version, boolean isOrdered, Target[] targets) {
      * One queue of a route.
      *
      * @param ring the name of the ordered ring that chose the queue, if one did
-     * @param epoch how often ordered rings had moved keys to or from the queue when it was chosen; see {@link
-     *     RouteVersion#epoch}
+     * @param epoch the queue's {@linkplain QueueRecord#epoch epoch} when an ordered ring chose it; {@link
+     *     RouteVersion#CURRENT} if none did
      */
     public record Target(QueuePort queue, @Nullable String ring, long epoch) {
         /**

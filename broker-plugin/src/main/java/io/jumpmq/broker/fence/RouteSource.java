@@ -31,7 +31,7 @@ public interface RouteSource {
 
     /**
      * Brings this copy of the catalog up to date. {@code done} receives false if this process is cut off from its
-     * cluster.
+     * cluster, or if a node's routes have not changed within a timeout.
      *
      * @param outdated the {@link #version} that gave a route which a queue refused, or that gave no route
      */

@@ -55,7 +55,10 @@ final class ResumptionRoll {
         }
     }
 
-    /** Runs an action once all loops of all {@link Claimants} have resumed. */
+    /**
+     * Runs an action once all loops of all {@link Claimants} have resumed. It gives up on a router that has no lane to
+     * this node, because that router may never resume.
+     */
     void whenComplete(Runnable action) {
         waiting.add(action);
         check(action, FIRST_CHECK_MILLIS, loop.nowMillis() + Claimants.REQUEST_MILLIS);

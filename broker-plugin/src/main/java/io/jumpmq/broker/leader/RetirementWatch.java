@@ -38,8 +38,8 @@ final class RetirementWatch {
     private static final long CLOSING_POLL_MILLIS = 2;
 
     /**
-     * How long to allow for publishes with an outdated route to arrive after a phase has begun. It equals the longest
-     * time that a catalog change waits for all nodes to apply it.
+     * How long to allow for publishes with an outdated route to arrive after a phase has begun. It is slightly longer
+     * than a catalog change waits, by default, for all nodes to apply it.
      */
     private static final long SETTLE_MILLIS = 1_000;
 

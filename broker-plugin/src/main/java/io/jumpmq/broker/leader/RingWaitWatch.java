@@ -23,8 +23,8 @@ import java.util.Set;
  * for too long. It polls, so that settlements cost nothing extra, and does so only while a wait can make progress. It
  * runs on the loop of the queue's leader.
  *
- * <p>An <i>epoch</i> here is the queue's count of such ring changes, and its {@linkplain Barriers barrier} is the
- * position at which it begins.
+ * <p>An <i>epoch</i> here is the sequence number of a ring change that moved keys to or from this queue. The queue's
+ * epochs rise, but may have gaps. An epoch's {@linkplain Barriers barrier} is the position at which it begins.
  */
 final class RingWaitWatch {
     private static final long MAX_POLL_MILLIS = 100;

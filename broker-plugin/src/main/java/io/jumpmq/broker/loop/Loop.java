@@ -117,7 +117,10 @@ public final class Loop {
         return thread.nanoTime();
     }
 
-    /** The system clock's time in milliseconds since 1970, for display. */
+    /**
+     * The system clock's time in milliseconds since 1970, which may jump. For times that are shown, stored or come from
+     * outside, such as due times and token expiry.
+     */
     public long wallMillis() {
         return thread.wallMillis();
     }
@@ -207,8 +210,8 @@ public final class Loop {
     }
 
     /**
-     * Reports a bug that the broker can survive, because it left no state half changed. The affected client has already
-     * received an error.
+     * Reports a bug that the broker can survive, because it left no state half changed. The caller sends an error to
+     * the affected client, if there is one.
      */
     public void survived(Throwable defect) {
         thread.survived(defect);

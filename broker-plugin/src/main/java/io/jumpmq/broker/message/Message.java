@@ -7,7 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A published message. Its header and body stay in the encoding in which they arrived, and are delivered unchanged.
+ * A published message. Its header and body stay in the encoding in which they arrived, and are {@linkplain #in
+ * converted} only for a client of another protocol.
  *
  * <p>Equal arrays may be shared between messages, so no code may write to them.
  */

@@ -38,7 +38,10 @@ public abstract class MessageHeader {
         return encoded;
     }
 
-    /** Whether a durable queue keeps the message over a restart. */
+    /**
+     * Whether the publisher has marked the message as persistent. A durable classic queue keeps only such messages over
+     * a restart; a quorum queue keeps all.
+     */
     public final boolean persistent() {
         return persistent;
     }

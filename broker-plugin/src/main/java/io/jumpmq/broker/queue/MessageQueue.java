@@ -529,7 +529,7 @@ public final class MessageQueue {
         unacked.clear();
     }
 
-    /** The queue was declared again, which restarts its {@code x-expires}. */
+    /** Restarts the queue's {@code x-expires}, for example because the queue was declared again. */
     public void touch(long nowMillis) {
         lease.renew(nowMillis);
     }

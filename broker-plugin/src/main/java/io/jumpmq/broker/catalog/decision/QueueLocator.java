@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses a new queue's leader and followers. The leader is the declaring node, or the node that leads the fewest
- * queues if arguments, a policy or settings ask for that. An exclusive queue stays on its connection's node.
+ * queues if arguments, a policy or settings ask for that. A quorum queue also goes to that node if the declaring node
+ * is drained or counts as down. An exclusive queue stays on its connection's node.
  */
 final class QueueLocator {
     private final Catalog catalog;
@@ -113,8 +114,8 @@ final class QueueLocator {
     }
 
     /**
-     * The node that leads the fewest queues. Ties go to the declaring node, and then to the lowest id, so that every
-     * node chooses the same.
+     * The node that leads the fewest queues. A node that is drained or down is chosen only if there is no other. Ties
+     * go to the declaring node, and then to the lowest id, so that every node chooses the same.
      */
     private Incarnation leastOccupied(Incarnation here) {
         return catalog.cluster().members().stream()

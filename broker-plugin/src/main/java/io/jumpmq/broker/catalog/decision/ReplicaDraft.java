@@ -213,9 +213,9 @@ final class ReplicaDraft {
 
     /**
      * Elects a candidate as the leader if no in-sync replica is up and enough candidates are up to compare their logs.
-     * Enough means a majority, of which at least one was not restored from a backup, or all candidates if no replica is
-     * in sync. The comparison also guards against a restored disk that is not marked as a backup, since a candidate
-     * with a longer log wins.
+     * Enough means the set's minimum but at least two, of which at least one was not restored from a backup; or all
+     * candidates if no replica is in sync. The comparison also guards against a restored disk that is not marked as a
+     * backup, since a candidate with a longer log wins.
      */
     private void chooseCandidate() {
         if (candidates.isEmpty() || inSync.stream().anyMatch(availability::isUp)) {
@@ -267,7 +267,10 @@ final class ReplicaDraft {
         dismiss(node);
     }
 
-    /** Drops the replica of a node that has left the cluster. The queue must have another replica. */
+    /**
+     * Drops the replica of a node that has left the cluster, or a replica that an operator removes. The queue must have
+     * another replica.
+     */
     void forgotten(NodeId node) {
         drop(node);
         if (!leads(node) || !inSync.isEmpty()) {

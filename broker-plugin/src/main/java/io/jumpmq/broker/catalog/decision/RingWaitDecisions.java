@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
  * changes.
  */
 final class RingWaitDecisions {
-    /** While a queue has this many unfinished ring waits, its ordered rings refuse all changes except removals. */
+    /**
+     * While a queue has this many unfinished ring waits, its ordered rings refuse any change that takes more keys from
+     * it, unless the change is a removal.
+     */
     static final int MAX_DRAINS_PER_QUEUE = 1_000;
 
     private record Losing(long id, String name) {}

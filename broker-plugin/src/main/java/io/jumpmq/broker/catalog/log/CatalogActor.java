@@ -226,7 +226,9 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Deletes the transient queues and exchanges of this node's earlier incarnations; completes when that is durable.
+     * Deletes the transient queues of this node's earlier incarnations; completes when that is durable. Transient
+     * exchanges are deleted too if this is the only node, or if the cluster's catalog version still ties them to their
+     * node.
      */
     public CompletableFuture<List<Change>> releaseEarlierIncarnations() {
         return administer(List.of(new Command.ReleaseNode(node)));

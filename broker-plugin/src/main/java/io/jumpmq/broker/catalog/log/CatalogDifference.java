@@ -216,7 +216,8 @@ public final class CatalogDifference {
         } else if (change instanceof Change.ConnectionEvicted one) {
             return List.of("eviction", one.connection());
         }
-        // The catalog has at most one object of this kind, and never removes it separately.
+        // The other kinds of change are never undone, so they need no key for each object. A later change replaces what
+        // they describe, or it is removed with its parent.
         return List.of(change.getClass());
     }
 

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * node computes the changes.
  */
 public interface CatalogLog {
-    /** The maximum encoded size of all changes that result from one batch of commands. */
+    /**
+     * The maximum encoded size of all changes that result from one batch of commands. It does not apply if all of them
+     * are removals.
+     */
     long MAX_DECISION_BYTES = 64 << 20;
 
     /**
@@ -26,8 +29,8 @@ public interface CatalogLog {
      *
      * @param user the requesting user; empty for the broker itself
      * @param awaited whether a caller waits for the answer
-     * @param atMillis the time of the request in milliseconds since 1970. It is only displayed, and is the same on all
-     *     nodes
+     * @param atMillis the time of the request in milliseconds since 1970, which is the same on all nodes. It is
+     *     recorded in the rings' histories, and does not affect the decision
      */
     record Batch(List<Command> commands, String user, boolean awaited, long atMillis) {
         /** Splits this into one batch per command. */
@@ -53,8 +56,8 @@ public interface CatalogLog {
         }
 
         /**
-         * Returns the outcome if the decision exceeds {@link #MAX_DECISION_BYTES}, or else null. The result is the same
-         * on every node.
+         * Returns the outcome if the decision exceeds {@link #MAX_DECISION_BYTES} and has changes other than removals,
+         * or else null. The result is the same on every node.
          */
         public Outcome.@Nullable TooLarge tooLarge() {
             long mostBytes = changes.size() * (Integer.BYTES + (long) Change.MAX_BYTES);
@@ -133,7 +136,7 @@ public interface CatalogLog {
         /** The batch may or may not have been recorded. */
         record Failed(String why) implements Outcome {}
 
-        /** The error for the client; null if the batch was committed. */
+        /** The error for the client; null if the outcome is {@link Committed}. */
         default @Nullable AmqpException failure() {
             if (this instanceof Refused refused) {
                 return refused.reason();

@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A FIFO queue in linked chunks, so that a backlog of millions grows without copying, and emptied chunks are freed. */
 final class EntryLine {
-    /** The capacity of the first chunk. Each further one is twice as large, because most queues stay short. */
+    /**
+     * The capacity of the first chunk, which is small because most queues stay short. Each further chunk is twice as
+     * large, up to {@link #MAX_CHUNK}.
+     */
     private static final int MIN_CHUNK = 8;
 
     private static final int MAX_CHUNK = 128;

@@ -9,9 +9,9 @@ import java.util.TreeMap;
  * <ul>
  * <li>The <i>tail</i> covers the messages that have never been delivered. It may have gaps: the log knows which
  *     positions in it hold a ready message of the sequence's priorities, and all of those are paged out.
- * <li>A <i>run</i> has no gaps: each of its positions holds a paged-out message. Requeued messages are recorded in
- *     runs, because they may lie between messages that are not paged out, such as unacknowledged ones. All runs precede
- *     the tail.
+ * <li>A <i>run</i> grows only by adjacent positions that hold paged-out messages. Requeued messages are recorded in
+ *     runs, because they may lie between messages that are not paged out, such as unacknowledged ones. A run has gaps
+ *     only if it was once part of the tail. All runs precede the tail.
  * </ul>
  */
 final class PagedPositions {

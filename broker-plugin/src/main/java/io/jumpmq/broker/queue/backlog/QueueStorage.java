@@ -97,7 +97,10 @@ public final class QueueStorage {
 
     // Writing.
 
-    /** Appends a new message to the log if it is persistent, and confirms it once it is safe. */
+    /**
+     * Appends a new persistent message to the log, and confirms it once it is safe or has been consumed. A transient
+     * message is confirmed at once.
+     */
     public void store(QueueEntry entry, @Nullable PublishTicket ticket) {
         store(entry, ticket, true);
     }

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
  * A consumer of one queue, with its flow control. After {@code MessageQueue.add}, only the queue's loop changes it.
  *
  * <p>Three limits can block it: its prefetch limit; its <i>output window</i>, which bounds the delivered bytes that its
- * connection has not yet written to the socket; and its credit ({@link #needsCredit}). A blocked consumer leaves the
- * round-robin order, and rejoins at the end when it is unblocked.
+ * connection has not yet written to the socket; and its credit ({@link #needsCredit}). The queue can also {@linkplain
+ * #setThrottled throttle} it, {@linkplain #setPaused pause} it or {@linkplain #setHeldBack hold it back}. A blocked
+ * consumer leaves the round-robin order, and rejoins at the end when it is unblocked.
  */
 public final class QueueConsumer {
     /** A member of an elastic queue: a group of consumers that share the same buckets. */
