@@ -25,9 +25,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes messages in one virtual host, counts them, sends them to their queues and collects the answers. Each source of
- * messages has one: channels of all protocols, the management API, and queues for their dead letters. It belongs to one
- * loop.
+ * Routes messages in one virtual host, counts them, sends them to their queues and collects the answers. Channels of
+ * all protocols, the management API, shovels and the firehose each have their own. Dead letters and delayed messages do
+ * not pass through it. It belongs to one loop.
  */
 public final class Publisher {
     /**

@@ -41,7 +41,7 @@ public final class QueueRegistry {
     private final PauseWarnings pauses;
     private final AbandonedQueues abandoned;
 
-    /** The queues that run here, by their ids. */
+    /** The queues that run here, by the ids under which the store keeps them. */
     private final Map<Long, RunningQueue> local = new ConcurrentHashMap<>();
 
     private final QueueActivity activity = new QueueActivity();
@@ -192,7 +192,7 @@ public final class QueueRegistry {
 
     // Lookups.
 
-    /** Returns a local queue by its id, or null. */
+    /** Returns a local queue by the id under which the store keeps it, or null. */
     public @Nullable QueueLeader localQueue(long id) {
         return local.get(id);
     }
@@ -236,7 +236,7 @@ public final class QueueRegistry {
                 : holding.port().figures().ready();
     }
 
-    /** The highest queue id that this node's catalog has seen. */
+    /** The highest id under which any node stores a queue, as far as this node's catalog has seen. */
     public long newestQueue() {
         return newestQueue;
     }
@@ -319,7 +319,8 @@ public final class QueueRegistry {
 
     /**
      * Asks each queue for the position up to which it may have delivered messages. The answers are keyed like {@link
-     * #localIds}. See {@link MessageQueue#noteSeen}.
+     * #localIds}. See {@link MessageQueue#noteSeen}. Call it only at shutdown: each queue also stops write-behind, and
+     * counts the messages that will not survive the restart as dropped.
      */
     public Map<Long, CompletableFuture<Long>> noteSeen() {
         Map<Long, CompletableFuture<Long>> seen = new HashMap<>();
@@ -365,7 +366,10 @@ public final class QueueRegistry {
         return defaultDeliveryLimit;
     }
 
-    /** Sets the receiver of the events that queues report. The receiver is called on the queues' loops. */
+    /**
+     * Sets the receiver of the events about queues. The receiver may be called on any event loop, and on the catalog's
+     * loop.
+     */
     public void reportTo(BiConsumer<QueueRecord, QueueEvent> receiver) {
         events = receiver;
     }

@@ -22,10 +22,13 @@ import org.jspecify.annotations.Nullable;
  * Runs one shovel on one loop. It opens the destination, then the source, and then starts a {@link Transfer}.
  *
  * <ul>
- *   <li>If the destination refuses a message, as a full queue does, the worker soon sends it again.
- *   <li>After any other failure of the destination, it reopens only that end, after {@code reconnect-delay}.
- *   <li>After a failure of the source, it ends the transfer, and starts again after that delay.
+ * <li>If the destination refuses a message, as a full queue does, the worker soon sends it again.
+ * <li>After any other failure of the destination, it reopens only that end, after {@code reconnect-delay}.
+ * <li>After a failure of the source, it ends the transfer, and starts again after that delay.
  * </ul>
+ *
+ * <p>If {@code reconnect-delay} is 0, a failure of either end, other than a refusal, ends the transfer, and the worker
+ * does not start again.
  */
 final class Worker implements Transfer.Listener {
     /**

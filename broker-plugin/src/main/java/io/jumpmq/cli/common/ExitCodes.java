@@ -4,7 +4,7 @@ package io.jumpmq.cli.common;
 public final class ExitCodes {
     public static final int OK = 0;
 
-    /** The command's check failed. */
+    /** The command's check failed, or the user did not confirm the action. */
     public static final int NO = 1;
 
     /** Invalid usage or input. */

@@ -87,7 +87,7 @@ public final class Keys {
             }
         }
 
-        /** Ends the input. If it had only blank lines, that counts as one empty key. */
+        /** Ends the input. If it had only blank lines, each of them counts as the empty key. */
         void end() {
             if (lastKeyLine == 0) {
                 takeBlanksUpTo(line);
@@ -116,7 +116,11 @@ public final class Keys {
             firstLines.putIfAbsent(note, line);
         }
 
-        /** Inspects a key that is not empty. */
+        /**
+         * Inspects a key that is not empty.
+         *
+         * @throws UsageException if the key contains a zero byte
+         */
         public void inspect(long line, byte[] bytes, int offset, int length) {
             boolean ascii = true;
             for (int i = offset; i < offset + length; i++) {

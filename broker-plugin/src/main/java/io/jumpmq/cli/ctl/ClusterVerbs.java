@@ -186,7 +186,7 @@ final class ClusterVerbs {
         }
     }
 
-    /** The number of running nodes; 0 while the queried node is starting. */
+    /** The number of running nodes; 0 while the queried node does not answer, or its broker is stopped. */
     private static int online(CtlCommand ctl) {
         try {
             return running(nodes(ctl)).size();

@@ -8,8 +8,9 @@ import java.util.stream.Collectors;
 
 /**
  * Marks a message that repeats an id on purpose, so that deduplication does not discard it. That is a message that an
- * operator has moved, or a copy that a consumer publishes of one of its unsettled deliveries. The mark is an internal
- * header, because it must stay with the message while that waits in a delayed exchange. No client sees it.
+ * operator, a shovel or a ring's drain moves within the cluster, or a copy that a consumer publishes of one of its
+ * unsettled deliveries. The mark is an internal header, because it must stay with the message while that waits in a
+ * delayed exchange. No client sees it.
  *
  * <p>A number in the header exempts the message in every queue. A text lists the {@linkplain IdSource id sources} whose
  * ids the message repeats on purpose, and a queue that takes its ids from elsewhere still checks the message.

@@ -18,7 +18,10 @@ public interface Dispatcher {
     /** The consumer got the message for which it was chosen. */
     void served(QueueConsumer consumer);
 
-    /** Notes that a consumer may have capacity again. The consumer is null if a message from a get was settled. */
+    /**
+     * Notes that a consumer may have capacity again. The consumer is null if the settled delivery counted against no
+     * prefetch limit, as after a get.
+     */
     void resume(@Nullable QueueConsumer consumer);
 
     /** The only consumer that is served; null if all are. */

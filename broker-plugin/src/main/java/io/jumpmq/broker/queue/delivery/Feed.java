@@ -53,7 +53,10 @@ public interface Feed {
     /** Whether a load is in flight that a get waits for. */
     boolean isLoading();
 
-    /** Whether a load is in flight that reads a message for this consumer. */
+    /**
+     * Whether a load is in flight that reads a message for this consumer. In an elastic queue it is also true while the
+     * consumer waits for more values of the {@code x-assignment} header to be reserved.
+     */
     boolean isLoadingFor(QueueConsumer consumer);
 
     // Only an elastic queue needs the remaining methods, because it tracks each bucket's holder, and saves the buckets'

@@ -242,7 +242,7 @@ final class BucketLoads {
         for (Map.Entry<ElasticMember, Integer> start : asked.starts.entrySet()) {
             buckets.wake(start.getKey());
             if (start.getValue() >= reached) {
-                waiting.add(start.getKey()); // The load ended before this member's messages, so serve it first.
+                waiting.add(start.getKey()); // The load ended before this member's messages, so it asks again.
             }
         }
     }

@@ -87,8 +87,9 @@ final class BucketPaging {
 
     /**
      * How many bytes of messages may stay in memory: what the node's memory budget has granted, but at least one byte
-     * for each paged-out message. Without that minimum, a stalled member's backlog could grow until the log's index for
-     * it took almost all memory. The other members' messages would then all have to be read from disk.
+     * for each paged-out message, unless the grant is 0. Without that minimum, a stalled member's backlog could grow
+     * until the log's index for it took almost all memory. The other members' messages would then all have to be read
+     * from disk.
      */
     long keepBytes(long grantedBytes) {
         return grantedBytes == 0 ? 0 : Math.max(grantedBytes, pager.count());

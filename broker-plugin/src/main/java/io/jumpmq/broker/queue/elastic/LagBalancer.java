@@ -43,8 +43,8 @@ final class LagBalancer {
     private static final double RECLAIMED_LOAD = 0.85;
 
     /**
-     * One measurement counts as clearly larger than another if it is larger by this factor. A smaller difference may be
-     * noise.
+     * A member that keeps up accepts this rise of its level in one round, even beyond the target level. A consumer with
+     * a thread pool always seems fully used, so its spare capacity shows only when it gets more work.
      */
     private static final double PROBE = 0.05;
 

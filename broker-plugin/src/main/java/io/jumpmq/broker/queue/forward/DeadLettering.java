@@ -25,7 +25,10 @@ import java.util.function.Consumer;
  * for a retry.
  */
 public final class DeadLettering {
-    /** The most dead letters in flight under {@code at-least-once}, which is the same as in RabbitMQ. */
+    /**
+     * The most dead letters in flight under {@code at-least-once}, which is the same as in RabbitMQ. Retries do not
+     * count, and a dead letter counts once for each target.
+     */
     public static final int MAX_IN_FLIGHT = 32;
 
     /** The additional memory that the log's index needs for a dead message. */
@@ -187,8 +190,8 @@ public final class DeadLettering {
     }
 
     /**
-     * Before the queue is deleted, sends the dead letters in memory without waiting for credit, if they would otherwise
-     * be lost.
+     * Before the queue is deleted, sends the dead letters in memory without waiting for credit. Under {@code
+     * at-least-once} it sends none: they still count as the queue's messages, and are deleted with it.
      */
     public void flush() {
         while (!atLeastOnce && waiting.head() != null) {

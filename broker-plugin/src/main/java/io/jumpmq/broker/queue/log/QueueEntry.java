@@ -144,7 +144,7 @@ public class QueueEntry {
         return Byte.toUnsignedInt(priority);
     }
 
-    /** Whether it was delivered before and came back. */
+    /** Whether it was delivered before, or may have been delivered before a crash or a failover. */
     public boolean redelivered() {
         return acquiredCount != 0;
     }

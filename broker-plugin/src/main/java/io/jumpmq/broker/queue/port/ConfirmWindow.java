@@ -52,7 +52,10 @@ public final class ConfirmWindow {
         return oldest;
     }
 
-    /** How many numbers are open or have an unsent confirm. */
+    /**
+     * The size of the window: the count of numbers from {@link #oldest} on. It includes later numbers whose confirms
+     * were already sent.
+     */
     public int size() {
         return (int) (next - oldest);
     }

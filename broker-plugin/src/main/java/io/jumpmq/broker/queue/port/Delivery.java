@@ -60,7 +60,7 @@ public record Delivery(Message message, long position, int attempt, int acquired
         return new Delivery(form, position, attempt, acquiredCount, deliveryCount, bucket);
     }
 
-    /** Whether it was delivered before and came back. */
+    /** Whether it was delivered before, or may have been delivered before a crash or a failover. */
     public boolean redelivered() {
         return acquiredCount != 0;
     }

@@ -20,14 +20,17 @@ public interface LeaderPort extends QueuePort {
      * answer. It resumes before its first {@link NumberedPublish} and after each failure, and may resume at any other
      * time. Its existing consumers at this leader stay unless they are {@linkplain Resumption#replaced replaced}.
      *
-     * <p>Before answering an origin for the first time, the leader reads that origin's last {@code Stamp} from the
-     * stored messages at or above {@link Resumption#resendFrom}. It keeps the stamp for as long as it leads.
+     * <p>Before answering an origin that it does not know, the leader reads that origin's last {@code Stamp} from the
+     * stored messages at or above {@link Resumption#resendFrom}. It then remembers the origin's numbers, so as to
+     * recognize resent publishes.
      *
      * <p>A <i>claim</i> asks to keep a delivery that was made by an earlier leader, or over a lane that has since
-     * broken. A granted claim makes the message an unsettled delivery, and does not raise its delivery count. A claim
-     * is refused if the message is gone, is held by another consumer, or is also claimed from a later leader epoch. It
-     * is also refused if the queue's only replica has restarted since the delivery, because the position may now belong
-     * to another message. No claim is granted while the catalog does not name this run of the node as the leader.
+     * broken. A granted claim makes the message an unsettled delivery, and does not raise its delivery count. If the
+     * message is gone, the claim is answered with {@link Resumed#GONE}, or {@linkplain Resumed#holdsBucketOnly only
+     * holds its bucket}. A claim is refused if the message is held by another consumer, or is also claimed from a later
+     * leader epoch. It is also refused if the queue's only replica has restarted since the delivery, because the
+     * position may now belong to another message. No claim is granted while the catalog does not name this run of the
+     * node as the leader.
      *
      * <p>When a new leader epoch begins, every loop of every node resumes, even if it has no consumers or claims. This
      * does not happen when a queue is declared. A leader that succeeds another one delivers nothing, and answers no get
@@ -41,13 +44,15 @@ public interface LeaderPort extends QueuePort {
      *
      * <ul>
      * <li>If the number is higher and the publish's {@linkplain NumberedPublish#isStale route is outdated}, the answer
-     *     is {@link PublishOutcome#STALE}.
+     *     is {@link PublishOutcome#STALE}. A resent message that the deduplication window knows is discarded and
+     *     confirmed instead.
      * <li>Otherwise, if the number is higher, the message is enqueued or refused. It is marked as redelivered if it was
      *     {@linkplain NumberedPublish#resent resent}.
      * <li>Otherwise the publish is a repetition. If the first attempt is known to have been accepted, it is confirmed
-     *     once the log is safe. That is known if the message is still in the queue, or if its number is above the
-     *     highest that the queue has refused from this origin.
-     * <li>Any other repetition is refused.
+     *     once the log is safe. That is known if the message is still in the queue, if its number is above the highest
+     *     that the queue has refused from this origin, or if the leader remembers accepting it.
+     * <li>Any other repetition is refused. But if its route is outdated and the queue's overflow setting is {@code
+     *     drop-head}, it is answered as in the first case.
      * </ul>
      *
      * <p>{@link PublishOutcome#UNREACHABLE} means that this attempt had no effect. It is the answer for an origin that

@@ -6,7 +6,8 @@ package io.jumpmq.broker.queue.port;
  * @param origin the {@link Origin#id}
  * @param number its sequence number among this origin's publishes to this queue, starting at 1; gaps are allowed
  * @param resent whether an earlier attempt may have reached a leader
- * @param awaitsSafety whether the answer waits until the message is safe, and not just enqueued
+ * @param awaitsSafety whether the answer waits until the message is safe. If not, the leader answers at once, and
+ *     reports even a message that the full queue has refused as accepted
  * @param isStale whether a router has sent it by an outdated route
  */
 public record NumberedPublish(

@@ -100,7 +100,7 @@ public final class Publication {
         return retriesRefusal;
     }
 
-    /** The catalog version by which the message was routed. It may change between attempts. */
+    /** The state of the catalog by which the message was routed. It may change between attempts. */
     public RouteVersion route() {
         return route;
     }

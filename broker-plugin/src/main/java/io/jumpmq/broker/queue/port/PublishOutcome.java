@@ -21,7 +21,10 @@ public enum PublishOutcome {
      * again.
      */
     STALE,
-    /** The link to a queue was lost before it answered: the queue may or may not have the message. */
+    /**
+     * The queue may or may not have the message: the link to it was lost before it answered, or its leader stopped
+     * leading before the message was safe.
+     */
     UNKNOWN;
 
     /**

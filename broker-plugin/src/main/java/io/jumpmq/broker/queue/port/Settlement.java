@@ -11,7 +11,11 @@ public enum Settlement {
     ACK,
     /** It is dead-lettered, or dropped. */
     REJECT,
-    /** The consumer reports that processing has failed. The message returns to its place, and is delivered again. */
+    /**
+     * The consumer reports that processing has failed. The message returns to its place, and is delivered again. It is
+     * also used for the deliveries of a closed channel, unless the queue works out which delivery has crashed the
+     * consumer.
+     */
     REQUEUE,
     /**
      * The message is requeued for a reason that is not its fault, such as an operator's inspection, a shutdown or a

@@ -9,7 +9,10 @@ public interface Subscriber {
         QUEUE_DELETED,
         /** The consumer can no longer settle its deliveries, and the queue will deliver them again. */
         QUEUE_UNREACHABLE,
-        /** The queue has a new leader, so the consumer must subscribe again, and settle its deliveries soon. */
+        /**
+         * The queue's leader has resigned, and ignores further settlements. The consumer's origin must register the
+         * consumer and its unsettled deliveries with the next leader.
+         */
         QUEUE_MOVED
     }
 

@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * @param deadLettersAtLeastOnce whether messages are kept until their dead letters are safe; otherwise a refused or
  *     unroutable dead letter is lost
  * @param maxPriority the highest priority; 0 for a queue without priorities
- * @param deliveryLimit how often a message may be requeued before it is dead-lettered; empty for the server's default,
- *     {@link Integer#MAX_VALUE} for no limit
+ * @param deliveryLimit how many deliveries of a message may fail before it is dead-lettered or its key is paused;
+ *     {@link Integer#MAX_VALUE} for no limit. If it is empty, a quorum queue has the server's default, and any other
+ *     queue has no limit. Only quorum queues and elastic queues apply it
  * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery; empty for the server's default,
  *     0 for no limit
  * @param elastic null unless the queue is elastic

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A queue's statistics for operators. The numbers may be slightly stale, and need not be from the same moment.
  *
- * @param pagedOut the ready messages that are only on disk
+ * @param pagedOut the ready and dead messages that are only on disk
  * @param dead the dead messages that are kept until their dead letters are safe
  * @param deadBytes the size of their bodies
  * @param heldBytes the size of the bodies in memory

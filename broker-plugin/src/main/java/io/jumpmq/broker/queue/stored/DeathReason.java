@@ -4,13 +4,13 @@ import io.jumpmq.metrics.DropReason;
 
 /** Why a message left its queue without having been acknowledged. */
 public enum DeathReason {
-    /** A consumer refused it and did not want it requeued. */
+    /** A consumer refused it and did not want it requeued, or an operator skipped it. */
     REJECTED("rejected", DropReason.REJECTED),
     /** Its time to live was over. */
     EXPIRED("expired", DropReason.EXPIRED),
     /** The queue was full. */
     MAXLEN("maxlen", DropReason.MAXLEN),
-    /** It was requeued more often than the queue's delivery limit allows. */
+    /** More of its deliveries failed than the queue's delivery limit allows. */
     DELIVERY_LIMIT("delivery_limit", DropReason.DELIVERY_LIMIT);
 
     private final String text;
