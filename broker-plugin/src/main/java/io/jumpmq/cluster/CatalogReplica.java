@@ -32,12 +32,12 @@ import org.slf4j.LoggerFactory;
 /**
  * The catalog as the state machine of the cluster's Raft log. It evaluates each request in log order, stores the
  * resulting changes together with the applied index, and applies them. If it cannot continue, or its rings differ from
- * the leader's, it stops following the log and keeps serving its current state. It runs on the catalog's loop.
+ * the leader's, it stops following the log, and the node then serves no clients. It runs on the catalog's loop.
  */
 final class CatalogReplica implements StateMachine {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
-    /** The size of one snapshot chunk, unless a single change is larger. */
+    /** A snapshot chunk ends with the first change that takes it beyond this size. */
     private static final int PART_BYTES = 512 << 10;
 
     /** When a snapshot is installed, this many changes are stored at a time. */

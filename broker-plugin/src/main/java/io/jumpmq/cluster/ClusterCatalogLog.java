@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The catalog log of a cluster. It sends each proposal to the Raft leader, and resends it if the leader may have lost
  * it. Every node evaluates the proposal when it applies its log entry, and this node then answers the proposer. If
- * there is no leader for longer than an election takes, all proposals are refused at once. It runs on the catalog's
- * loop.
+ * there is no leader for longer than an election takes, proposals are refused at once, except those that {@linkplain
+ * #changesNothing would change nothing}. It runs on the catalog's loop.
  */
 public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Listener {
     /** The size limit of one request, and so of a log entry. */
@@ -42,7 +42,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /** A new leader is elected within this time, unless there is no majority. */
     private static final long ELECTION_MILLIS = 3_000;
 
-    /** The longest wait for the result of a proposal. */
+    /** How long a proposal waits for its result. {@link OwnRequests} gives a large one more time. */
     private static final long PATIENCE_MILLIS = 10_000;
 
     /** How long {@link #awaitOthers} waits for the other nodes to reach this node's applied index. */
@@ -277,7 +277,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return isDiskFull() && !takesAway(batch, false) ? Outcome.noRoom() : null;
     }
 
-    /** The refusal that every proposal gets now; null if proposals are possible. */
+    /** The refusal that a proposal gets now, unless it would change nothing; null if proposals are possible. */
     private @Nullable Outcome refusal() {
         String reason = whyNot();
         if (reason != null) {

@@ -322,8 +322,8 @@ final class Engine implements RaftNodeExecutor, Transport {
     }
 
     /**
-     * Whether a membership change can begin: the previous one is committed, the leader has committed an entry of its
-     * own term, and no leadership transfer is in progress.
+     * Whether neither a membership change nor a leadership transfer is in progress. MicroRaft may still refuse a
+     * membership change until the leader has committed an entry of its own term.
      */
     boolean isSettled() {
         return node.getStatus() == RaftNodeStatus.ACTIVE && transfer.isDone();

@@ -38,9 +38,9 @@ import org.slf4j.LoggerFactory;
  * <li>A former leader still serves a request for a snapshot chunk from an earlier term, and the requester would combine
  *     that chunk with those of the current leader. The guard drops such requests.
  * <li>A snapshot can move the start of the log backwards: see {@link EngineLogHead}.
- * <li>With an even number of voters, the engine commits an entry that only half of them have. After a membership
- *     change, a leader could be elected without any of those voters, and the entry would be lost. The guard lowers each
- *     follower's acknowledgement to the index that a majority has.
+ * <li>With an even number of voters above two, the engine commits an entry that only half of them have. After a
+ *     membership change, a leader could be elected without any of those voters, and the entry would be lost. The guard
+ *     lowers each follower's acknowledgement to the index that a majority has.
  * <li>A node with a lower term but a longer log is refused in the pre-vote, and does not adopt the higher term, so no
  *     leader is ever elected. The guard moves the node to the higher term.
  * <li>A node that is not a voter counts its own vote. The guard drops its requests for votes.

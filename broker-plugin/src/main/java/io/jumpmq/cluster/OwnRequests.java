@@ -155,7 +155,7 @@ final class OwnRequests {
         Long first = waiting.floorKey(number);
         Waiting one = first == null ? null : waiting.get(first);
         if (one == null || number != first + one.outcomes.size()) {
-            return; // The command was evaluated a second time, and its outcome is already recorded.
+            return; // The outcome is already recorded, or the request has timed out.
         }
         one.outcomes.add(outcome);
         if (one.outcomes.size() == one.steps || !(outcome instanceof Outcome.Committed)) {

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The lanes that carry Raft messages, catalog requests, status reports and heartbeats to the other members. Each node
  * opens a lane to every member that it knows. To a member that it does not know yet, it replies over the lane that the
- * member has opened. A message is lost if there is no lane or the lane is full, which is safe because all messages here
- * are repeated. It runs on the catalog's loop.
+ * member has opened. A message is lost if there is no lane. It is also lost if the lane is full, unless it is a catalog
+ * request or a heartbeat. That is safe, because each message is either repeated or serves only to end a wait that has a
+ * timeout. It runs on the catalog's loop.
  */
 final class Peers {
     /** The limit for a message: the largest entry with its headers. */

@@ -93,7 +93,10 @@ final class Voting {
         return liveness.isReachable(node) && index > 0 && index > engine.commitIndex() - MAX_LAG;
     }
 
-    /** The healthy voter with the longest log; empty if there is none or this node does not lead. */
+    /**
+     * Of the other voters that are reachable and have no alarm, the one with the longest log; empty if there is none or
+     * this node does not lead.
+     */
     Optional<NodeId> successor() {
         return successor(voter -> true);
     }

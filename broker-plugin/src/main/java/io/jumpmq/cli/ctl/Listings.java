@@ -25,8 +25,9 @@ final class Listings {
      * One list verb.
      *
      * @param banner the line printed before the list; {@code %s} is the virtual host, or the first argument
-     * @param path the API path for a virtual host
-     * @param columns the available columns and their API fields; a dot selects a nested field
+     * @param path gives the API path for a virtual host and the verb's arguments
+     * @param columns the available columns and their API fields; a dot selects a nested field, and a leading {@code =}
+     *     marks a constant
      * @param usual the default columns
      * @param choosable whether the user can choose the columns
      */

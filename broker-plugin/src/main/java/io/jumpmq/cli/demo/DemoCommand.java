@@ -46,7 +46,7 @@ public final class DemoCommand implements Callable<Integer> {
 
     /**
      * By how many standard deviations the observed share of moved keys may differ from the prediction. Chance exceeds
-     * this once in 15 million runs.
+     * this about once in 26 million comparisons.
      */
     private static final double DEVIATIONS = 5.5;
 

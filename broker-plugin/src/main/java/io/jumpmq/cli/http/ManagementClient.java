@@ -104,7 +104,7 @@ public final class ManagementClient {
     /**
      * Fetches a document.
      *
-     * @throws ManagementException if it does not exist, or the broker does not answer
+     * @throws ManagementException if it does not exist, or the broker refuses the request or does not answer
      */
     public JsonNode get(String path) {
         return ask("GET", path, null);

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 public final class ManagementException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** The status of a request that got no answer. */
+    /** The status of a request that got no answer, or a successful answer that is not JSON. */
     public static final int NO_ANSWER = 0;
 
     /** The status from a broker that is stopped or temporarily unavailable. */

@@ -150,7 +150,10 @@ final class Link10 implements Closeable {
         }
     }
 
-    /** The next complete frame, or null. Throws if the broker ends the link, the session or the connection. */
+    /**
+     * The next complete frame, or null. Throws if the broker ends the link, the session or the connection with an
+     * error.
+     */
     private FrameCodec.@Nullable Frame next(int type) throws IOException {
         try {
             FrameCodec.Frame frame = FrameCodec.get().read(wire.in, type, MAX_FRAME_BYTES);

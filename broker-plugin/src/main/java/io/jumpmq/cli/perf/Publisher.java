@@ -60,14 +60,16 @@ abstract class Publisher implements Runnable {
 
     /**
      * Encodes the frames of a message with this routing key, as a template that is copied for each publish. The body
-     * comes last, followed only by {@link #tailBytes}.
+     * comes last, apart from the framing that {@link #tailBytes} counts.
      */
     abstract byte[] template(String key);
 
     /** The offset of the key in a template. */
     abstract int keyOffset();
 
-    /** The number of bytes that follow the body. */
+    /**
+     * The number of framing bytes that follow the body's first byte: those between its frames, and those after its end.
+     */
     abstract int tailBytes();
 
     /** Writes a message's number into its frames, if the protocol needs one. */

@@ -34,7 +34,7 @@ final class Subscriber implements Runnable, Link.Receiver {
         this.run = run;
     }
 
-    /** Starts the consumer, which receives every message that is published from now on. */
+    /** Asks the broker to start the consumer, without waiting for an answer. */
     void subscribe() throws IOException {
         if (prefetch > 0) {
             link.call(new Method.BasicQos(0, prefetch, false), Method.BasicQosOk.class);

@@ -35,7 +35,7 @@ final class Subscriber10 implements Runnable, Link10.Receiver {
         this.run = run;
     }
 
-    /** Starts the consumer, which receives every message that is published from now on. */
+    /** Starts the consumer: attaches its link and grants the first credit. */
     void subscribe() throws IOException {
         link.attach(Role.RECEIVER, "/queues/" + queue, null, settled);
         flow();

@@ -60,7 +60,7 @@ record Target(String host, int port, String user, String password, String vhost,
         return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     }
 
-    /** The URI without the password. */
+    /** The host and port, without the credentials. */
     @Override
     public String toString() {
         return host + ":" + port;

@@ -65,7 +65,8 @@ final class MovedTraffic {
 
     /**
      * Returns the end of a line that the caller has begun: the conjunction and the share of messages that move, if that
-     * is known. A line for each hot key that moves follows.
+     * is known. Further lines name the hot and paused keys that move, the nodes that have not answered, and an ordered
+     * ring's expected wait.
      */
     String textAfter(String conjunction) {
         StringBuilder text = new StringBuilder();

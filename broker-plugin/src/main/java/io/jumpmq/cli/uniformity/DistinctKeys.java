@@ -6,7 +6,7 @@ import java.util.Arrays;
 
 /**
  * The set of keys seen so far, stored as 64-bit XXH3 hashes. Among 25 million keys, the probability of any collision is
- * about two in 100,000. It takes up to 512 MB.
+ * about two in 100,000. The set takes up to 256 MiB, and half as much again while it grows to that size.
  */
 final class DistinctKeys {
     static final int MAX = 25_000_000;

@@ -32,8 +32,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Tests uniformity on any running AMQP 0-9-1 broker. It publishes distinct keys to an x-consistent-hash exchange,
- * counts each queue's messages, tests the counts against the weights, and cleans up.
+ * Tests uniformity on any running AMQP 0-9-1 broker. As the options ask, it publishes distinct keys to an
+ * x-consistent-hash exchange, tests the queues' message counts against the weights, and deletes the exchange and the
+ * queues.
  */
 final class LiveUniformity {
     private static final int CONFIRM_EVERY = 10_000;

@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
  * @param repeated the number of repeated keys, which were not counted
  * @param statistic Σ (observed − expected)² / expected
  * @param pValue the probability of so large a statistic if the shares are true
- * @param cramersV the effect size √(statistic / (keys · (destinations − 1))): 0 if even, 1 if all keys have one
- *     destination
+ * @param cramersV the effect size √(statistic / (keys · (destinations − 1))): 0 if even; with equal weights, 1 if all
+ *     keys have one destination
  * @param maxToMean the largest ratio of observed to expected
  * @param alpha the significance level; a lower p-value fails the test
  */

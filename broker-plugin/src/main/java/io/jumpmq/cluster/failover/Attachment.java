@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.LeaderPort;
  * <pre>
  * RESUMING -> OPEN -> FINISHING -> ENDED
  * OPEN     -> REFRESHING -> OPEN
+ * RESUMING or REFRESHING -> FINISHING     the leader resigned meanwhile
  * any      -> ENDED     the lane broke, the leader failed, or the wait timed out
  * </pre>
  */
@@ -41,7 +42,7 @@ final class Attachment {
     /** Whether the leader has answered a request that this loop sent after learning that the leader had resigned. */
     boolean hasAnsweredAll;
 
-    /** Limits how long the phase {@code FINISHING} waits for the leader's last answers. */
+    /** Limits the wait for the leader's last answers. It is set only after a leader transfer or a queue deletion. */
     Timer finishTimeout = Timer.NONE;
 
     Attachment(OriginQueue owner, LeaderLocation route) {

@@ -284,7 +284,11 @@ final class FailoverConsumer {
             subscriber.delivered(terms.noAck() ? delivery : owner.settlements.hold(delivery, FailoverConsumer.this));
         }
 
-        /** Discards a former leader's delivery. The consumer's credit is not reduced, so the next leader can use it. */
+        /**
+         * Discards a former leader's delivery. The delivery is released to that leader; an auto-ack delivery has
+         * already left its queue, and is counted as dropped. The consumer's credit is not reduced, so the next leader
+         * can use it.
+         */
         private void discard(Delivery delivery) {
             if (terms.noAck()) {
                 owner.queue.origins().drops().count(DropReason.CONSUMER_GONE, owner.queue.record(), 1);
