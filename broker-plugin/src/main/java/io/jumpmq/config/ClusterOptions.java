@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * The cluster settings. A node runs standalone unless it has a cluster port, a cluster secret, inter-node TLS or peers
- * to join.
+ * to join. With {@code cluster.port = none} it never joins a cluster.
  */
 public final class ClusterOptions {
     public static final Option<Address> PORT = new Option<>(
@@ -142,9 +142,9 @@ public final class ClusterOptions {
             file("cacertfile", "The CA certificates used to verify other nodes, in PEM format.");
 
     /**
-     * The TLS settings of the links between nodes. By default they accept a certificate chain that ends at an
-     * intermediate CA. A cluster's own CA is often an intermediate one, and trusting its root instead would admit every
-     * certificate under that root.
+     * The TLS settings of the links between nodes. The links always accept a certificate chain that ends at an
+     * intermediate CA, so {@code partial_chain} cannot be set for them. A cluster's own CA is often an intermediate
+     * one, and trusting its root instead would admit every certificate under that root.
      */
     public static final TlsTuning TLS = TlsTuning.under("cluster.ssl_options", true);
 

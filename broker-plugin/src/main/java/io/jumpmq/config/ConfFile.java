@@ -50,8 +50,9 @@ final class ConfFile {
     }
 
     /**
-     * The files to read for a path: the file itself and then those in {@code conf.d} beside it, or all files of a
-     * directory. As in RabbitMQ, the extension may be left out. A directory's files are sorted by name.
+     * The files to read for a path: the file itself and then the {@code .conf} files in {@code conf.d} beside it, or
+     * the {@code .conf} files of a directory. As in RabbitMQ, the path may omit the extension. A directory's files are
+     * sorted by name.
      */
     List<Path> files(Path path) {
         if (Files.isDirectory(path)) {
@@ -156,7 +157,7 @@ final class ConfFile {
         return "'" + TextFile.visible(line.length() <= MAX_SHOWN ? line : line.substring(0, MAX_SHOWN) + "…") + "'";
     }
 
-    /** Removes a trailing comment and the quotes from a value. */
+    /** Removes a trailing comment and single quotes from a value. Double quotes stay. */
     private static String value(String text) {
         String value = text.trim();
         if (value.length() >= 2 && value.startsWith("'") && value.indexOf('\'', 1) > 0) {

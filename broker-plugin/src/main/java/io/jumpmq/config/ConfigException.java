@@ -1,6 +1,8 @@
 package io.jumpmq.config;
 
-/** An invalid setting, which stops the start. The message gives its location, its value and the allowed values. */
+/**
+ * Reports the invalid settings that stop the start. The message has a line for each, with its location and its problem.
+ */
 public final class ConfigException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

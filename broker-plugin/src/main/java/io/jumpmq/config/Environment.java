@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads settings from environment variables: {@code JUMPMQ_} followed by a key in capitals with underscores for dots,
- * and RabbitMQ's own variables, including those of its container image. A variable that is meant as a setting but
- * cannot be applied stops the start.
+ * and RabbitMQ's own variables, including those of its container image. An invalid value or an unknown {@code JUMPMQ_}
+ * variable stops the start. An unsupported RabbitMQ variable stops it only if that variable affects who can connect or
+ * publish.
  */
 final class Environment {
     static final String OURS = "JUMPMQ_";
@@ -157,7 +158,10 @@ final class Environment {
         return name.endsWith(FILE) ? name.substring(0, name.length() - FILE.length()) : "";
     }
 
-    /** Reads a user name or password from a file, such as a container's secret. A trailing newline is removed. */
+    /**
+     * Reads the default user's name, password or virtual host from a file, such as a container's secret. A trailing
+     * newline is removed.
+     */
     private boolean secretFromFile(String name, @Nullable Option<?> option) {
         if (option == null || !Options.SECRETS.contains(option)) {
             return false;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the key in a file; one that ends in {@code .*} is a family of keys, each with its own member name in place
  *     of the asterisk
  * @param initial the default value; null if there is none
- * @param meaning a description of one or two sentences
+ * @param meaning a short description
  */
 public record Option<T>(String key, Kind<T> kind, @Nullable T initial, String meaning) {
     private static final String FAMILY = ".*";

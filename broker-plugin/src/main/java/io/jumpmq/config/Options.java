@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All settings. Those shared with RabbitMQ have its names, meanings and defaults; JumpMQ's own begin with {@code
- * jumpmq.} or {@code cluster.}.
+ * All settings. Those shared with RabbitMQ have its names and meanings, and most have its defaults. JumpMQ's own begin
+ * with {@code jumpmq.} or {@code cluster.}.
  */
 public final class Options {
     private static final int MAX_PORTABLE_INT = 65_535;

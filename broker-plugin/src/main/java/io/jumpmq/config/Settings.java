@@ -55,8 +55,8 @@ public final class Settings {
         }
 
         /**
-         * Reads a file in rabbitmq.conf's syntax and the files in {@code conf.d} beside it, or all files of a
-         * directory.
+         * Reads a file in rabbitmq.conf's syntax and the {@code .conf} files in {@code conf.d} beside it, or the {@code
+         * .conf} files of a directory.
          */
         public Builder file(Path path) {
             ConfFile reader = new ConfFile(environment, problems);

@@ -109,7 +109,8 @@ public final class EveryTopic extends Topic {
     }
 
     /**
-     * Broadcasts an item, unless it is already known.
+     * Broadcasts an item, unless this member has already forwarded it, or has passed its sequence number and no longer
+     * keeps it.
      *
      * @param payload at most {@value Gossip#MAX_PAYLOAD_BYTES} bytes; not copied
      * @return false if the item was refused: the backlog is full, or the topic has {@value #MAX_STREAMS} other streams
@@ -253,7 +254,10 @@ public final class EveryTopic extends Topic {
         }
     }
 
-    /** Requests each range of missing items up to a peer's head. */
+    /**
+     * Requests each range of missing items up to a peer's head, but at most {@link #MAX_PULLED} items beyond this
+     * member's own head.
+     */
     private void pull(Source source, Member peer, long nowMillis) {
         if (nowMillis < source.pullingUntilMillis) {
             return;

@@ -133,8 +133,9 @@ final class OriginQueue {
     }
 
     /**
-     * Asks the leader for the queue's next position if the known one is stale, and holds back new work until it
-     * answers. Call it before a publish.
+     * Asks the leader for the queue's next position if the known one is stale, and holds back new work until the leader
+     * answers. Call it before a publish. It does not ask while earlier publishes are unanswered, because the
+     * checkpoints that follow them report the position.
      */
     void refreshPosition() {
         if (!route.isReplicated()) {
@@ -436,8 +437,9 @@ final class OriginQueue {
     }
 
     /**
-     * Waits briefly for the catalog to show why a leader without replication has refused work, and then fails the work.
-     * Such a leader refuses only if the queue is being deleted or moved, or its node stops.
+     * Waits briefly for the catalog to show why a leader without replication has refused work, and then fails the work,
+     * unless a new leader is expected by then. Such a leader refuses only if the queue is being deleted or moved, or
+     * its node stops.
      */
     private void awaitCatalog(Pause current) {
         long lagMillis = route.isHere() ? 0 : CATALOG_LAG_MILLIS;

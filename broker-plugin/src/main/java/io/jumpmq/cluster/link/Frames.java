@@ -10,7 +10,10 @@ import java.util.function.Consumer;
 final class Frames {
     static final int LENGTH_BYTES = 4;
 
-    /** A buffer size that is enough for every frame that is not a message. */
+    /**
+     * The space that is reserved for a frame that is not a message. The buffer grows for a longer one, such as a
+     * goodbye with a long reason.
+     */
     private static final int EXPECTED_BYTES = 256;
 
     private Frames() {}

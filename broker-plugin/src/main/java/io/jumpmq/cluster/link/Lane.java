@@ -37,7 +37,10 @@ public interface Lane {
      */
     void extend(int extension, ByteBuf content);
 
-    /** Whether less than {@link #HIGH_WATER_BYTES} is unsent. */
+    /**
+     * Whether a sender may go on. It becomes false when {@link #HIGH_WATER_BYTES} are unsent. Over a socket it then
+     * stays false until less than half as many are.
+     */
     default boolean isWritable() {
         return unsentBytes() < HIGH_WATER_BYTES;
     }

@@ -50,6 +50,6 @@ interface LinkOutput {
     /** A handler has thrown, which has closed its lane. */
     void laneFailed(NodeIdentity peer, RuntimeException failure);
 
-    /** Closes the socket once all output has been sent. */
+    /** Closes the socket once all output has been sent, or after a short timeout. */
     void close(LinkException reason, boolean isPeers);
 }

@@ -44,7 +44,7 @@ public final class NettyLinks implements Links, AutoCloseable {
     /** The largest socket read. It holds several batches, so that few are split between two reads. */
     private static final int MAX_READ_BYTES = 256 << 10;
 
-    /** Incoming connections beyond this number are refused. */
+    /** An incoming connection is refused while this many are open, counting both directions. */
     private static final int MAX_CONNECTIONS = 10_000;
 
     private record Route(Loop loop, Object peer, Service service, int there) {}

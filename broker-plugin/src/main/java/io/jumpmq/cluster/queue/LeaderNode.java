@@ -131,7 +131,7 @@ final class LeaderNode {
         onLinkIdle.run();
     }
 
-    /** Whether the node has no replica of any queue, and no lane to it is open. */
+    /** Whether the node has no replica of any queue, and no lane to it is open or opening. */
     boolean isIdle() {
         return !isUsed() && links.stream().allMatch(LeaderLink::isIdle);
     }

@@ -59,7 +59,10 @@ final class Outbox extends BatchWriter {
         end();
     }
 
-    /** Answers a request with the queue's reply, or with the fact that the queue is unreachable. */
+    /**
+     * Answers a request with the queue's result, or says that the queue is unreachable or that this node does not lead
+     * it.
+     */
     <R> void answer(long request, QueueReply<R> reply, BiConsumer<ByteBuf, R> writer) {
         ByteBuf out = begin(Report.ANSWER, request);
         if (reply instanceof Answered<R> answered) {

@@ -120,7 +120,10 @@ final class FollowerSession {
         return now - majorityMillis;
     }
 
-    /** The age of the oldest mark that the follower has not flushed; 0 if there is none. */
+    /**
+     * For about how long the follower has had a mark to flush; 0 if it has flushed the latest one. While it stays
+     * behind, this is the age of the last mark that it has flushed.
+     */
     private long lagMillis() {
         long since = behindSinceNanos;
         return since == NOT_BEHIND ? 0 : (shared.loop.nanoTime() - since) / 1_000_000;

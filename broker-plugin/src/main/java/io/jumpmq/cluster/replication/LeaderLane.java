@@ -72,7 +72,7 @@ final class LeaderLane implements LaneHandler {
     private long marked;
     private long flushed;
 
-    /** The size of the records other than messages since the follower last reported a flush. */
+    /** The size of the records other than new messages since the follower last reported a flush. */
     private long otherBytes;
 
     private boolean isMarkDue;
@@ -204,7 +204,10 @@ final class LeaderLane implements LaneHandler {
         return bytes;
     }
 
-    /** Begins a record. Messages and their deletions are sent only with the loop's next {@link GroupCommit}. */
+    /**
+     * Begins a record. A new message, or the deletion of a single one, waits for the loop's next {@link GroupCommit},
+     * unless its batch fills up or another kind of record causes the batch to be sent first.
+     */
     private ByteBuf begin(Protocol.Request type, int session) {
         BatchWriter out = Objects.requireNonNull(connection).out;
         if (type != Protocol.Request.PUT && type != Protocol.Request.DELETE) {

@@ -36,17 +36,18 @@ final class Proposals {
     }
 
     /**
-     * Proposes a change of the replica set, unless a request is in flight. The caller repeats the call until the set
-     * has changed.
+     * Proposes a change of the replica set, unless a request for the set's current version is in flight or has just
+     * been answered, or this node is cut off from its cluster. The caller repeats the call until the set has changed.
      */
     void propose(ReplicaSet set, Kind kind, NodeId node) {
         propose(set, kind, node, Long.MAX_VALUE, () -> {});
     }
 
     /**
-     * Proposes a change of the replica set, unless a request is in flight.
+     * As {@link #propose(ReplicaSet, Kind, NodeId)}, and reports a rejection.
      *
-     * @param refused runs if the catalog has rejected the request
+     * @param refused runs if the catalog has rejected the request, unless an earlier request for the same version of
+     *     the set may still be granted
      */
     void propose(ReplicaSet set, Kind kind, NodeId node, long seen, Runnable refused) {
         leadership.reviewSoon();

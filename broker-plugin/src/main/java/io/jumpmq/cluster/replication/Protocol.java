@@ -49,8 +49,8 @@ final class Protocol {
         /** Stores an elastic queue's table of bucket assignments. */
         TABLE,
         /**
-         * Records how far the replica has caught up: the leader epoch, and a counter of the turns in which the leader
-         * wrote to the queue's log. All those writes have been sent before this record.
+         * Records how far the replica has caught up: the leader epoch, and a counter of the {@linkplain GroupCommit
+         * commits} in which the queue took part. All records of those commits have been sent before this one.
          */
         PROGRESS
     }

@@ -35,7 +35,7 @@ final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
     /**
      * The cached result of a host lookup.
      *
-     * @param address null while the first lookup runs, and if it has failed
+     * @param address null while the first lookup runs, and if the latest one has failed
      */
     private record Resolved(@Nullable InetAddress address, long millis) {}
 
@@ -97,7 +97,7 @@ final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
         }
     }
 
-    /** Returns a host's last known address, or null. Names are looked up in the background. */
+    /** Returns a host's address from its latest lookup, or null. Names are looked up in the background. */
     private @Nullable InetAddress resolve(String host) {
         InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
         if (literal != null) {

@@ -133,8 +133,8 @@ final class UplinkHost implements LaneHandler {
     }
 
     /**
-     * Sends a response with the log entries that the router lacks. If this node knows no catalog leader, it may be
-     * missing entries itself, so it closes the lane instead, and the router tries another node.
+     * Sends a response with the log entries that the router lacks. If this node is still starting or knows no catalog
+     * leader, it may be missing entries itself, so it closes the lane instead, and the router tries another node.
      */
     private void respond(long id, Consumer<ByteBuf> content) {
         if (lane == null || isRefused) {
