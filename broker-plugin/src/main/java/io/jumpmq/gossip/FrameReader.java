@@ -8,7 +8,7 @@ import java.util.Arrays;
 final class FrameReader {
     static final int MAX_NUMBER_BYTES = 9;
 
-    /** The largest accepted number. It is low enough that additions cannot overflow. */
+    /** The largest accepted number. It is low enough that adding a count to it cannot overflow. */
     static final long MAX_NUMBER = 1L << 62;
 
     private final byte[] bytes;

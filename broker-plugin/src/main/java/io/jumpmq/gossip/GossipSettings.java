@@ -8,7 +8,8 @@ package io.jumpmq.gossip;
  * @param roundTripMillis the round-trip time that is assumed until one is measured
  * @param relays how many members are asked to probe a member that does not answer
  * @param gossipMillis the interval between two transmissions of the waiting updates
- * @param repairMillis the interval between two checksum comparisons (see {@link Repair}) while a topic changes
+ * @param repairMillis the interval between two checksum comparisons (see {@link Repair}) while a topic differs between
+ *     members, or an {@link EveryTopic} gets new items
  * @param bytesPerSecond the bandwidth ceiling; probes count against it, but are never held back
  */
 public record GossipSettings(

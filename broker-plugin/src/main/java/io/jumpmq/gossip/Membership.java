@@ -142,8 +142,9 @@ final class Membership extends Topic {
     }
 
     /**
-     * Queues a change for gossip. It sends the member's whole record unless that was already passed on in this
-     * generation; then a short frame with only the state is enough.
+     * Queues a change for gossip. A short frame with only the state is enough if this generation of the member was
+     * already known here. Otherwise it queues the member's whole record, as it also does if an earlier whole record
+     * still waits to be sent.
      */
     private void passOn(@Nullable Member before, Member after, long nowMillis) {
         byte[] waiting = backlog.get(after.id());

@@ -7,9 +7,10 @@ import java.util.function.Supplier;
  * Anti-entropy: finds and fetches the entries that a member has missed when they were broadcast, in the same way for
  * every {@link Topic}.
  *
- * <p>While nothing changes, one probe per period carries a single checksum of each topic. For a while after a topic has
- * changed or was found to differ, this member regularly sends its detailed {@link Checksums} to two peers, one from its
- * region and one from anywhere. A peer answers with its entries in the groups whose checksums differ.
+ * <p>While nothing changes, one probe per period carries a single checksum of each topic. For a while after a topic was
+ * found to differ, or an {@link EveryTopic} has got a new item, this member regularly sends its detailed {@link
+ * Checksums} to two peers, one from its region and one from anywhere. A peer answers with its entries in the groups
+ * whose checksums differ.
  */
 final class Repair {
     /**

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 abstract sealed class Topic permits Membership, LatestTopic, EveryTopic {
     /**
-     * For this long after a topic has changed or was found to differ from a peer's, {@link Repair} compares it
-     * frequently.
+     * For this long after a topic was found to differ from a peer's, {@link Repair} compares it frequently. In an
+     * {@link EveryTopic}, each new item has the same effect.
      */
     private static final int ACTIVE_MILLIS = 1_000;
 

@@ -30,7 +30,10 @@ final class Audit {
 
     private static final int MAX_TOLD = 200;
 
-    /** The fields whose values are logged. All other fields are logged by name only. */
+    /**
+     * The fields whose values are logged. The field {@code value} is logged too if it is a number. All other fields are
+     * logged by name only.
+     */
     private static final Set<String> TOLD = Set.of(
             "ackmode",
             "action",

@@ -56,7 +56,8 @@ final class Logins {
     /**
      * Begins to check a request's credentials. The result is complete at once, unless a token has to be verified.
      *
-     * @throws HttpError 401 if the request has no credentials
+     * @throws HttpError 401 if the request has no credentials, or arrives at the local login port without the right
+     *     secret
      */
     CompletableFuture<Authenticator.Outcome> attempt(HttpServerExchange exchange) {
         String header = exchange.getRequestHeaders().getFirst(Headers.AUTHORIZATION);
@@ -82,7 +83,7 @@ final class Logins {
     /**
      * The user who has sent a request.
      *
-     * @throws HttpError 401 when the login has failed, 429 after too many failures
+     * @throws HttpError 401 if the login has failed or the user has no management tag, 429 after too many failures
      */
     Principal require(HttpServerExchange exchange, Authenticator.Outcome outcome) {
         InetAddress peer = exchange.getSourceAddress().getAddress();

@@ -29,9 +29,10 @@ final class Origins {
     private Origins() {}
 
     /**
-     * Accepts a request that changes nothing, or that does not come from a page of an untrusted origin.
+     * Accepts every GET and HEAD request. It accepts a request with another method unless that comes from a page of an
+     * untrusted origin, or may be a form that such a page has submitted.
      *
-     * @throws HttpError 403 for any other request
+     * @throws HttpError 403 if the request is not accepted
      */
     static void requireOwn(HttpServerExchange exchange, Cors cors) {
         if (exchange.getRequestMethod().equals(Methods.GET)

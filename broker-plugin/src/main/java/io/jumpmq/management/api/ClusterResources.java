@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code /cluster}: shows the cluster's members and leader, and removes members. */
+/**
+ * {@code /cluster}: shows the cluster's members and catalog leader, removes members, and makes another node the catalog
+ * leader.
+ */
 final class ClusterResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 

@@ -12,8 +12,8 @@ import java.io.UncheckedIOException;
 import java.util.Map;
 
 /**
- * {@code /ctl}: the command line's operations on a whole node. They are for administrators, and some also work while
- * the broker is stopped.
+ * {@code /ctl}: the command line's operations on a whole node. All but {@code /ctl/state} are for administrators, and
+ * some also work while the broker is stopped.
  */
 final class ControlResources {
     private final Control control;

@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 
 /**
  * {@code /feature-flags}. Tools read the flags to learn what a RabbitMQ broker supports, and enable them all before an
- * upgrade. In JumpMQ, every listed flag is always enabled.
+ * upgrade. In JumpMQ, no flag can change: the one for mirrored classic queues is unavailable, and all others are always
+ * enabled.
  */
 final class FeatureFlagResources {
     private static final String ENABLED = "enabled";

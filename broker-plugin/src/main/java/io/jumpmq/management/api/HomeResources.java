@@ -55,7 +55,7 @@ final class HomeResources {
 
     /**
      * The queues that are moving to another node or changing their leader, with the progress that their leaders report.
-     * At most {@code MAX_SHOWN} are listed, the oldest first.
+     * At most {@code MAX_SHOWN} are listed, the oldest queues first.
      */
     static List<Map<Object, @Nullable Object>> moves(Call call, QueueDocuments documents) {
         List<QueueRecord> queues = call.broker().catalog().vhosts().stream()
@@ -79,7 +79,7 @@ final class HomeResources {
         return moves;
     }
 
-    /** The name of the cluster member with this id. */
+    /** The name of the cluster member with this id, or this node's name if there is no such member. */
     static String name(Node node, NodeId id) {
         return node.cluster().members().stream()
                 .filter(state -> state.member().id().equals(id))

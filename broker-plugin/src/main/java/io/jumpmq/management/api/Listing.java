@@ -329,7 +329,7 @@ final class Listing {
         return some;
     }
 
-    @SuppressWarnings("unchecked") // Only this method puts nested maps into the document.
+    @SuppressWarnings("unchecked") // JSON objects are such maps.
     private static Map<String, @Nullable Object> inner(Map<String, @Nullable Object> into, String name) {
         return (Map<String, @Nullable Object>)
                 into.compute(name, (unused, there) -> there instanceof Map ? there : new LinkedHashMap<>());

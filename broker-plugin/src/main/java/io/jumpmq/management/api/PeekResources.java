@@ -64,7 +64,7 @@ final class PeekResources {
 
     /**
      * Refuses a user who may not read the queue. For the internal queue in which a delayed exchange keeps its pending
-     * messages, it checks read permission on that exchange instead.
+     * messages, it checks read permission on that exchange instead, unless the user is an administrator.
      */
     private static void requireRead(Call call) {
         QueueRecord queue = call.vhost().queue(call.at("name"));

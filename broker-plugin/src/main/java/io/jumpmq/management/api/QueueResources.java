@@ -230,7 +230,8 @@ final class QueueResources {
     }
 
     /**
-     * Writes the messages to the response, and only then settles them. If the writing fails, they return to the queue.
+     * Writes the messages to the response's buffer, and only then settles them. If the writing fails, they return to
+     * the queue. The response is sent after the settlement, so they do not return if the client fails to receive it.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // Nothing waits until the messages are requeued.
     private static void hand(

@@ -36,7 +36,10 @@ final class RingTraffic {
     private final Map<Long, byte[]> keysByHash = new HashMap<>();
     private long messages;
 
-    /** Adds up the nodes' counts. Messages count only if they were routed in the epoch of {@code state}. */
+    /**
+     * Adds up the nodes' counts. The counts of routed and unroutable messages include only the epoch of {@code state}.
+     * The sampled keys and the hot keys also cover earlier epochs.
+     */
     RingTraffic(List<ScatterGather.Part> parts, RingState<RingMember> state) {
         for (ScatterGather.Part part : parts) {
             Object document = part.document();

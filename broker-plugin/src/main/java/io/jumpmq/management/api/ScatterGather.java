@@ -53,7 +53,7 @@ final class ScatterGather {
     /**
      * One node's part of a response.
      *
-     * @param document null if the node is unreachable or has returned no document
+     * @param document null if the node is unreachable, has responded with an error, or has returned no document
      */
     record Part(MemberState from, @Nullable Object document) {}
 
@@ -209,8 +209,10 @@ final class ScatterGather {
     }
 
     /**
-     * Forwards a request to another node. The result is empty if that node is unreachable, or lacks the handler or the
-     * object.
+     * Forwards a request to another node. The result is empty if that node is known to be unreachable, or lacks the
+     * handler or the object.
+     *
+     * @throws HttpError 503 if the request was sent and no response came; or the other node's error
      */
     Optional<Answer> forward(String name, NodeId to, Call call) {
         for (MemberState member : others(cluster.members())) {

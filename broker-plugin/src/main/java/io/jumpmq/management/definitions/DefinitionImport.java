@@ -55,7 +55,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One import of a definitions document. Elements that JumpMQ does not support are skipped and reported. The rest is
- * imported as a whole or not at all, and elements that exist already stay unchanged.
+ * imported as a whole or not at all. An element that exists already with the same definition stays unchanged. Existing
+ * users, permissions, policies and other settings are overwritten with the file's values.
  */
 final class DefinitionImport {
     private static final String QUEUE_TYPE = "x-queue-type";

@@ -9,7 +9,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The sections of a definitions file, in the order in which they are imported. */
+/**
+ * The sections of a definitions file, in the order in which an import reads them. Their commands run in the order of
+ * {@link ImportCommands.Stage}.
+ */
 enum DefinitionSection {
     VHOSTS("virtual host", "name", "", "description tags metadata default_queue_type"),
     USERS("user", "name", "", "password password_hash hashing_algorithm tags limits"),

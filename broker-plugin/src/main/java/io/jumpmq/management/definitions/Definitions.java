@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Definitions in RabbitMQ's JSON format, extended by the rings so that every key keeps its destination. An import skips
- * and reports what is not supported. The rest is imported as a whole or not at all, and elements that exist already
- * stay unchanged.
+ * and reports what is not supported. The rest is imported as a whole or not at all. An element that exists already with
+ * the same definition stays unchanged. Existing users, permissions, policies and other settings are overwritten with
+ * the file's values.
  */
 public final class Definitions {
     public static final String USERS = "users";

@@ -18,13 +18,16 @@ final class ImportCommands {
      * therefore creates such objects before it sets the limit or policy.
      */
     enum Stage {
-        /** Virtual hosts, users, and limits that become looser. */
+        /**
+         * Virtual hosts, users, permissions and global parameters, and a virtual host's limits if they raise its {@code
+         * max-queues}.
+         */
         ACCESS,
         /** Exchanges, and the exchange-to-exchange bindings that one of the file's policies would forbid. */
         EXCHANGES,
         /** Policies, then queues, whose placement depends on policies, and then bindings and rings. */
         TOPOLOGY,
-        /** Limits that become tighter. */
+        /** The limits of virtual hosts, unless they raise {@code max-queues}. */
         LIMITS,
         /** Shovels. They come last, because a shovel declares any of its queues that does not exist yet. */
         SHOVELS

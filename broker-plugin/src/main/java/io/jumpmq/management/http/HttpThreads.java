@@ -32,8 +32,8 @@ import org.xnio.channels.AcceptingChannel;
 /**
  * The threads and connection limits that all HTTP servers share. They are separate from the threads that move messages.
  *
- * <p>One I/O thread reads and writes for all clients, answers cheap requests, and never blocks. Slow work runs in a
- * {@link #pool}, whose threads never read or write a socket, so that no client can keep one of them busy.
+ * <p>One I/O thread serves the sockets of all clients, answers cheap requests, and never blocks. Slow work runs in a
+ * {@link #pool}, whose threads never wait for a socket, so that no client can keep one of them busy.
  */
 public final class HttpThreads implements AutoCloseable {
     /**

@@ -23,9 +23,9 @@ import org.xnio.IoUtils;
  * The transfer of one request and its response. It accounts for their memory, and checks that the client sends and
  * receives fast enough.
  *
- * <p>No thread waits for a client: the I/O thread does all reading and writing without blocking. A refusal is sent
- * without waiting for the body. The rest of the body is then discarded for a short time, so that the client can read
- * the response before the connection closes.
+ * <p>No thread waits for a client: all reading and writing is non-blocking, and the I/O thread continues it when the
+ * socket is ready. A refusal is sent without waiting for the body. The rest of the body is then discarded for a short
+ * time, so that the client can read the response before the connection closes.
  */
 public final class HttpTransfer {
     private static final AttachmentKey<HttpTransfer> KEY = AttachmentKey.create(HttpTransfer.class);

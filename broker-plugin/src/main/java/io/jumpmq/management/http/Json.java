@@ -163,7 +163,10 @@ public final class Json {
         return node == null ? null : MAPPER.convertValue(node, Object.class);
     }
 
-    /** Converts a field table to JSON. Values for which JSON has no type become strings. */
+    /**
+     * Converts a field table to JSON. Timestamps become numbers of seconds since 1970, and byte arrays become Base64
+     * strings.
+     */
     public static Map<String, @Nullable Object> of(FieldTable table) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         table.toMap().forEach((name, value) -> map.put(name, value(value)));

@@ -9,7 +9,10 @@ import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
 import java.util.function.ToLongFunction;
 
-/** RabbitMQ's global counters: message counts by protocol and queue type. */
+/**
+ * RabbitMQ's global counters: message counts by protocol and queue type. AMQP 1.0 messages are counted under the
+ * protocol {@code amqp091} too.
+ */
 final class MessageMetrics {
     private static final String PROTOCOL = "amqp091";
     private static final String CLASSIC = "rabbit_classic_queue";

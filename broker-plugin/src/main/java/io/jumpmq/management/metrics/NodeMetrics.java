@@ -121,7 +121,7 @@ final class NodeMetrics {
         families.counter("auth_attempts_failed", "Failed logins", events.of(refused), "protocol", protocol);
     }
 
-    /** Adds JumpMQ's own families for loops and memory. */
+    /** Adds JumpMQ's own families for loops, memory and consumer timeouts. */
     void addOwnTo(MetricFamilies families) {
         families.counter(
                 "consumers_timed_out",
