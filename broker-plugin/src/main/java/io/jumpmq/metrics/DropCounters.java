@@ -9,11 +9,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the messages that a node has dropped, and remembers a few of the affected queues and exchanges for the log.
- * Thread-safe.
+ * Counts the messages that a node has dropped. For the log, it remembers a few of the places where that happened, such
+ * as queues, exchanges and connections. Thread-safe.
  */
 public final class DropCounters {
-    /** How many queues or exchanges are remembered for each reason. */
+    /** How many places are remembered for each reason. */
     private static final int MAX_PLACES = 5;
 
     private record Counter(LongAdder total, Set<Object> places) {}
@@ -33,7 +33,8 @@ public final class DropCounters {
     /**
      * Counts dropped messages.
      *
-     * @param place the queue, exchange or node concerned; its {@code toString} names it in the log
+     * @param place where they were dropped, such as a queue, exchange, connection or node; its {@code toString} names
+     *     it in the log
      */
     public void count(DropReason reason, Object place, long messages) {
         if (messages > 0) {
@@ -50,7 +51,7 @@ public final class DropCounters {
         return of(reason).total.sum();
     }
 
-    /** Returns the names of the first few queues, exchanges or nodes that dropped messages since the last call. */
+    /** Returns the names of the first few places where messages were dropped for this reason since the last call. */
     public List<String> takePlaces(DropReason reason) {
         Set<Object> places = of(reason).places;
         List<Object> taken = List.copyOf(places);

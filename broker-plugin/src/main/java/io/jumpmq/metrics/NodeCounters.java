@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a node's infrequent events: logins, and connections and queues that are created or closed. Thread-safe. The
- * values only grow.
+ * Counts a node's infrequent events: logins, consumer timeouts, and connections and queues that are created or closed.
+ * Thread-safe. The values only grow.
  */
 public final class NodeCounters {
     /** The counted events. */

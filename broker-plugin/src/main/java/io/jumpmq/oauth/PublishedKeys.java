@@ -67,7 +67,10 @@ public final class PublishedKeys {
         return cached(id);
     }
 
-    /** The age of the cached keys. It is an absolute value, because the clock may have been set back. */
+    /**
+     * The time since the last fetch ended, even if that fetch failed. It is an absolute value, because the clock may
+     * have been set back.
+     */
     private long ageMillis() {
         return Math.abs(clock.millis() - fetchedAtMillis);
     }

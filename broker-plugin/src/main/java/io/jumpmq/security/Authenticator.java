@@ -29,7 +29,7 @@ public final class Authenticator {
     /**
      * Creates an authenticator for the internal users, which {@code users} looks up by name.
      *
-     * @param loopbackUsers the users who may log in only from this machine, through any of its addresses
+     * @param loopbackUsers the users who may log in only from a loopback address
      * @param guard counts failed logins and throttles further attempts
      */
     public Authenticator(

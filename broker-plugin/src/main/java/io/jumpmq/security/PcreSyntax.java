@@ -404,7 +404,7 @@ final class PcreSyntax {
         return false;
     }
 
-    /** Reads a group name and the delimiter that ends it. */
+    /** Reads the text up to a delimiter, such as a group name or a character code, and skips the delimiter. */
     private String name(String end) {
         int found = end(end, "group name");
         String name = text.substring(at, found);

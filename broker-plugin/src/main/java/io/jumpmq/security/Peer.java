@@ -9,7 +9,7 @@ public interface Peer {
     /** The client's own address. */
     InetAddress address();
 
-    /** Whether the client connects from this machine. */
+    /** Whether the client connects from this machine, through a loopback address. */
     default boolean isLocal() {
         return address().isLoopbackAddress();
     }

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An acknowledgement or rejection that follows a publish in flight is {@linkplain Settlement#DEFER deferred}: the
  * consumer gets its next message at once, but the queue deletes the original only when the target queues have confirmed
- * or refused those publishes. If the link to a target queue's node breaks first, the original is requeued. A publish
- * can be such a copy only if the connection has an unsettled delivery from a durable queue, so other publishes are not
- * tracked.
+ * or refused those publishes. A target queue that is deleted or already unreachable counts as refusing. If the link to
+ * a target queue's node breaks with the publish in flight, the original is requeued. A publish can be such a copy only
+ * if the connection has an unsettled delivery from a durable queue, so other publishes are not tracked.
  *
  * <p>During a memory or disk alarm the {@link PublishGate} parks publishes, that is, holds them back. A parked publish
  * defers only the acknowledgements of messages that were delivered before it. Acknowledgements of later deliveries take

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
  * loop.
  */
 public interface ConnectionListener {
-    /** The client has provided a connection name. It has not logged in yet. */
+    /** The client has provided a connection name. The connection is not open yet. */
     void named(String clientName);
 
-    /** A user has logged in. */
+    /** The connection is open: its user has logged in and was admitted to the virtual host. */
     void opened(String user, String vhost);
 
     /** The client was refused, or an error closes its connection. */

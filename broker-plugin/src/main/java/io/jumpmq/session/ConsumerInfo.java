@@ -7,7 +7,8 @@ import io.jumpmq.value.FieldTable;
  * A snapshot of a consumer, for the management API.
  *
  * @param timeoutMillis how long the consumer may take to acknowledge a delivery; 0 for no limit
- * @param active false while another consumer is the queue's single active consumer
+ * @param active false while another consumer is the queue's single active consumer, while this consumer is a standby of
+ *     an elastic queue, or while the queue is unreachable
  */
 public record ConsumerInfo(
         QueueRecord queue,

@@ -254,7 +254,10 @@ public final class PublishGate {
         }
     }
 
-    /** Parks a message. Above {@code maxBytes}, decoding stops until all parked messages are published. */
+    /**
+     * Parks a message. Decoding then stops until all parked messages are published, if this connection has parked more
+     * than {@code maxBytes} or the node has no memory for more.
+     */
     public void park(Parked message, long maxBytes) {
         if (ended != null) {
             orphan(message, ended);

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Collects the deliveries that a channel requeues or rejects together. Each queue receives all of its deliveries in one
- * call, so that it can restore their original order. Delivery tags do not reflect that order once a message has been
- * redelivered.
+ * Collects the deliveries that a channel requeues or rejects together. Each queue receives all deliveries with the same
+ * {@link Settlement} in one call, so that it can restore their original order. Delivery tags do not reflect that order
+ * once a message has been redelivered.
  */
 public final class Returns {
     private final Map<Settlement, Map<QueuePort, List<Delivery>>> all = new EnumMap<>(Settlement.class);

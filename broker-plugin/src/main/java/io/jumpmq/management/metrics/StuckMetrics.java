@@ -6,7 +6,8 @@ import io.jumpmq.management.node.StuckQueue;
 
 /**
  * Metrics of stuck keys: always for the elastic queues that this node leads, and for its other queues while they have
- * stuck keys. Keys never appear as labels.
+ * stuck keys. At most 1,000 queues are reported, starting with the one whose key has been stuck longest. Keys never
+ * appear as labels.
  */
 final class StuckMetrics {
     private static final int MAX_QUEUES = 1000;

@@ -34,15 +34,18 @@ public final class Availability {
     }
 
     /**
-     * Sets whether the node must pause because it reaches too few other nodes. Returns whether that changed its
-     * availability.
+     * Sets whether the node must pause because it reaches too few other nodes. Returns whether that changed the result
+     * of {@link #whyNot}.
      */
     public synchronized boolean pauseInMinority(boolean pauses) {
         isInMinority = pauses;
         return announce();
     }
 
-    /** Sets why the node cannot serve, or an empty string if it can. Returns whether that changed its availability. */
+    /**
+     * Sets why the node cannot serve, or an empty string if it can. Returns whether that changed the result of {@link
+     * #whyNot}.
+     */
     public synchronized boolean setFault(String reason) {
         fault = reason;
         return announce();

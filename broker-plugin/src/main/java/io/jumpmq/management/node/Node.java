@@ -85,7 +85,10 @@ public record Node(
         return vhost.ordinaryQueues().filter(broker.queues()::runs).toList();
     }
 
-    /** Free bytes on the data directory's disk, or -1 if that is unknown. */
+    /**
+     * Free bytes on the data directory's disk, or -1 if that is unknown. A node without a data directory reports the
+     * disk of its working directory.
+     */
     public long diskFree() {
         // Files.getFileStore would fail in a chroot, which has no mount table.
         File directory = (dataDirectory == null ? Path.of("") : dataDirectory)

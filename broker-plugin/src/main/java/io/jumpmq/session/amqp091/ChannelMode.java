@@ -7,6 +7,9 @@ sealed interface ChannelMode permits ChannelMode.Plain, ConfirmMode, Transaction
         PLAIN
     }
 
-    /** Called when the channel closes. Work that is still pending is abandoned. */
+    /**
+     * Called when the channel closes. Confirms that are ready are still sent, and an uncommitted transaction is rolled
+     * back. A commit that has begun may still finish.
+     */
     default void close() {}
 }

@@ -68,8 +68,9 @@ final class TransactionMode implements ChannelMode {
     /**
      * Commits in three steps: it publishes the messages, applies the settlements once every queue has answered, and
      * sends commit-ok once replicated queues have made the settlements safe. A crash therefore cannot lose both a
-     * consumed message and the result published for it. A refusal by one queue does not undo the rest. If a queue is
-     * unreachable, nothing is settled.
+     * consumed message and the result published for it. A refusal by one queue does not undo the rest. If a message
+     * misses a queue that is unreachable or was deleted, nothing is settled. In both cases the channel is closed with
+     * an error.
      */
     void commit() {
         List<Publish> published = publications;
@@ -128,7 +129,10 @@ final class TransactionMode implements ChannelMode {
         /** The time limit of this commit, which starts when the channel closes. */
         private Timer timeout = Timer.NONE;
 
-        /** Whether a message or settlement may not have reached its queue's node. */
+        /**
+         * Whether a message or settlement may not have reached its queue, for example because the queue is unreachable
+         * or was deleted.
+         */
         private boolean isLost;
 
         private Commit(List<Settle> settled) {

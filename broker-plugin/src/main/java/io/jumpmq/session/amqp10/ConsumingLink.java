@@ -94,7 +94,10 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     /** Whether a delivery arrived after the link had closed, and is being returned to the queue. */
     private boolean late;
 
-    /** Whether the client has withdrawn its credit while it had unsettled deliveries, as it does before it detaches. */
+    /**
+     * Whether the client's last flow left the link without credit, or requested a drain, while it had unsettled or just
+     * released deliveries. A client does that before it detaches.
+     */
     private boolean isStopping;
 
     /**

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * state carries the results of the earlier ones.
  */
 sealed interface Handshake extends ConnectionState {
-    /** The largest frame that is accepted until the connection is open, as in RabbitMQ. */
+    /**
+     * The largest frame that is accepted until the connection is open, as in RabbitMQ. SASL frames get additional space
+     * for a token if OAuth 2 is enabled.
+     */
     int MAX_BYTES = 8192;
 
     /** The frame size that every peer must accept (part 2, section 2.7.1). */

@@ -14,8 +14,8 @@ import org.apache.qpid.proton.engine.Delivery;
 import org.apache.qpid.proton.engine.Sender;
 
 /**
- * A link with a dynamic source, which receives direct replies at an address without a queue. A reply that arrives while
- * the link has no credit is dropped.
+ * A link with a dynamic source, which receives direct replies at an address without a queue. A reply is dropped if it
+ * arrives while the link has no credit, or while the connection can buffer no more output.
  *
  * @see <a href="https://www.rabbitmq.com/docs/direct-reply-to">RabbitMQ's direct reply-to</a>
  */

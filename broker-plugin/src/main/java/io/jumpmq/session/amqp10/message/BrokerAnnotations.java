@@ -21,8 +21,8 @@ public final class BrokerAnnotations {
     static final String ROUTING_KEY = "x-routing-key";
 
     /**
-     * The two annotations that tell a consumer how often a message has returned to its quorum queue: {@code
-     * x-acquired-count}, as in RabbitMQ 4.3, and {@code x-delivery-count}, as in 4.2.
+     * The two annotations that tell a consumer how often a message has returned to a queue that counts deliveries, such
+     * as a quorum queue: {@code x-acquired-count}, as in RabbitMQ 4.3, and {@code x-delivery-count}, as in 4.2.
      */
     static final String ACQUIRED_COUNT = "x-acquired-count";
 
