@@ -197,7 +197,7 @@ public final class DiskStore {
         return incarnation;
     }
 
-    /** The highest id of a queue that has messages here. */
+    /** The highest queue id in the message log's index, even if that queue has no messages left; 0 if there is none. */
     public long highestQueue() {
         return context.segments().index().highestQueue();
     }

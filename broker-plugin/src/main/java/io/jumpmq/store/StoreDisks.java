@@ -25,7 +25,10 @@ public record StoreDisks(Disk catalog, Disk messages, Disk consensus) {
         };
     }
 
-    /** Opens the subdirectories of a data directory for inspection. */
+    /**
+     * Opens the subdirectories of a data directory. It creates those for the catalog and the messages if they are
+     * missing.
+     */
     public static StoreDisks of(Path directory) throws IOException {
         return new StoreDisks(
                 new FileDisk(directory.resolve(CATALOG)),

@@ -48,7 +48,7 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
 
     /**
      * The ids of the queues and local replicas that have been deleted, so that their messages can be deleted too. An id
-     * that the catalog has never recorded does not count as deleted.
+     * that the catalog has never recorded does not count as deleted, except in a directory of format version 1.
      */
     Set<Long> deletedQueues(List<Change> current) {
         Set<Long> deleted =
@@ -105,8 +105,8 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
 
     /**
      * Reports damage if a queue that the catalog does not know has a message in the flushed part of the log, because
-     * the catalog has then lost the queue. Messages beyond that part are harmless: they reached the disk before their
-     * queue's declaration, and were never confirmed.
+     * the catalog has then lost the queue. Messages beyond that part are no sign of damage: they reached the disk
+     * before their queue's declaration, and were never confirmed as flushed.
      */
     private static void explain(long queue, SegmentRecovery messages, DamageHandler damage) throws DamagedException {
         Watermark first = messages.log().index().firstPlace(queue);

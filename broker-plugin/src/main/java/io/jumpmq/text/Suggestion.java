@@ -16,7 +16,7 @@ public final class Suggestion {
                 .orElse("");
     }
 
-    /** Whether a word differs from a known one in at most a third of its letters. */
+    /** Whether a word differs from a known one in at most a third of its letters. One difference is always allowed. */
     public static boolean isNear(String given, String known) {
         int near = Math.max(1, given.length() / 3);
         return Math.abs(given.length() - known.length()) <= near && distance(given, known) <= near;

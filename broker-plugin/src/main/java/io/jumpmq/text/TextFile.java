@@ -91,7 +91,7 @@ public final class TextFile {
     /**
      * Reads a stream to its end.
      *
-     * @throws TextException when it is longer than the limit, or damaged UTF-16
+     * @throws TextException when it is longer than the limit, or is damaged UTF-16 or UTF-32
      */
     public static TextFile read(InputStream in, int maxBytes) throws IOException {
         InputStream converted = Encodings.asUtf8(in);

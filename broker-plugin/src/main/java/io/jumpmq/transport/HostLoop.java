@@ -26,7 +26,7 @@ final class HostLoop extends SocketLoop {
      * Creates the first loop.
      *
      * @param isShared decides, given {@link System#nanoTime}, whether all loops run on this loop's thread; it is called
-     *     in each {@link Round}
+     *     before each poll of the sockets
      */
     HostLoop(Parts parts, LongPredicate isShared) {
         super(parts);

@@ -23,7 +23,10 @@ import org.slf4j.LoggerFactory;
 final class LoopSockets implements IoHandler {
     private static final Logger LOG = LoggerFactory.getLogger(LoopSockets.class);
 
-    /** How long a loop pauses when its polls find very little input. Linux adds up to 50 µs of timer slack. */
+    /**
+     * How long a loop pauses at first when its polls find very little input. A pause that pays off may grow to four
+     * times this. Linux adds up to 50 µs of timer slack.
+     */
     private static final long PAUSE_NANOS = 100_000;
 
     /** A read of this size is a full batch, which needs no pause. */

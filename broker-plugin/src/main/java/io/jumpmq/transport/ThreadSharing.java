@@ -32,8 +32,8 @@ final class ThreadSharing {
     }
 
     /**
-     * Returns whether the loops should share a thread, and measures the load again when that is due. Call it in each
-     * {@link Round}.
+     * Returns whether the loops should share a thread, and measures the load again when that is due. Call it before
+     * each poll of the sockets.
      */
     boolean isShared(long nowNanos) {
         long passed = nowNanos - since;

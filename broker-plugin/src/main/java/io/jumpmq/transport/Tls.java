@@ -77,8 +77,8 @@ public final class Tls {
      * @param key its unencrypted private key, in PEM format
      * @param authorities the CAs that client certificates are verified against, in PEM format; null for Java's default
      *     CAs
-     * @param verify whether client certificates are verified
-     * @param require whether clients must present a certificate
+     * @param verify whether client certificates are requested and verified
+     * @param require whether clients must present a certificate; ignored unless {@code verify} is true
      * @throws FileSystemException naming the file that cannot be used
      */
     public static Tls load(Path certificates, Path key, @Nullable Path authorities, boolean verify, boolean require)
@@ -178,7 +178,10 @@ public final class Tls {
         return loaded.expiry();
     }
 
-    /** The chain that the server presents. */
+    /**
+     * The chain in the certificate file. The server presents it, followed by any missing intermediate certificates from
+     * the CA file.
+     */
     public Chain certificates() {
         return loaded.own;
     }

@@ -6,8 +6,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes that a connection has received but not decoded. A read usually ends inside a frame. Only the bytes that
- * complete that frame are copied; the rest of the next read is decoded in place.
+ * The bytes that a connection has received but not decoded. A read usually ends inside a frame. If the next read is
+ * long, usually only its first {@link #BRIDGE_BYTES} are copied to complete that frame, and the rest is decoded in
+ * place. A short read is copied whole.
  */
 final class UnreadBytes {
     /**

@@ -127,7 +127,10 @@ public final class FieldTable {
         return get(name) instanceof LongString string ? string.toString() : null;
     }
 
-    /** Returns a copy with this entry at its end. */
+    /**
+     * Returns a copy with this entry. A new name is added at the end, and an existing one keeps its place. Unlike
+     * {@link #with(Map)}, this encodes all other entries anew.
+     */
     public FieldTable with(String name, Object value) {
         Map<String, @Nullable Object> more = new LinkedHashMap<>(toMap());
         more.put(name, value);
@@ -140,8 +143,8 @@ public final class FieldTable {
     }
 
     /**
-     * Returns a copy in which these entries are replaced, or removed if their value is null. All other entries keep
-     * their original bytes, because decoding merges several integer types and cannot represent every timestamp.
+     * Returns a copy in which these entries are added or replaced, or removed if their value is null. All other entries
+     * keep their original bytes, because decoding merges several integer types and cannot represent every timestamp.
      */
     public FieldTable with(Map<String, ? extends @Nullable Object> changes) {
         ByteBuf out = Unpooled.buffer(bytes.length + CHANGES_ROOM);

@@ -1,6 +1,6 @@
 package io.jumpmq.ring;
 
-/** The input is not a valid snapshot of a ring. */
+/** The input is not a valid snapshot of a ring, or not a valid encoded {@link Assignment}. */
 public final class RingFormatException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

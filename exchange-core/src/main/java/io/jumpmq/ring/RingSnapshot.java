@@ -44,7 +44,7 @@ public final class RingSnapshot {
     /**
      * A 64-bit digest of everything that determines routing: the algorithm and the array, but not the epoch. States
      * with equal digests route every key alike, apart from a collision with probability 2⁻⁶⁴. States with different
-     * digests route differently.
+     * digests normally route some keys differently; one exception is two rings that have the same single destination.
      */
     public static <D> long digest(RingState<D> state, DestinationCodec<D> codec) {
         SnapshotWriter writer = new SnapshotWriter();

@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records catalog changes in the {@link CatalogJournal}. It does not flush: the message store's threads do, and they
- * flush the journal first, so that a queue's declaration is durable before its messages.
+ * Records catalog changes in the {@link CatalogJournal}. Recording does not flush. Unless a caller uses {@link #flush},
+ * that is left to the message store's threads. They flush the journal first, so that a queue's declaration is durable
+ * before its messages.
  */
 public final class JournalRecorder implements CatalogRecorder {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -42,7 +43,8 @@ public final class JournalRecorder implements CatalogRecorder {
      * Creates a recorder, which records nothing before {@link #begin}.
      *
      * @param queues supplies the ids of all queues that have messages, or may still get some
-     * @param whenFlushed runs an action once everything written so far is flushed
+     * @param whenFlushed runs an action once everything written so far is flushed; if the store has a flush interval,
+     *     it does not wait for the flush
      * @param logRoom tests whether the Raft log has space for entries of the given size
      */
     public JournalRecorder(
@@ -162,8 +164,8 @@ public final class JournalRecorder implements CatalogRecorder {
     }
 
     /**
-     * The ids of queues that have messages but are not in this catalog. These queues were deleted, and the deletion of
-     * their messages is pending.
+     * The ids of queues that the message store still knows, but that are not in this catalog. These queues were
+     * deleted, and the deletion of their messages is pending.
      */
     private Set<Long> beyond(List<Change> catalog) {
         Set<Long> beyond = new HashSet<>(queues.get());

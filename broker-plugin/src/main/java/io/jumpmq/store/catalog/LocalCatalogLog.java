@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The catalog log of a standalone node, which executes commands in the order of their arrival. If a command's changes
- * are durable, its caller is answered once the store's threads have flushed them.
+ * are durable, its caller is answered once the store's threads have flushed them. If the store has a flush interval,
+ * the answer does not wait for the flush.
  */
 public final class LocalCatalogLog implements CatalogLog {
     /** A caller that waits for a flush gets a timeout after at least this long, and at most twice as long. */
@@ -65,7 +66,9 @@ public final class LocalCatalogLog implements CatalogLog {
         carryOut(List.of(batch), outcomes -> answer.accept(outcomes.get(0)));
     }
 
-    /** Accepts or refuses each command separately, and flushes the changes of all of them together. */
+    /**
+     * Executes each command separately, up to the first that fails, and flushes the changes of all of them together.
+     */
     @Override
     public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
         carryOut(batch.each(), answer);

@@ -48,7 +48,7 @@ public interface Disk {
         delete(name);
     }
 
-    /** Replaces a small file atomically: a crash leaves either the old or the new content. */
+    /** Creates or replaces a file atomically and durably: a crash leaves either the old or the new content. */
     void replace(String name, ByteBuffer content) throws IOException;
 
     /** The free space on the disk. */
@@ -60,7 +60,11 @@ public interface Disk {
 
         long size() throws IOException;
 
-        /** Reads until the buffer is full or the file ends. */
+        /**
+         * Fills the buffer from this offset on.
+         *
+         * @throws java.io.EOFException if the file ends before the buffer is full
+         */
         void read(ByteBuffer into, long at) throws IOException;
 
         /** Writes all of the buffer. */

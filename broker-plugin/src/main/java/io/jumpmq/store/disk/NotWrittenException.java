@@ -3,7 +3,7 @@ package io.jumpmq.store.disk;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A file could not be created or replaced, usually because the disk is full. Nothing has changed. */
+/** A file could not be created, replaced or extended, usually because the disk is full. Nothing has changed. */
 public final class NotWrittenException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -9,8 +9,10 @@ import java.nio.ByteBuffer;
  * missing, data was lost; a file outside the range is obsolete.
  *
  * @param first the number of the first file
- * @param last the number of the last file; less than {@code first} if there are no files
- * @param snapshotBytes the size of the catalog's or the Raft log's snapshot; 0 in the message log
+ * @param last the number of the last file; less than {@code first} if there are no files, or 0 in a new Raft log or
+ *     catalog
+ * @param snapshotBytes in the catalog, the size of the snapshot file; in the Raft log, the end of the records with
+ *     which the file began, including any snapshot; 0 in the message log
  */
 public record Manifest(long first, long last, long snapshotBytes) {
     public static final String NAME = "manifest";

@@ -47,7 +47,8 @@ public final class Records {
     public static final byte QUEUE_DELETED = 5;
 
     /**
-     * A message's new {@link DeliveryState} after a requeue or rejection: {@code long queue, long position, int fate}.
+     * A message's new {@link DeliveryState}, after a requeue or when it begins to await dead-lettering: {@code long
+     * queue, long position, int fate}.
      */
     public static final byte RETURNED = 6;
 

@@ -27,8 +27,8 @@ public final class Segment {
     private long liveBytes;
 
     /**
-     * The summary that is being built for this segment: a short entry for each record. It is later saved in its own
-     * file, so that a restart can rebuild the index without reading the segment.
+     * The summary that is being built for this segment: short entries for the records that affect the index. It is
+     * later saved in its own file, so that a restart can rebuild the index without reading the segment.
      */
     public final Varints summary = new Varints();
 

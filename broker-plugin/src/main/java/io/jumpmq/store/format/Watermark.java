@@ -6,9 +6,10 @@ import java.nio.ByteBuffer;
 import java.util.Comparator;
 
 /**
- * The point up to which a store directory's files are flushed; it has nothing to do with the memory watermark. It is
- * written to its file before any confirm is sent, so an invalid record before this point is damage and not a torn
- * write. That file itself is normally not flushed, so after a power loss the stored point may be too low.
+ * The point up to which a store directory's files are flushed; it has nothing to do with the memory watermark. An
+ * invalid record before this point is damage and not a torn write. The point is written to its file after each flush,
+ * before the confirms that wait for that flush are sent. That file itself is normally not flushed, so after a power
+ * loss the stored point may be too low.
  *
  * @param number the number of the last file with flushed data
  * @param end the offset in that file; all earlier files are completely flushed
@@ -18,7 +19,10 @@ public record Watermark(long number, long end) implements Comparable<Watermark> 
 
     public static final Watermark NOTHING = new Watermark(0, 0);
 
-    /** The offset up to which this file is known to be flushed. Nothing is known about files after the watermark's. */
+    /**
+     * The flushed offset if this is the watermark's file; 0 for any other file, even an earlier one that is completely
+     * flushed.
+     */
     public long endIn(long fileNumber) {
         return fileNumber == number ? end : 0;
     }

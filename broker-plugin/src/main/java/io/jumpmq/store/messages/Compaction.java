@@ -115,7 +115,8 @@ final class Compaction {
         long begun = into.end();
         while (writer.active() == into && into.end() - begun < CARRY_BYTES && oldest.liveBytes() > 0) {
             if (!carryNext(oldest, scan)) {
-                // The disk is full, so resume from this record later. Compaction must not use up the last free space.
+                // The disk is full or a read has failed, so resume from this record later. Compaction must not use up
+                // the last free space.
                 carrying = new SegmentScan(oldest.file, oldest.number, scan.offset(), oldest.end());
                 break;
             }

@@ -155,7 +155,10 @@ public final class MessageIndex {
         return queues.keySet().stream().mapToLong(Long::longValue).max().orElse(0);
     }
 
-    /** The ids of all queues that have messages, an assignment table or replica progress in this store. */
+    /**
+     * The ids of all queues in the index: those for which the log has had a message, an assignment table or other
+     * state. A queue stays in the index until it is deleted, even if it has no messages left.
+     */
     public Set<Long> queues() {
         return Set.copyOf(queues.keySet());
     }

@@ -22,11 +22,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's message log: a sequence of segments, of which the last is written to. One thread owns it; other threads may
- * only call {@link Commit#flush} and read at a {@link Slot}.
+ * A node's message log: a sequence of segments, of which the last is written to. One thread owns it. Other threads may
+ * read at a {@link Slot}, and call {@link Commit#flush}, {@link #flushed}, {@link #writeSummary} and {@link #discard}.
  *
- * <p>An appended message is visible to {@link #find} after the next {@link #write}, and durable once that write's
- * {@link Commit} is flushed.
+ * <p>{@link #find} locates an appended message at once, but the message can be read only after the next {@link #write}.
+ * It is durable once that write's {@link Commit} is flushed.
  */
 public final class MessageSegments {
     private static final int FLUSHED_SIZE = Records.size(2);

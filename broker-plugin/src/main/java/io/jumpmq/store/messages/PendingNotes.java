@@ -89,8 +89,8 @@ final class PendingNotes {
     }
 
     /**
-     * Writes the pending records. Those that do not fit stay for the next call; a crash before then only brings deleted
-     * messages back.
+     * Writes the pending records. Those that do not fit stay for the next call. A crash before then loses no message:
+     * it only brings back deleted messages, and earlier delivery states and replica progress.
      */
     void write(SegmentWriter writer) throws IOException {
         writeRanges(writer);

@@ -62,7 +62,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
      * Creates the supply of segment files.
      *
      * @param chores runs one task at a time
-     * @param failure receives a failed flush, the only error of a chore that is not retried
+     * @param failure receives a failed flush, which must not be retried; other I/O errors of a chore are only logged
      * @param nanoTime as {@link System#nanoTime}
      */
     public SegmentFiles(
@@ -218,7 +218,10 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         }
     }
 
-    /** Whether the free disk space was below this limit at the last measurement. Thread-safe. */
+    /**
+     * Whether the free disk space was below this limit at the last measurement, or the last attempt to prepare a
+     * segment file failed. Thread-safe.
+     */
     public boolean isLowOnDisk(long limitBytes) {
         return noRoom || usableBytes < limitBytes;
     }
@@ -233,8 +236,8 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     }
 
     /**
-     * At most once per interval, starts background work: retries failed chores, deletes a discarded file that is not
-     * worth keeping, and measures the free space.
+     * At most once per interval, starts background work: retries failed ordered chores and a failed preparation of the
+     * next file, deletes a discarded file that is not worth keeping, and measures the free space.
      */
     public void check(long everyMillis, boolean needsRoom) {
         long now = nanoTime.getAsLong();

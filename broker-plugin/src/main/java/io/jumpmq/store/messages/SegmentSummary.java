@@ -14,8 +14,8 @@ import java.util.Map;
 
 /**
  * A small file beside a sealed (full) segment that lets a restart rebuild the index without reading the segment. A
- * missing or corrupt summary is rebuilt from the segment. The file has one short entry per record, then the segment's
- * number and end offset, and a CRC-32C.
+ * missing or corrupt summary is rebuilt from the segment. The file has short entries for the records that affect the
+ * index, then the segment's number and end offset, and a CRC-32C.
  */
 public final class SegmentSummary {
     public static final String SUFFIX = ".sum";

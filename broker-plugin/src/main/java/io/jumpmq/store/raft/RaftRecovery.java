@@ -63,7 +63,7 @@ public final class RaftRecovery {
             return NodeId.of(in.getLong(1), in.getLong(1 + Long.BYTES));
         }
 
-        /** The last payload of this type; null if there is none. */
+        /** The serialized MicroRaft object in the newest record of this type; null if there is no such record. */
         byte @Nullable [] latest(byte type) {
             byte[] payload = latest.get(type);
             return payload == null

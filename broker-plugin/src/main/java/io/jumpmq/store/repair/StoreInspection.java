@@ -134,9 +134,11 @@ public final class StoreInspection implements AutoCloseable {
     }
 
     /**
-     * Rewrites each damaged file without its unreadable parts, and keeps the original beside it.
+     * Rewrites each damaged file without its unreadable parts, and keeps the original beside it. A cluster member whose
+     * catalog or Raft log is damaged, or whose catalog has diverged, becomes a standalone node.
      *
-     * @return the data that was lost
+     * @return the findings of {@link #check}, followed by the repair's own reports, such as further losses and the
+     *     objects that it created
      */
     public List<Finding> repair() throws IOException {
         try (Look look = new Look((file, offset, size, type, what) -> {})) {

@@ -111,7 +111,7 @@ final class StoreRepair {
         }
     }
 
-    /** The queue ids that have messages in the log, but are not in this catalog. */
+    /** The queue ids that are in the message log's index, but not in this catalog. */
     private static Set<Long> queuesBeyond(StoreRecovery found, List<Change> catalog) {
         Set<Long> beyond = new HashSet<>(found.messages().log().index().queues());
         beyond.removeAll(SiteIds.in(catalog));
@@ -202,9 +202,9 @@ final class StoreRepair {
     }
 
     /**
-     * Turns a cluster member that has lost part of its catalog or Raft log into a standalone node with a new identity.
-     * It cannot safely remain a member, because its peers assume that it still has that data. The node keeps its queues
-     * and replicas.
+     * Turns a cluster member into a standalone node with a new identity, if it has lost part of its catalog or Raft
+     * log, or its catalog has diverged from the cluster's. It cannot safely remain a member, because its peers assume
+     * that it has the same data as they do. The node keeps its queues and replicas.
      */
     private List<Finding> catalogAlone() throws IOException {
         disks.catalog().delete(LostDataMark.NAME);

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * A node's messages on disk. The event loops submit operations in batches, and the store's threads process them. {@link
  * StoreWriter} owns the segments and writes to them. Under load, {@link StoreFlusher} flushes everything written so far
  * with one fsync, and then notifies the queues. {@link ReadThreads} read messages back for {@link LogReader}, and
- * {@link SegmentFiles} prepares the next segment's file. The threads wait for each other only when the disk is full.
+ * {@link SegmentFiles} prepares the next segment's file. The threads pass work to each other asynchronously, and rarely
+ * wait for each other.
  */
 public final class DiskMessageStore implements MessageStore {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -130,7 +131,10 @@ public final class DiskMessageStore implements MessageStore {
         return ids;
     }
 
-    /** Runs an action once the current contents of the catalog's journal are flushed. */
+    /**
+     * Runs an action once the current contents of the catalog's journal are flushed. If there is a flush interval, the
+     * action does not wait for the flush, just as confirms do not.
+     */
     public void whenFlushed(Runnable action) {
         ask(round -> round.catalogWritten(action));
     }

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The housekeeping that the writing thread does between writes: segment summaries, compaction, damage reports, file
- * checks and the disk alarm.
+ * The housekeeping that the writing thread does between writes: the daily scan of replicas, segment summaries,
+ * compaction, damage reports, file checks, extending the catalog's journal, and the disk alarm.
  */
 final class StoreMaintenance {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");

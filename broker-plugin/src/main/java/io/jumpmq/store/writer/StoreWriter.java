@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The store's writing thread, which writes the operations that the event loops submit. It works in rounds, each of
- * which collects all operations that have arrived and writes them together. Only this class writes to {@link
- * MessageSegments}.
+ * which collects all operations that have arrived and writes them together. Once the store has started, only this
+ * thread appends to {@link MessageSegments}.
  */
 final class StoreWriter {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
