@@ -3,8 +3,8 @@ package io.jumpmq.broker.queue.port;
 /**
  * The version of the catalog by which a publish was routed to one queue, so that an outdated route can be refused.
  *
- * @param epoch if the message passed an ordered ring, how often such rings had moved keys to or from the queue
- *     according to that catalog (the queue's epoch); else {@link #CURRENT}
+ * @param epoch if the message passed an ordered ring, the sequence number of the last change of such a ring that moved
+ *     keys to or from the queue, according to that catalog (the queue's epoch); else {@link #CURRENT}
  * @param routedAt the index of the last entry of the catalog's log that the router had applied, or {@link #CURRENT} or
  *     {@link #STALE}
  * @param round identifies a series of publishes from a router's loop that must stay in order. Once a node has refused
