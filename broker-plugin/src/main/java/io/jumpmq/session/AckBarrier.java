@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>An acknowledgement or rejection that follows a publish in flight is {@linkplain Settlement#DEFER deferred}: the
  * consumer gets its next message at once, but the queue deletes the original only when the target queues have confirmed
  * or refused those publishes. A target queue that is deleted or already unreachable counts as refusing. If the link to
- * a target queue's node breaks with the publish in flight, the original is requeued. A publish can be such a copy only
- * if the connection has an unsettled delivery from a durable queue, so other publishes are not tracked.
+ * a target queue's node breaks with a publish in flight, every message whose settlement waits for that publish is
+ * requeued. A publish can be such a copy only if the connection has an unsettled delivery from a durable queue, so
+ * other publishes are not tracked.
  *
  * <p>During a memory or disk alarm the {@link PublishGate} parks publishes, that is, holds them back. A parked publish
  * defers only the acknowledgements of messages that were delivered before it. Acknowledgements of later deliveries take
@@ -59,6 +60,14 @@ public final class AckBarrier implements Publisher.Watcher {
      */
     private final List<Waiting> behindParked = new ArrayList<>(0);
 
+    /** Whether a publish was lost while the settlements in {@link #behindParked} waited, so that they must requeue. */
+    private boolean isLostBeforeParked;
+
+    private long lastBatchNumber;
+
+    /** The settlements of the batches up to this number requeue their messages, because a publish was lost. */
+    private long requeueThrough;
+
     private boolean hasParked;
     private long parkedSoFar;
 
@@ -66,12 +75,21 @@ public final class AckBarrier implements Publisher.Watcher {
     private final class Batch implements Publication.Settlement {
         private final List<Waiting> waiting = new ArrayList<>(0);
         private final List<Runnable> followers = new ArrayList<>(0);
+        private final long number = ++lastBatchNumber;
         private int inFlight;
-        private boolean isLost;
+
+        /**
+         * If one of its publishes was lost, the number of the newest batch at that time; otherwise 0. The lost publish
+         * may be the copy of any message whose settlement waited for it, also in a later batch.
+         */
+        private long lostThrough;
 
         @Override
         public void settled(Publication publication, PublishOutcome outcome) {
-            isLost |= outcome == PublishOutcome.UNKNOWN;
+            if (outcome == PublishOutcome.UNKNOWN) {
+                lostThrough = lastBatchNumber;
+                isLostBeforeParked |= !behindParked.isEmpty();
+            }
             if (--inFlight == 0) {
                 release();
             }
@@ -132,7 +150,10 @@ public final class AckBarrier implements Publisher.Watcher {
         hasParked = false;
         if (!behindParked.isEmpty()) {
             Batch batch = arePublished && !batches.isEmpty() ? batches.getLast() : newBatch();
-            batch.isLost |= !arePublished;
+            if (!arePublished || isLostBeforeParked) {
+                batch.lostThrough = batch.number;
+            }
+            isLostBeforeParked = false;
             batch.waiting.addAll(behindParked);
             waitingOnNode.add(behindParked.size());
             behindParked.clear();
@@ -195,8 +216,9 @@ public final class AckBarrier implements Publisher.Watcher {
         Returns returns = new Returns();
         while (!batches.isEmpty() && batches.getFirst().inFlight == 0) {
             Batch batch = batches.removeFirst();
+            requeueThrough = Math.max(requeueThrough, batch.lostThrough);
             for (Waiting one : batch.waiting) {
-                returns.add(one.queue, batch.isLost ? Settlement.RELEASE : one.how, one.delivery);
+                returns.add(one.queue, batch.number <= requeueThrough ? Settlement.RELEASE : one.how, one.delivery);
             }
             followers.addAll(batch.followers);
             deferred -= batch.waiting.size();

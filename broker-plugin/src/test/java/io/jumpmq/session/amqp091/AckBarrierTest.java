@@ -102,6 +102,24 @@ class AckBarrierTest {
     }
 
     @Test
+    void aBrokenLinkRequeuesEveryMessageWhoseAcknowledgementWaitedForTheLostCopies() {
+        String get = "> 1 basic.get queue=in\n" + content("basic.get-ok");
+        ScriptedClient relay = new ScriptedClient(nodes.near)
+                .play("> 1 queue.declare queue=in durable=true\n< 1 queue.declare-ok\n"
+                        + "> 1 queue.declare queue=log\n< 1 queue.declare-ok\n"
+                        + publish("routing-key=in").repeat(2) + get.repeat(2));
+        nodes.stall();
+        relay.play(publish("routing-key=far").repeat(2) + "> 1 basic.ack delivery-tag=1\n" + publish("routing-key=log")
+                + "> 1 basic.ack delivery-tag=2");
+        nodes.cut();
+        assertThat(figures(nodes.far, "far").ready()).isZero();
+        assertThat(figures(nodes.near, "in").ready()).isEqualTo(2);
+
+        relay.play(get + publish("routing-key=log") + "> 1 basic.ack delivery-tag=3");
+        assertThat(figures(nodes.near, "in").ready()).isEqualTo(1);
+    }
+
+    @Test
     void aRemoteQueueEventuallyAppliesADeferredAcknowledgement() {
         new ScriptedClient(nodes.far)
                 .play("> 1 queue.declare queue=in durable=true\n< 1 queue.declare-ok\n" + publish("routing-key=in"));
