@@ -89,11 +89,14 @@ public record EffectivePolicy(
     }
 
     /**
-     * Returns the stricter of two values of a key. A negative limit means unlimited, as does a bucket prefetch or
-     * timeout of 0. For replica counts and minimum delays, the higher value is stricter.
+     * Returns the stricter of two values of a key. A negative limit means unlimited. So does 0 for the consumer
+     * timeout, the bucket prefetch and a ring's timeouts. For replica counts and minimum delays, the higher value is stricter.
      */
     static long tighter(String key, long a, long b) {
-        long lowest = key.equals(ElasticArguments.BUCKET_PREFETCH) || RingSettings.KEYS.contains(key) ? 1 : 0;
+        boolean zeroIsUnlimited = key.equals(Policy.CONSUMER_TIMEOUT)
+                || key.equals(ElasticArguments.BUCKET_PREFETCH)
+                || RingSettings.KEYS.contains(key);
+        long lowest = zeroIsUnlimited ? 1 : 0;
         boolean isFloor = key.equals(GroupSize.POLICY_KEY) || QueueOption.of(key) == QueueOption.RETRY_MIN;
         return a < lowest || b < lowest || isFloor ? Math.max(a, b) : Math.min(a, b);
     }

@@ -76,12 +76,14 @@ public record Policy(
     /** The only limit that may be negative, which means unlimited. */
     public static final String DELIVERY_LIMIT = "delivery-limit";
 
+    static final String CONSUMER_TIMEOUT = "consumer-timeout";
+
     private static final Map<String, Long> MIN_VALUES = Map.of(
             "message-ttl",
             0L,
             "expires",
             1L,
-            "consumer-timeout",
+            CONSUMER_TIMEOUT,
             0L,
             "max-length",
             0L,
@@ -101,7 +103,7 @@ public record Policy(
             "message TTL",
             "expires",
             "queue expiry",
-            "consumer-timeout",
+            CONSUMER_TIMEOUT,
             "consumer timeout",
             "max-length",
             "maximum length",

@@ -169,13 +169,15 @@ public final class QueueArguments {
      * overflow.
      */
     private OptionalLong consumerTimeout() {
-        OptionalLong millis = bound("consumer-timeout", given.number("x-consumer-timeout", MAX_MILLIS));
+        OptionalLong millis = bound(Policy.CONSUMER_TIMEOUT, given.number("x-consumer-timeout", MAX_MILLIS));
         return millis.orElse(0) > MAX_MILLIS ? OptionalLong.of(MAX_MILLIS) : millis;
     }
 
     private OptionalLong bound(String setting, OptionalLong argument) {
         Long limit = policy.number(setting);
-        return limit == null ? argument : OptionalLong.of(Math.min(limit, argument.orElse(Long.MAX_VALUE)));
+        return limit == null
+                ? argument
+                : OptionalLong.of(EffectivePolicy.tighter(setting, argument.orElse(limit), limit));
     }
 
     private void requireFitting(boolean quorum, Change.QueueDeclared declared) {

@@ -17,15 +17,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How an argument, a policy and an operator policy combine into one delivery limit. */
+/** How an argument, a policy and an operator policy combine into one delivery limit or consumer timeout. */
 class DeliveryLimitTest {
     private static final String V = CatalogUnderTest.V;
 
     private final CatalogUnderTest catalog = new CatalogUnderTest();
 
     private static Command policy(long limit, boolean operator) {
-        return new Command.SetPolicy(
-                V, Policy.of("p", "", Policy.Target.QUEUES, 0, Map.of("delivery-limit", limit), operator));
+        return policy("delivery-limit", limit, operator);
+    }
+
+    private static Command policy(String key, long limit, boolean operator) {
+        return new Command.SetPolicy(V, Policy.of("p", "", Policy.Target.QUEUES, 0, Map.of(key, limit), operator));
     }
 
     private static Command declaration(Long limit) {
@@ -88,6 +91,33 @@ class DeliveryLimitTest {
         catalog.run(new Command.AdmitMember(second, ClusterRecord.CATALOG_VERSION));
         UnlimitedDeliveries.requireKnown(policy(-1, false), cluster);
         assertThat(catalog.run(declaration(-1L))).isNotEmpty();
+    }
+
+    /** A timeout of 0 means no limit. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # argument, policy, operator policy, result
+                     0,       ,    , 0
+                     0,      0,   0, 0
+                      ,      0,    , 0
+                     0,    300,    , 300
+                     0,       , 300, 300
+                      ,      0, 300, 300
+                   300,       ,   0, 300
+                      ,    300,   0, 300
+                   200,    400, 300, 200
+                   500,    400, 300, 300
+            """)
+    void theTightestConsumerTimeoutApplies(Long argument, Long policy, Long operator, long result) {
+        if (policy != null) {
+            catalog.run(policy("consumer-timeout", policy, false));
+        }
+        catalog.queue("q", argument == null ? Map.of() : Map.of("x-consumer-timeout", argument));
+        if (operator != null) {
+            catalog.run(policy("consumer-timeout", operator, true));
+        }
+        assertThat(catalog.vhost().requireQueue("q").settings().consumerTimeoutMillis())
+                .hasValue(result);
     }
 
     @Test
