@@ -735,9 +735,13 @@ public final class JumpMq implements AutoCloseable {
         return "amqp://guest:guest@127.0.0.1:" + port();
     }
 
-    /** Creates a virtual host, unless it exists already. */
+    /** Creates a virtual host with the broker's default queue type, unless it exists already. */
     public void addVhost(String name) {
-        administer(new Command.CreateVhost(name, "", Set.of()));
+        Node node = running().node();
+        if (node.broker().catalog().vhost(name) == null) {
+            administer(
+                    new Command.CreateVhost(name, "", Set.of(), node.settings().defaultQueueType()));
+        }
     }
 
     /** Sets a user's permissions in a virtual host, as regular expressions for the names of queues and exchanges. */

@@ -8,11 +8,14 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.testing.Timeouts;
 import io.jumpmq.value.AmqpException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +26,18 @@ class AdministrationTest {
 
     private JumpMq start() {
         return JumpMq.builder().host("127.0.0.1").port(0).dataDirectory(folder).start();
+    }
+
+    private static JumpMq startWithQuorumQueues() {
+        return JumpMq.builder()
+                .host("127.0.0.1")
+                .port(0)
+                .defaultQueueType("quorum")
+                .start();
+    }
+
+    private static VirtualHost vhost(JumpMq broker, String name) {
+        return Objects.requireNonNull(broker.running().node().broker().catalog().vhost(name));
     }
 
     private static Connection connect(JumpMq broker, String vhost) throws Exception {
@@ -88,6 +103,23 @@ class AdministrationTest {
             // New permissions apply at once, also to open connections.
             broker.setPermissions("tests", "guest", ".*", ".*", ".*");
             connection.createChannel().queueDeclare("yours", true, false, false, Map.of());
+        }
+    }
+
+    @Test
+    void addingAnExistingVirtualHostChangesNothing() {
+        try (JumpMq broker = startWithQuorumQueues()) {
+            Change.VhostCreated before = vhost(broker, "/").created();
+            broker.addVhost("/");
+            assertThat(vhost(broker, "/").created()).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void aNewVirtualHostGetsTheDefaultQueueType() {
+        try (JumpMq broker = startWithQuorumQueues()) {
+            broker.addVhost("tests");
+            assertThat(vhost(broker, "tests").defaultQueueType()).isEqualTo("quorum");
         }
     }
 
