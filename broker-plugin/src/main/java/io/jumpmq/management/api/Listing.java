@@ -329,10 +329,17 @@ final class Listing {
         return some;
     }
 
-    @SuppressWarnings("unchecked") // JSON objects are such maps.
+    /**
+     * Returns a writable object under this name. An object that is already there is copied, because it may belong to
+     * the listed item and be immutable.
+     */
     private static Map<String, @Nullable Object> inner(Map<String, @Nullable Object> into, String name) {
-        return (Map<String, @Nullable Object>)
-                into.compute(name, (unused, there) -> there instanceof Map ? there : new LinkedHashMap<>());
+        Map<String, @Nullable Object> inner = new LinkedHashMap<>();
+        if (into.get(name) instanceof Map<?, ?> there) {
+            there.forEach((key, value) -> inner.put(String.valueOf(key), value));
+        }
+        into.put(name, inner);
+        return inner;
     }
 
     private static Paging paging(Call call) {
