@@ -223,7 +223,7 @@ final class ConnectionResources {
 
     private Answer consumers(Call call, Predicate<ConsumerInfo> which) {
         List<Consumer> all = new ArrayList<>();
-        for (ConnectionInfo connection : statistics.connections()) {
+        for (ConnectionInfo connection : visible(call)) {
             VirtualHost vhost = node.broker().catalog().vhost(connection.vhost());
             if (vhost != null && call.sees(vhost)) {
                 channelsOf(connection)
