@@ -157,12 +157,21 @@ public final class IgnoredSettings {
     private static @Nullable String onArgument(String key, QueueRecord queue) {
         QueueOption option = QueueOption.of(key);
         String fault = option == null ? null : option.fault(queue.arguments());
-        return fault == null ? unfit(key, queue) : fault;
+        String reason = fault == null ? unfit(key, queue) : fault;
+        return reason == null && key.equals(PlacementTag.POLICY_KEY) ? overriddenByPolicy(key, queue) : reason;
+    }
+
+    private static @Nullable String overriddenByPolicy(String key, QueueRecord queue) {
+        String ofPolicy = queue.policy().text(key);
+        return ofPolicy == null || ofPolicy.equals(queue.arguments().text(PREFIX + key))
+                ? null
+                : "the policy key " + key + " overrides it";
     }
 
     private static @Nullable String onQueue(String key, Object value, QueueRecord queue) {
         String reason = inPolicy(key, Policy.Target.QUEUES);
-        if (reason == null && !QueueOption.KEYS.contains(key)) {
+        boolean policyWins = QueueOption.KEYS.contains(key) || key.equals(PlacementTag.POLICY_KEY);
+        if (reason == null && !policyWins) {
             reason = overridden(value, queue.arguments(), PREFIX + key);
         }
         return reason == null ? unfit(key, queue) : reason;

@@ -123,6 +123,19 @@ class ZonesTest {
     }
 
     @Test
+    void anArgumentThatThePolicyOverridesIsReportedAsIgnored() {
+        form("abc");
+        cluster.quorum("q", 1, Map.of("x-member-placement-tag", "rack"));
+        assertThat(IgnoredSettings.of(cluster.queue("q"))).isEmpty();
+        cluster.run(policy("az", false));
+        assertThat(IgnoredSettings.of(cluster.queue("q")))
+                .containsExactly(new IgnoredSetting(
+                        "x-member-placement-tag", null, "the policy key member-placement-tag overrides it"));
+        cluster.run(policy("rack", false));
+        assertThat(IgnoredSettings.of(cluster.queue("q"))).isEmpty();
+    }
+
+    @Test
     void aQueueWithoutAPlacementTagHasNoZones() {
         form("aaabc");
         cluster.run(new Command.TagNode(node(1), NodeTags.of(Map.of("az", "a"), "")));
