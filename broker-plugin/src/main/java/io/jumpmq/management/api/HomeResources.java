@@ -4,7 +4,6 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.MemberState;
-import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
@@ -77,14 +76,5 @@ final class HomeResources {
             }
         }
         return moves;
-    }
-
-    /** The name of the cluster member with this id, or this node's name if there is no such member. */
-    static String name(Node node, NodeId id) {
-        return node.cluster().members().stream()
-                .filter(state -> state.member().id().equals(id))
-                .findFirst()
-                .map(state -> state.member().name())
-                .orElse(node.name());
     }
 }
