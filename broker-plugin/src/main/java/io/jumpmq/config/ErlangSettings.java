@@ -133,8 +133,13 @@ final class ErlangSettings {
         String name = "";
         try {
             while (reader.hasNext()) {
-                name = Objects.requireNonNullElse(reader.next().text(), "");
-                offer(variable, application, name, reader.next(), parameter -> apply(variable, parameter));
+                String word = Objects.requireNonNullElse(reader.next().text(), "");
+                if (!reader.hasNext() && !name.isEmpty()) {
+                    // The word may be the rest of a password that contains a space, so the error does not quote it.
+                    throw new IllegalArgumentException("expected a value for the parameter that follows this one");
+                }
+                name = word;
+                offer(variable, application, name, reader.argument(), parameter -> apply(variable, parameter));
             }
         } catch (IllegalArgumentException e) {
             problems.error(variable + ": -" + application + " " + TextFile.visible(name) + ": " + e.getMessage());

@@ -50,6 +50,15 @@ final class TermReader {
         return term;
     }
 
+    /** Parses a term that is a whole command-line argument, so white space or the end of the text must follow it. */
+    Term argument() {
+        Term term = next();
+        if (hasNext() && !Character.isWhitespace(text.charAt(position - 1))) {
+            throw error("expected a single Erlang term, such as a number or a string in double quotes");
+        }
+        return term;
+    }
+
     Term next() {
         if (take(OPAQUE)) {
             return Term.OPAQUE;
@@ -66,11 +75,20 @@ final class TermReader {
         } else if (take(ATOM)) {
             return Term.of(token.group());
         } else if (take(BASED_NUMBER)) {
-            return Term.of(new BigInteger(token.group(2), Integer.parseInt(token.group(1))).toString());
+            return Term.of(basedNumber(token.group(2), Integer.parseInt(token.group(1))));
         } else if (take(NUMBER)) {
             return Term.of(token.group().replace("_", ""));
         }
         return Term.of(string());
+    }
+
+    private String basedNumber(String digits, int base) {
+        try {
+            return new BigInteger(digits, base).toString();
+        } catch (NumberFormatException e) {
+            // The exception's message quotes the digits.
+            throw error("expected a number of the form BASE#DIGITS, or a string in double quotes");
+        }
     }
 
     private <T> List<T> items(Supplier<T> item, String end) {

@@ -118,6 +118,18 @@ class ErlangSettingsTest {
                 .doesNotContain("s3cret");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"12#Secret", "99#Secret", "12secret", "top-5secret", "top'Secret'", "top secret"})
+    void aSyntaxErrorDoesNotQuoteAPassword(String password) throws IOException {
+        for (Settings settings : List.of(
+                arguments("-rabbit default_pass " + password),
+                files("", "[{rabbit, [{default_pass, " + password + "}]}].", Map.of()))) {
+            assertThat(settings.errors()).singleElement().asString().contains("expected");
+            assertThat(settings.errors() + " " + settings.warnings() + settings.ignored())
+                    .doesNotContain("ecret", "-5");
+        }
+    }
+
     @Test
     void advancedConfigOverridesConfFilesAndArgumentsOverrideBoth() throws IOException {
         Settings settings = files(
