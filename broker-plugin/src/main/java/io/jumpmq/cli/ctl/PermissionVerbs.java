@@ -35,8 +35,8 @@ final class PermissionVerbs {
                 Listings.USER_TOPIC_PERMISSIONS.verb("list_user_topic_permissions <username>", 1));
     }
 
-    private static String inVhost(CtlCommand ctl) {
-        return " for user \"%s\" in vhost \"" + ctl.vhost + "\" ...";
+    private static String forUser(CtlCommand ctl, String name) {
+        return " for user \"" + name + "\" in vhost \"" + ctl.vhost + "\" ...";
     }
 
     private static void setPermissions(CtlCommand ctl, List<String> arguments) {
@@ -57,8 +57,7 @@ final class PermissionVerbs {
 
     private static void setTopics(CtlCommand ctl, List<String> arguments) {
         String name = arguments.get(0);
-        ctl.banner("Setting topic permissions on \"" + arguments.get(1) + '"'
-                + inVhost(ctl).formatted(name));
+        ctl.banner("Setting topic permissions on \"" + arguments.get(1) + '"' + forUser(ctl, name));
         UserVerbs.require(ctl, name);
         ctl.client()
                 .put(
@@ -69,8 +68,7 @@ final class PermissionVerbs {
     private static void clearTopics(CtlCommand ctl, List<String> arguments) {
         String name = arguments.get(0);
         boolean one = arguments.size() > 1;
-        ctl.banner("Clearing topic permissions" + (one ? " on \"" + arguments.get(1) + '"' : "")
-                + inVhost(ctl).formatted(name));
+        ctl.banner("Clearing topic permissions" + (one ? " on \"" + arguments.get(1) + '"' : "") + forUser(ctl, name));
         UserVerbs.require(ctl, name);
         ctl.deleteIfThere(ManagementClient.path("topic-permissions", ctl.vhost, name)
                 + (one ? "?exchange=" + ManagementClient.encoded(arguments.get(1)) : ""));

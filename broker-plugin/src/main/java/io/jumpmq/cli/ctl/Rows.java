@@ -163,7 +163,7 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
             return "[" + String.join(",", fields) + "]";
         } else if (value.isArray()) {
             List<String> items = new ArrayList<>();
-            value.forEach(item -> items.add(item.isTextual() ? item.textValue() : nested(item)));
+            value.forEach(item -> items.add(item.isTextual() ? printable(item.textValue()) : nested(item)));
             return "[" + String.join(", ", items) + "]";
         }
         return printable(value.asText());

@@ -84,6 +84,22 @@ class ProvisioningVerbsTest {
     }
 
     @Test
+    void topicPermissionsAcceptAPercentSignInTheVirtualHost() {
+        ctl(0, "add_vhost", "50%");
+        assertThat(ctl(0, "set_topic_permissions", "-p", "50%", "guest", "amq.topic", "^a", "^b"))
+                .contains("for user \"guest\" in vhost \"50%\" ...");
+        assertThat(ctl(0, "list_topic_permissions", "-p", "50%")).contains("amq.topic");
+        ctl(0, "clear_topic_permissions", "-p", "50%", "guest");
+        assertThat(ctl(0, "list_topic_permissions", "-p", "50%")).doesNotContain("amq.topic");
+    }
+
+    @Test
+    void aTagCannotBreakItsRow() {
+        api.put("vhosts/tagged", "{\"tags\":[\"a\\tb\\nc\",\"d\"]}").expect(201);
+        assertThat(ctl(0, "list_vhosts", "name", "tags")).contains("tagged\t[a\\tb\\nc, d]\n");
+    }
+
+    @Test
     void aGeneratedHashIsSaltedAndAcceptsItsPassword() {
         String hash = CommandLineRun.withInput("sécret\n".getBytes(UTF_8), "ctl", "-q", "hash_password")
                 .out()
