@@ -2,6 +2,7 @@ package io.jumpmq.cli;
 
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.OutputException;
 import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.ManagementException;
@@ -52,12 +53,13 @@ public final class JumpMqCommand {
             return run(console, more, ProcessArguments.utf8(decoded));
         } catch (UsageException e) {
             console.complain(String.valueOf(e.getMessage()));
-            CommandLine all = commandLine(console, more);
-            return all.getSubcommands()
-                    .getOrDefault(decoded[0], all)
-                    .getCommandSpec()
-                    .exitCodeOnInvalidInput();
+            return usageCode(commandLine(console, more), decoded[0]);
         }
+    }
+
+    /** The named command's exit code for invalid usage or input. */
+    private static int usageCode(CommandLine root, String name) {
+        return root.getSubcommands().getOrDefault(name, root).getCommandSpec().exitCodeOnInvalidInput();
     }
 
     /** Runs one command line and returns the exit code. */
@@ -67,14 +69,17 @@ public final class JumpMqCommand {
             commandLine.usage(console.err(), CommandLine.Help.Ansi.OFF);
             return ExitCodes.USAGE;
         }
+        int code = commandLine.execute(arguments);
         try {
-            int code = commandLine.execute(arguments);
             commandLine.getOut().flush();
             console.flush();
-            return code;
-        } catch (Console.ClosedOutputException e) {
-            return ExitCodes.OK;
+        } catch (OutputException e) {
+            if (!e.isClosedPipe()) {
+                console.complain("cannot write to standard output: " + e.getMessage());
+                return usageCode(commandLine, arguments[0]);
+            }
         }
+        return code;
     }
 
     /** The tree of all commands. */
@@ -102,9 +107,7 @@ public final class JumpMqCommand {
     }
 
     private static CommandLine complete(CommandLine root, Console console, Map<String, Supplier<?>> more) {
-        CommandLine commandLine = root.setOut(
-                        new PrintWriter(new OutputStreamWriter(console.rawOut(), StandardCharsets.UTF_8)))
-                .setErr(console.err())
+        CommandLine commandLine = root.setErr(console.err())
                 .setUsageHelpAutoWidth(true)
                 .registerConverter(Long.class, JumpMqCommand::wholeNumber)
                 .registerConverter(double.class, JumpMqCommand::number)
@@ -112,7 +115,8 @@ public final class JumpMqCommand {
                 .setParameterExceptionHandler((exception, args) -> explain(console, exception))
                 .setExecutionExceptionHandler((exception, command, parsed) -> fail(console, exception));
         more.forEach((name, command) -> commandLine.addSubcommand(name, command.get()));
-        return commandLine;
+        // This comes last, because picocli passes the writer only to the commands that it already has.
+        return commandLine.setOut(new PrintWriter(new OutputStreamWriter(console.rawOut(), StandardCharsets.UTF_8)));
     }
 
     private static CommandLine completion() {
@@ -170,8 +174,8 @@ public final class JumpMqCommand {
     }
 
     private static int fail(Console console, Exception exception) {
-        if (exception instanceof Console.ClosedOutputException) {
-            return ExitCodes.OK;
+        if (exception instanceof OutputException) {
+            return ExitCodes.OK; // The last flush in run() repeats the failure, and decides whether it is an error.
         } else if (exception instanceof UsageException) {
             console.complain(String.valueOf(exception.getMessage()));
             return ExitCodes.USAGE;

@@ -11,7 +11,6 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PrintWriter;
-import java.io.UncheckedIOException;
 
 /**
  * The three streams of a command. Text is UTF-8 whatever the locale, so that output is the same everywhere. All text
@@ -42,7 +41,7 @@ public final class Console {
      */
     public Console(InputStream in, OutputStream out, PrintWriter err, boolean progress, boolean interactive) {
         this.in = in;
-        this.out = out;
+        this.out = new FailFastOutputStream(out);
         this.rawErr = err;
         this.err = new PrintWriter(new InertWriter(err), true);
         this.progress = progress;
@@ -88,7 +87,7 @@ public final class Console {
     /**
      * Prints text on standard output.
      *
-     * @throws ClosedOutputException if the reader has closed the pipe
+     * @throws OutputException if the write fails
      */
     public void print(String text) {
         printRaw(InertWriter.escape(text));
@@ -103,7 +102,7 @@ public final class Console {
         try {
             out.write(text.getBytes(UTF_8));
         } catch (IOException e) {
-            throw new ClosedOutputException(e);
+            throw new OutputException(e);
         }
     }
 
@@ -132,24 +131,29 @@ public final class Console {
 
     /** Prints a one-line problem on standard error, after flushing all earlier output. */
     public void complain(String problem) {
-        flush();
-        err.println("jumpmq: " + problem);
+        printError("jumpmq: " + problem);
     }
 
+    /** Prints a line on standard error, after flushing all earlier output. It does so even if that flush fails. */
+    public void printError(String line) {
+        try {
+            out.flush();
+        } catch (IOException ignored) {
+            // The next write or flush repeats this failure.
+        }
+        err.println(line);
+    }
+
+    /**
+     * Flushes standard output.
+     *
+     * @throws OutputException if this or any earlier write has failed
+     */
     public void flush() {
         try {
             out.flush();
         } catch (IOException e) {
-            throw new ClosedOutputException(e);
-        }
-    }
-
-    /** The reader of standard output has closed the pipe, as {@code head} does. This is not reported as an error. */
-    public static final class ClosedOutputException extends UncheckedIOException {
-        private static final long serialVersionUID = 1L;
-
-        public ClosedOutputException(IOException cause) {
-            super(cause);
+            throw new OutputException(e);
         }
     }
 }

@@ -59,8 +59,7 @@ final class DefinitionVerbs {
             return;
         }
         ctl.say(ctl.asJson() ? report.toString() : outcome(report));
-        ctl.console().flush();
-        report.path("warnings").forEach(item -> ctl.console().err().println("Warning: " + remark(item)));
+        report.path("warnings").forEach(item -> ctl.console().printError("Warning: " + remark(item)));
         if (!report.path("skipped").isEmpty()) {
             throw new CtlException(
                     CtlException.DATA,

@@ -164,16 +164,16 @@ public abstract class VerbCommand implements Callable<Integer> {
             task.run();
             return 0;
         } catch (CtlException e) {
-            error(String.valueOf(e.getMessage()));
+            console.printError(String.valueOf(e.getMessage()));
             return e.code();
         } catch (ManagementException e) {
-            error("Error:\n"
+            console.printError("Error:\n"
                     + (e.isNotFound() && !hasVhost() ? "Virtual host '" + vhost + "' does not exist" : e.getMessage()));
             boolean isInvalid = e.status() == 404
                     || INVALID_DATA.contains(e.document().path("error").asText());
             return isInvalid ? CtlException.DATA : CtlException.UNAVAILABLE;
         } catch (IllegalArgumentException e) {
-            error("Error (argument validation): " + e.getMessage());
+            console.printError("Error (argument validation): " + e.getMessage());
             return CtlException.USAGE;
         }
     }
@@ -234,11 +234,6 @@ public abstract class VerbCommand implements Callable<Integer> {
         } catch (ManagementException e) {
             return !e.isNotFound();
         }
-    }
-
-    private void error(String text) {
-        console.flush();
-        console.err().println(text);
     }
 
     /** The style that applies without a format option. */

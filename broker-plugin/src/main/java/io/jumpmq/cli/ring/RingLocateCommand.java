@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Keys;
+import io.jumpmq.cli.common.OutputException;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
@@ -139,7 +140,7 @@ final class RingLocateCommand implements Callable<Integer> {
                 }
                 out.write('\n');
             } catch (IOException e) {
-                throw new Console.ClosedOutputException(e);
+                throw new OutputException(e);
             }
             String destination = ring == null ? null : ring.destinationAt(bucket);
             if (destination != null && health.isDown(destination) && reported.add(destination)) {
