@@ -32,6 +32,7 @@ class ParkedSettlementTest {
                 Simulation.inOrder(0),
                 new NodeStorage.Volatile(),
                 new SimulatedNode.Shape(1, Long.MAX_VALUE, Long.MAX_VALUE));
+        node.settle();
         Loop loop = node.loops().get(0);
         Command declare = new Command.DeclareQueue(
                 SimulatedNode.VHOST,
@@ -41,25 +42,31 @@ class ParkedSettlementTest {
                 false,
                 FieldTable.EMPTY,
                 node.broker().operator());
-        node.broker().commands().submit(loop, declare, "", false, answer -> {});
+        var declared = node.broker().commands().administer(List.of(declare));
         node.settle();
+        declared.join();
         QueueRecord queue = node.vhost().requireQueue("in");
         Message message = BasicFormat.INSTANCE.message("", new byte[0], MessageProperties.NONE, new byte[1]);
         List<Delivery> held = new ArrayList<>();
-        queue.port().publish(loop, message);
-        queue.port().get(loop, false, reply -> held.add(reply.orThrow("in").delivery()));
+        loop.run(() -> {
+            queue.port().publish(loop, message);
+            queue.port().get(loop, false, reply -> held.add(reply.orThrow("in").delivery()));
+        });
         node.settle();
 
         AckBarrier barrier = new AckBarrier(loop, new LongAdder());
-        barrier.delivered(queue);
-        Publication copy = new Publication(message, 0, 1, loop, barrier.watch());
-        barrier.parked();
-        assertThat(barrier.defers(queue, queue.port(), Settlement.ACK, held.get(0), 0))
-                .isTrue();
-        copy.settle(outcome, false);
-        barrier.unparked(true);
+        loop.run(() -> {
+            barrier.delivered(queue);
+            Publication copy = new Publication(message, 0, 1, loop, barrier.watch());
+            barrier.parked();
+            assertThat(barrier.defers(queue, queue.port(), Settlement.ACK, held.get(0), 0))
+                    .isTrue();
+            copy.settle(outcome, false);
+            barrier.unparked(true);
+        });
         node.settle();
 
+        assertThat(node.failures()).isEmpty();
         assertThat(queue.port().figures().unacknowledged()).isZero();
         assertThat(queue.port().figures().ready()).isEqualTo(requeued);
     }
