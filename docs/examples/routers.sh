@@ -110,8 +110,9 @@ for queue in $queues; do
     api 4 "bindings/%2F/e/orders/q/$queue" -d '{"routing_key":"10"}' >/dev/null
 done
 api 4 queues/%2F/tasks -X PUT -d '{"durable":true,"arguments":{"x-queue-type":"quorum","x-elastic":true}}'
-api 4 parameters/shovel/%2F/archive -X PUT \
-    -d '{"value":{"src-uri":"amqp://","src-queue":"done","dest-uri":"amqp://","dest-queue":"archive"}}'
+api 4 queues/%2F/late-orders -X PUT -d '{"durable":true,"arguments":{"x-queue-type":"quorum"}}'
+api 4 parameters/shovel/%2F/late-orders -X PUT \
+    -d '{"value":{"src-uri":"amqp://","src-queue":"late-orders","dest-uri":"amqp://","dest-exchange":"orders"}}'
 api 4 exchanges/%2F/later -X PUT -d '{"type":"x-delayed-message","durable":true,"arguments":{"x-delayed-type":"direct"}}'
 api 4 exchanges/%2F/later/publish \
     -d '{"routing_key":"a","properties":{"headers":{"x-delay":3600000}},"payload":"a","payload_encoding":"string"}' >/dev/null
