@@ -242,6 +242,33 @@ class ClusterDirectoryTest {
     }
 
     @Test
+    void aFollowerKeepsItsReplicaIfItsRepairIsInterruptedAndRunAgain() throws IOException {
+        StoreDisks found = follower(7);
+        NodeId before = IncarnationFile.read(found.catalog()).node();
+        found.consensus().delete(Segment.name(1));
+        boolean isInterrupted = true;
+        for (int calls = 0; isInterrupted; calls++) {
+            StoreDisks disks = found.map((name, disk) -> ((SimulatedDisk) disk).kill());
+            SimulatedDisk catalog = (SimulatedDisk) disks.catalog();
+            catalog.failAfter(calls);
+            try {
+                repair(disks);
+                isInterrupted = false;
+            } catch (IOException e) {
+                assertThat(e).hasMessageContaining("simulated");
+            }
+            catalog.heal();
+            repair(disks);
+            assertThat(IncarnationFile.read(catalog).node()).isNotEqualTo(before);
+            assertThat(CatalogRecovery.read(catalog, DamageHandler.REFUSED).plain())
+                    .as("interrupted after %d calls", calls)
+                    .contains(
+                            queue("here", 1, Incarnation.UNKNOWN),
+                            new Change.QueuePlaced("/", "there", new QueueSite(Incarnation.UNKNOWN, 7), null));
+        }
+    }
+
+    @Test
     void aFollowerThatLeavesItsClusterKeepsItsReplicaAsAQueue() throws IOException {
         StoreDisks disks = follower(7);
         disks.consensus().delete(Segment.name(1));

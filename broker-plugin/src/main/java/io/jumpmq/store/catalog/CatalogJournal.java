@@ -72,7 +72,7 @@ public final class CatalogJournal {
 
     /** Creates a journal whose first {@link #snapshot} begins the generation after the given one. */
     @SuppressWarnings("NullAway.Init") // The first snapshot opens the file.
-    public CatalogJournal(Disk disk, long generation, long step) throws IOException {
+    private CatalogJournal(Disk disk, long generation, long step) throws IOException {
         this.disk = disk;
         this.manifest = Manifest.open(disk);
         this.watermark = Watermark.open(disk);
@@ -288,13 +288,33 @@ public final class CatalogJournal {
 
     /** As {@link #snapshot(List, Set)}, and runs {@code progress} after each change is encoded. */
     void snapshot(List<Change> catalog, Set<Long> deletedQueues, Runnable progress) throws IOException {
+        beginGeneration(payloads(catalog, deletedQueues, progress));
+    }
+
+    /**
+     * Writes the snapshot and the empty journal of a generation, for a repair. It changes no other file, so the caller
+     * must make the generation the current one.
+     *
+     * @return the manifest that lists the generation
+     */
+    public static Manifest writeGeneration(Disk disk, long generation, List<Change> catalog, Set<Long> deletedQueues)
+            throws IOException {
+        ByteBuffer snapshot = Segment.content(generation, payloads(catalog, deletedQueues, () -> {}));
+        Manifest manifest = new Manifest(generation, generation, snapshot.limit());
+        // Write the snapshot first, because recovery reads the newest generation if the manifest is corrupt.
+        disk.replace(snapshotName(generation), snapshot);
+        disk.replace(journalName(generation), Segment.content(generation, List.of()));
+        return manifest;
+    }
+
+    private static List<byte[]> payloads(List<Change> catalog, Set<Long> deletedQueues, Runnable progress) {
         List<byte[]> payloads = new ArrayList<>();
         for (Change change : catalog) {
             payloads.add(Records.payload(Records.CHANGE, ChangeCodec.encode(change)));
             progress.run();
         }
         deletedQueues.forEach(queue -> payloads.add(Records.payload(Records.QUEUE_DELETED, queue)));
-        beginGeneration(payloads);
+        return payloads;
     }
 
     private synchronized void beginGeneration(List<byte[]> payloads) throws IOException {
@@ -323,8 +343,13 @@ public final class CatalogJournal {
         toldFlushed = Segment.HEAD_BYTES;
         allocated = length;
         snapshotBytes = size;
+        deleteOtherGenerations(disk, next);
+    }
+
+    /** Deletes the snapshots and journals of all generations but the current one. */
+    public static void deleteOtherGenerations(Disk disk, long current) throws IOException {
         for (String name : disk.list()) {
-            if (number(name) > 0 && number(name) != next) {
+            if (number(name) > 0 && number(name) != current) {
                 disk.delete(name);
             }
         }

@@ -309,17 +309,20 @@ final class StoreRepair {
                 keep(disks.catalog(), name);
             }
         }
-        Watermark.NOTHING.create(disks.catalog());
-        Manifest.EMPTY.create(disks.catalog());
-        if (incarnation != null) {
-            IncarnationFile.create(disks.catalog(), incarnation);
-        }
-        CatalogJournal journal = new CatalogJournal(disks.catalog(), newest, JOURNAL_STEP);
         List<Change> snapshot = replay.catalog().snapshot();
         Set<Long> deleted = queuesBeyond(found, snapshot);
         deleted.retainAll(deletedQueues());
-        journal.snapshot(snapshot, deleted);
-        journal.close();
+        long next = newest + 1;
+        Manifest manifest = CatalogJournal.writeGeneration(disks.catalog(), next, snapshot, deleted);
+        // The order matters if the repair is interrupted. Once the watermark names the new generation, recovery reads
+        // that generation, so the old identity is no longer needed to find this node's queues. Until the manifest names
+        // it too, recovery reports damage, so the node cannot start with the new catalog and the old identity.
+        new Watermark(next, Segment.HEAD_BYTES).create(disks.catalog());
+        if (incarnation != null) {
+            IncarnationFile.create(disks.catalog(), incarnation);
+        }
+        manifest.create(disks.catalog());
+        CatalogJournal.deleteOtherGenerations(disks.catalog(), next);
         return told;
     }
 

@@ -3,10 +3,13 @@ package io.jumpmq.store.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.SimulatedDisk.Call;
 import io.jumpmq.store.SimulatedDisk.Fault;
 import io.jumpmq.store.StoreFiles;
+import io.jumpmq.store.catalog.CatalogRecovery;
+import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.DamagedException;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.SegmentSummary;
@@ -21,6 +24,8 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * The disk fails while {@code store check} or {@code store repair} runs on a damaged store. A check must report the
@@ -105,11 +110,34 @@ class RepairFaultsTest {
                     breakOff(found, ofCatalog, call, fault, (files, what) -> {
                         again(what, files);
                         assertThat(new Outcome(files.copy()).served).as(what).isEqualTo(expected.served);
+                        assertThat(catalog(files)).as(what).isEqualTo(catalog(inOneGo));
                         assertKept(what, files, damaged);
                     });
                 }
             }
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"manifest, true", "manifest, false", "flushed, true", "flushed, false"})
+    void anInterruptedRepairKeepsTheCatalog(String name, boolean isMissing) throws IOException {
+        StoreFiles found = new Life(SEED).files.copy();
+        List<String> expected = catalog(found);
+        if (isMissing) {
+            found.delete("catalog/" + name);
+        } else {
+            found.replace("catalog/" + name, new byte[1]);
+        }
+        breakOff(found, true, Call.REPLACE, Fault.ERROR, (files, what) -> {
+            again(what, files);
+            assertThat(catalog(files)).as(what).isEqualTo(expected);
+        });
+    }
+
+    private static List<String> catalog(StoreFiles files) throws IOException {
+        CatalogRecovery.Found found = CatalogRecovery.read(files.catalog(), DamageHandler.REFUSED);
+        return new CatalogReplay(found.changes())
+                .catalog().snapshot().stream().map(Change::toString).toList();
     }
 
     private interface Afterwards {
