@@ -25,7 +25,6 @@ import io.jumpmq.store.repair.StoreInspection.Finding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
@@ -44,6 +43,8 @@ final class StoreRepair {
      */
     private static final long JOURNAL_STEP = 4096;
 
+    private static final String MESSAGES_PREFIX = StoreDisks.MESSAGES + "/";
+
     private final StoreDisks disks;
 
     private final StoreRecovery found;
@@ -60,11 +61,8 @@ final class StoreRepair {
      * @return any further data that was lost, and the objects that were created as replacements
      */
     List<Finding> run(List<Finding> findings) throws IOException {
-        String prefix = StoreDisks.MESSAGES + "/";
-        List<String> segments = findings.stream()
-                .map(Finding::file)
-                .filter(file -> file.startsWith(prefix))
-                .map(file -> file.substring(prefix.length()))
+        List<Finding> segments = findings.stream()
+                .filter(finding -> finding.file().startsWith(MESSAGES_PREFIX))
                 .toList();
         boolean isMember = found.catalog().isShared() || !found.consensus().isNew();
         if (isMember && segments.size() == findings.size() && !hasLostDeclarations()) {
@@ -121,16 +119,21 @@ final class StoreRepair {
     /**
      * Rewrites the damaged segments and the manifest.
      *
-     * @param damaged the names of the damaged files
+     * @param findings the findings in the message log
      */
-    private void messages(Collection<String> damaged) throws IOException {
+    private void messages(List<Finding> findings) throws IOException {
+        List<String> damaged = findings.stream().map(StoreRepair::messageFile).toList();
         NavigableMap<Long, Segment> segments = new TreeMap<>();
         found.messages().log().segments().all().forEach(segment -> segments.put(segment.number, segment));
         if (!segments.isEmpty() && !damaged.contains(Segment.name(segments.lastKey()))) {
             found.messages().flushTail(); // The repair will record this data as flushed.
         }
         Set<Long> missing = new HashSet<>();
-        damaged.stream()
+        // Only a refusal reports a missing segment. A quarantined message names the segment that it came from, which
+        // compaction may have deleted since.
+        findings.stream()
+                .filter(finding -> finding.effect() == Effect.REFUSED)
+                .map(StoreRepair::messageFile)
                 .map(Segment::number)
                 .filter(number -> number > 0 && !segments.containsKey(number))
                 .forEach(missing::add);
@@ -157,6 +160,10 @@ final class StoreRepair {
         }
         new Watermark(last, end).create(disks.messages());
         new Manifest(all.isEmpty() ? 1 : last - all.size() + 1, last, 0).create(disks.messages());
+    }
+
+    private static String messageFile(Finding finding) {
+        return finding.file().substring(MESSAGES_PREFIX.length());
     }
 
     /** Rewrites a segment with only its readable records, at new offsets, and returns its new end. */

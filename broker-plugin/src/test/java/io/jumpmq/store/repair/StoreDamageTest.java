@@ -395,6 +395,22 @@ class StoreDamageTest {
     }
 
     @Test
+    void aRepairDoesNotMissTheCompactedSegmentThatAQuarantinedMessageCameFrom() throws IOException {
+        Life life = new Life(5);
+        StoreFiles files = life.files.copy();
+        Outcome outcome = new Outcome(files);
+        long position = life.confirmed.of(2).firstKey();
+        assertThat(outcome.log.quarantine(2, position)).isTrue();
+        outcome.compact();
+        try (StoreInspection store = StoreInspection.open(() -> {}, files.disks())) {
+            assertThat(store.repair()).anyMatch(finding -> finding.what().contains("is quarantined"));
+        }
+        Outcome repaired = new Outcome(files);
+        assertThat(repaired.reported()).containsExactly("2:" + position);
+        assertServed("repaired", repaired, life.confirmed);
+    }
+
+    @Test
     void leftoverMessagesOfADeletedQueueAreRemovedAtStartupAndAreNotDamage() throws IOException {
         Life life = new Life(4);
         StoreFiles files = life.files.copy();
