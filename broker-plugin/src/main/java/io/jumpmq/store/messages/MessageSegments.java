@@ -213,6 +213,11 @@ public final class MessageSegments {
         notes.add(queue);
     }
 
+    /** Whether the deletion of a queue waits for the next {@link #write}, or for disk space. */
+    public boolean hasUnwrittenQueueDeletions() {
+        return notes.hasQueueDeletions();
+    }
+
     /** Sets a message's delivery count and dead-letter reason, if the message exists. */
     public void returned(long queue, long position, int state) {
         if (index.contains(queue, position)) {

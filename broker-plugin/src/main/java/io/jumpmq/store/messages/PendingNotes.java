@@ -57,6 +57,10 @@ final class PendingNotes {
         return !hasChanges() && index.progress().isWritten();
     }
 
+    boolean hasQueueDeletions() {
+        return !queues.isEmpty();
+    }
+
     private boolean hasChanges() {
         return !(messages.isEmpty() && queues.isEmpty() && ranges.isEmpty() && states.isEmpty());
     }

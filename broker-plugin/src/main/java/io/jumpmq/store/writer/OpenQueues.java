@@ -63,7 +63,7 @@ final class OpenQueues {
         deletedLately.add(queue);
     }
 
-    /** Returns the queues whose deletion the current {@link WriteRound} writes, and clears that list. */
+    /** Returns the queues that were deleted since the last call. Call this once their deletions are written. */
     List<Long> takeDeleted() {
         List<Long> taken = deletedLately;
         deletedLately = new ArrayList<>();

@@ -145,7 +145,8 @@ final class StoreFlusher {
 
     /**
      * Flushes the catalog's journal and then the newest segment, so that no message is durable before its queue's
-     * declaration. Each earlier segment was flushed when the next one was begun.
+     * declaration. Each earlier segment was flushed when the next one was begun. Only after this flush may a
+     * catalog snapshot leave out the queues that these rounds deleted.
      */
     private void flush(List<WriteResult> batch) throws IOException {
         boolean catalog = false;
@@ -163,12 +164,12 @@ final class StoreFlusher {
             last.flush();
             context.segments().flushed(last);
         }
+        batch.forEach(round -> queues.forget(round.deleted()));
     }
 
     private void tell(WriteResult round) {
         round.tellQueues();
         round.recorded().forEach(Runnable::run);
-        queues.forget(round.deleted());
         unflushedBytes.addAndGet(-round.bytes());
     }
 }

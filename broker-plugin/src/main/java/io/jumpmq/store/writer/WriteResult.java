@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param recorded the actions to run when confirms may be sent: after the flush, or after the write if there is a flush
  *     interval
  * @param flushed the actions to run only after a real flush, even if confirms do not wait for flushes
- * @param deleted the ids of the queues that the round deleted
+ * @param deleted the ids of the queues whose deletion becomes durable with the round's flush
  * @param bytes the approximate memory that the round retains
  * @param last whether this is the last round before the store stops
  */

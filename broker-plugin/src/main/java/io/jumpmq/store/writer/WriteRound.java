@@ -247,6 +247,7 @@ final class WriteRound {
             durableTo[i] = logs.get(i).durableTo;
             logs.get(i).durableTo = -1;
         }
-        return new WriteResult(commit, journal, logs, durableTo, recorded, flushed, queues.takeDeleted(), bytes, last);
+        List<Long> deleted = segments.hasUnwrittenQueueDeletions() ? List.of() : queues.takeDeleted();
+        return new WriteResult(commit, journal, logs, durableTo, recorded, flushed, deleted, bytes, last);
     }
 }
