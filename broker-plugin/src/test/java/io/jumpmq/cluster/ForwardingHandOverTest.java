@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Redrive;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.SimulatedClient;
@@ -107,22 +108,13 @@ class ForwardingHandOverTest {
         List.of("early", "late").forEach(body -> client.publish(CHANNEL, "", "dead", SimulatedClient.PERSISTENT, body));
         cluster.run(500);
         QueueRecord dead = queue(first, "dead");
-        QueueLeader leader =
-                first.broker().broker().queues().localQueue(dead.site().id());
+        QueueLeader leader = leader(dead);
         Loop loop = first.broker().broker().queues().loopOf(dead);
-        List<Stored> stored = new ArrayList<>();
-        loop.submit(
-                from -> leader.browse(
-                        from, 0, page -> stored.addAll(page.orThrow(dead).messages())),
-                loop);
-        cluster.run(100);
+        List<Stored> stored = browse(dead);
         List<Set<Long>> replies = new ArrayList<>();
         Receiver<Stored> transfer = one -> leader.redrive(
                 loop,
-                new Redrive(
-                        queue(first, "a").port(),
-                        false,
-                        List.of(new Redrive.Letter(one, one.message(), ByteBuffer.allocate(0)))),
+                redrive(leader, one),
                 reply -> replies.add(reply.orThrow(dead).returned()));
 
         third.broker().stallDisk(4_500);
@@ -139,6 +131,52 @@ class ForwardingHandOverTest {
         assertThat(queue(second, "dead").leaderNode().node()).isEqualTo(second.id());
         assertThat(queue(second, "dead").port().figures().ready()).isOne();
         assertThat(queue(third, "a").port().figures().ready()).isOne();
+    }
+
+    @Test
+    void aLeaderRefusesToRedriveWhatAnEarlierLeaderHasRead() {
+        client.send(CHANNEL, declaration("dead", Map.of("x-queue-type", "quorum")));
+        cluster.run(3_000);
+        List.of("1", "2", "3").forEach(body -> client.publish(CHANNEL, "", "dead", SimulatedClient.PERSISTENT, body));
+        cluster.run(500);
+        QueueRecord dead = queue(first, "dead");
+        QueueLeader reader = leader(dead);
+        Stored middle = browse(dead).get(1);
+        client.send(CHANNEL, new Method.BasicGet("dead", false));
+        client.send(CHANNEL, new Method.BasicGet("dead", true));
+        cluster.run(500);
+        client.send(CHANNEL, new Method.ChannelClose(200, "", 0, 0));
+        run(new Command.TransferLead("/", "dead", second.id()));
+        run(new Command.TransferLead("/", "dead", first.id()));
+
+        List<QueueReply<Redrive.Result>> replies = new ArrayList<>();
+        Loop loop = first.broker().broker().queues().loopOf(dead);
+        loop.submit(now -> now.redrive(loop, redrive(reader, middle), replies::add), leader(dead));
+        cluster.run(1_000);
+
+        assertThat(queue(third, "a").port().figures().ready()).isZero();
+        assertThat(dead.port().figures().ready()).isEqualTo(2);
+        assertThat(replies).singleElement().isInstanceOf(QueueReply.NotLeader.class);
+    }
+
+    private QueueLeader leader(QueueRecord queue) {
+        return first.broker().broker().queues().localQueue(queue.site().id());
+    }
+
+    private List<Stored> browse(QueueRecord queue) {
+        List<Stored> stored = new ArrayList<>();
+        Loop loop = first.broker().broker().queues().loopOf(queue);
+        loop.submit(
+                leader -> leader.browse(
+                        loop, 0, page -> stored.addAll(page.orThrow(queue).messages())),
+                leader(queue));
+        cluster.run(100);
+        return stored;
+    }
+
+    private Redrive redrive(QueueLeader reader, Stored stored) {
+        Redrive.Letter letter = new Redrive.Letter(stored, stored.message(), ByteBuffer.allocate(0));
+        return new Redrive(reader, queue(first, "a").port(), false, List.of(letter));
     }
 
     private SimulatedClient connect(ClusteredNode node) {

@@ -128,6 +128,15 @@ final class LeaderRequests {
         return () -> Call.await(reply);
     }
 
+    /** The current leader of a queue that this node leads. Like {@link #ask}, it may make the handler run again. */
+    QueueLeader leaderOf(QueueRecord queue) {
+        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
+        if (leader == null) {
+            throw new LeaderChanging(queue);
+        }
+        return leader;
+    }
+
     /** A page of the messages of a queue that this node leads. */
     Browsed browse(QueueRecord queue, long position) {
         return ask(queue, (leader, loop, reply) -> leader.browse(loop, position, reply));

@@ -89,6 +89,7 @@ final class RedriveBatch {
     }
 
     Map<String, @Nullable Object> run() {
+        QueueLeader reader = leaders.leaderOf(source);
         Browsed page = leaders.browse(source, Math.max(0, cursor.number("next", 0)));
         // The redrive ends where the queue ended when it began, so that it does not pick up messages that are
         // dead-lettered again.
@@ -105,7 +106,8 @@ final class RedriveBatch {
         }
         Map<QueueRecord, Supplier<QueueReply<Redrive.Result>>> replies = new LinkedHashMap<>();
         lettersByTarget.forEach((target, letters) -> {
-            Redrive redrive = new Redrive(target.port(), target.settings().mayRefuse(), letters);
+            Redrive redrive =
+                    new Redrive(reader, target.port(), target.settings().mayRefuse(), letters);
             replies.put(target, leaders.send(source, (leader, loop, reply) -> leader.redrive(loop, redrive, reply)));
         });
         replies.forEach((target, reply) -> account(target, reply.get()));

@@ -92,7 +92,10 @@ public interface Backlog {
         return new Parked(0, 0, 0);
     }
 
-    /** Removes a message, wherever it is in the backlog. Returns null if it is not ready. */
+    /**
+     * Removes a message, wherever it is in the backlog. Returns null if it is not ready. The message must have been
+     * read since this backlog was recovered, because a recovered range of positions may have gaps.
+     */
     @Nullable QueueEntry remove(LogListener.Stored stored);
 
     /** Visits the messages in memory. */

@@ -94,6 +94,10 @@ public interface QueueLeader extends LeaderPort, LogListener {
      * Moves messages that {@link #browse} has returned straight to another queue, and drops each after that queue's
      * confirm. So a crash can duplicate a message, but not lose it. The redrive ends at the first failure, when it has
      * run for one second, or when it is {@linkplain #pauseDeadLetters paused}. Any loop may call it.
+     *
+     * <p>The answer is {@code NotLeader} if an earlier leader read the messages, even on the same node. A leader knows
+     * the messages that it has recovered only as a range of positions, so it cannot tell whether one was consumed
+     * before it started.
      */
     void redrive(Loop from, Redrive redrive, Receiver<QueueReply<Redrive.Result>> answer);
 

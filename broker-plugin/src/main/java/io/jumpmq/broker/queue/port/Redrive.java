@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request to move dead letters back to one queue in which they died, in the given order.
  *
+ * @param reader the leader whose {@link QueueLeader#browse} returned the dead letters
  * @param mayRefuse whether that queue may refuse one message and accept the next
  */
-public record Redrive(QueuePort target, boolean mayRefuse, List<Letter> letters) {
+public record Redrive(QueueLeader reader, QueuePort target, boolean mayRefuse, List<Letter> letters) {
     /** A stored dead letter, the message that is published to the target in its place, and that message's key. */
     public record Letter(LogListener.Stored stored, Message returned, ByteBuffer key) {}
 
