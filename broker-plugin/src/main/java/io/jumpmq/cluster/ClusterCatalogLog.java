@@ -293,7 +293,8 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
      * whenever they connect, and that must keep working while the cluster has no leader.
      */
     private boolean changesNothing(Batch batch) {
-        if (batch.commands().stream().anyMatch(ClusterCatalogLog::mayRemove)) {
+        boolean isFromUser = !batch.user().isEmpty();
+        if (batch.commands().stream().anyMatch(command -> mayRemove(command) || (isFromUser && mayClear(command)))) {
             return false;
         }
         try {
@@ -309,11 +310,15 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /**
      * Whether a command may remove something. Such a command never counts as changing nothing: this node's catalog may
      * be out of date, and lack an object that other nodes have added.
+     *
+     * <p>Other removals need no entry here. The catalog refuses some if their object is missing, such as {@code
+     * DeleteShovel}. Others name their object by its id, such as {@code DeleteQueue}, so a missing one is really gone.
      */
     private static boolean mayRemove(Command command) {
         return command instanceof Command.Unbind
                 || command instanceof Command.OfReplicas
                 || command instanceof Command.SetWeights
+                || command instanceof Command.ReleaseRing
                 || command instanceof Command.DeleteExchange
                 || command instanceof Command.DeleteVhost
                 || command instanceof Command.DeleteUser
@@ -321,6 +326,18 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
                 || command instanceof Command.ClearPermission
                 || command instanceof Command.ClearTopicPermissions
                 || command instanceof Command.ClearGlobalParameter;
+    }
+
+    /**
+     * Whether a command replaces a setting, and so may clear a value that this node has not heard of. It counts as a
+     * removal only if a user sends it, because a node repeats such commands when it imports definitions at its start.
+     */
+    private static boolean mayClear(Command command) {
+        return command instanceof Command.SetVhostLimits
+                || command instanceof Command.SetUserLimits
+                || command instanceof Command.SetVhostProtection
+                || command instanceof Command.SetMemberWeights
+                || command instanceof Command.RestoreRing;
     }
 
     /** Whether the disk is too full for catalog additions. The node then proposes and appends only removals. */

@@ -96,6 +96,7 @@ final class Engine implements RaftNodeExecutor, Transport {
     private final RaftNodeImpl node;
     private final EngineGuard guard;
     private CompletableFuture<?> transfer = CompletableFuture.completedFuture(null);
+    private @Nullable NodeId transferTarget;
     private long skippedMillis;
 
     /**
@@ -293,10 +294,18 @@ final class Engine implements RaftNodeExecutor, Transport {
                 new Voter(member), mode, node.getCommittedMembers().getLogIndex());
     }
 
-    /** Transfers leadership to another voter, and completes when that voter leads. */
+    /**
+     * Transfers leadership to another voter, and completes when that voter leads. If a transfer to a different voter is
+     * in progress, the result fails when that transfer ends, so that a node that is shutting down still waits for it.
+     */
     CompletableFuture<?> transferTo(NodeId member) {
         if (transfer.isDone()) {
             transfer = node.transferLeadership(new Voter(member));
+            transferTarget = member;
+        } else if (!member.equals(transferTarget)) {
+            return transfer.handle((result, failure) -> {
+                throw new IllegalStateException("a transfer to another node was in progress");
+            });
         }
         return transfer;
     }

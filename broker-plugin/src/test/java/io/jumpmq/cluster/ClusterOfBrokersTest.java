@@ -7,14 +7,19 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.VhostLimits;
+import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.ring.RingState;
+import io.jumpmq.security.PasswordHash;
+import io.jumpmq.security.UserLimits;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
@@ -22,7 +27,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -231,6 +238,40 @@ class ClusterOfBrokersTest {
     }
 
     @Test
+    void aNodeInTheMinorityRefusesAUsersRemovalsButAcceptsAnUnchangedStartupImport() {
+        await(bind(first, "q1", 1));
+        await(declare(first, "elastic", FieldTable.of(Map.of("x-elastic", true))));
+        await(first.broker()
+                .broker()
+                .commands()
+                .administer(List.of(new Command.PutUser(
+                        "ada", PasswordHash.of("secret", new byte[PasswordHash.SALT_BYTES]), Set.of()))));
+        cluster.run(1_000);
+        cutOff(third);
+        cluster.run(8_000);
+        RingState<RingMember> ring =
+                Rings.require(third.broker().vhost(), "ring").state();
+        Command.RingArray array = new Command.RingArray(
+                ring.algorithm(), ring.epoch(), List.of(new Command.Weight(DestinationKind.QUEUE, "q1", 1)));
+        List<Command> imported = List.of(
+                new Command.SetVhostLimits("/", VhostLimits.NONE),
+                new Command.SetUserLimits("ada", new UserLimits(OptionalInt.empty(), OptionalInt.empty())),
+                new Command.SetVhostProtection("/", false),
+                new Command.RestoreRing("/", "ring", array, OptionalLong.empty()),
+                new Command.SetMemberWeights("/", "elastic", List.of(new MemberWeight("m", MemberWeight.UNSET))));
+        List<Command> others = List.of(
+                new Command.ReleaseRing("/", "ring"),
+                new Command.DeleteShovel("/", "unknown"),
+                new Command.CancelRetirement("/", "ring", "q1"));
+        CatalogActor commands = third.broker().broker().commands();
+
+        assertThat(Stream.concat(imported.stream(), others.stream()))
+                .allSatisfy(removal -> assertThatThrownBy(() -> await(commands.administer(List.of(removal), "ada")))
+                        .hasMessageContaining("cannot reach a majority"));
+        await(commands.administer(imported));
+    }
+
+    @Test
     void aNodeThatIsCutOffOnlyFromTheLeaderRefusesChangesAndGivesThatReason() {
         cluster.run(1_000); // This lets all nodes learn who the voters are.
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
@@ -421,6 +462,24 @@ class ClusterOfBrokersTest {
         ClusteredNode asked = leader == first ? next : first;
         await(asked.cluster().transferLeadership(next.cluster().self()));
         cluster.await("the chosen node leads", 1_000, () -> cluster.leader() == next);
+    }
+
+    @Test
+    void aLeadershipTransferFailsIfOneToAnotherNodeIsInProgress() {
+        ClusteredNode leader = Objects.requireNonNull(cluster.leader());
+        List<ClusteredNode> others =
+                cluster.nodes().stream().filter(node -> node != leader).toList();
+        CompletableFuture<?> running =
+                leader.cluster().transferLeadership(others.get(0).id());
+        CompletableFuture<?> same =
+                leader.cluster().transferLeadership(others.get(0).id());
+        CompletableFuture<?> different =
+                leader.cluster().transferLeadership(others.get(1).id());
+
+        assertThatThrownBy(() -> await(different)).hasMessageContaining("a transfer to another node was in progress");
+        assertThat(running).isCompleted();
+        assertThat(same).isCompleted();
+        assertThat(cluster.leader()).isSameAs(others.get(0));
     }
 
     @Test
