@@ -204,6 +204,16 @@ class RetirementTest extends SimulatedRing {
     }
 
     @Test
+    void aPublisherCannotSetTheRemainingTtl() throws IOException {
+        start();
+        publisher.publishWithHeaders("", "a", "forged", Map.of("x-jumpmq-ttl", 0));
+        run(100);
+        command(RingCommands.retire("a"));
+        run(3_000);
+        assertThat(ready("b")).isOne();
+    }
+
+    @Test
     void aMessageThatMovesBackToItsFirstQueueIsNotDroppedAsADuplicate() throws IOException {
         Map<String, Object> deduplicating = Map.of("x-deduplication-window", 3_600_000);
         start(Map.of(), deduplicating, deduplicating);

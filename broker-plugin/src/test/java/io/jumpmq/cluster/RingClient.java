@@ -61,9 +61,12 @@ final class RingClient implements SimulatedClient.Listener {
 
     /** Publishes a message whose body is its id for deduplication. */
     void publishWithId(String key, String id) {
-        unconfirmed.put(++published, id);
-        peer.publish(
-                1, RING, key, SimulatedClient.PERSISTENT.with(FieldTable.of(Map.of("x-deduplication-header", id))), id);
+        publishWithHeaders(RING, key, id, Map.of("x-deduplication-header", id));
+    }
+
+    void publishWithHeaders(String exchange, String key, String body, Map<String, Object> headers) {
+        unconfirmed.put(++published, body);
+        peer.publish(1, exchange, key, SimulatedClient.PERSISTENT.with(FieldTable.of(headers)), body);
     }
 
     int unanswered() {

@@ -253,7 +253,9 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
         boolean deduplicates = target.settings().deduplication().isEnabled();
         Message message = deduplicates ? Exemption.grant(delivery.message()) : delivery.message();
         long expiry = core.expiryOf(delivery);
-        return expiry == QueueEntry.NEVER ? message : RemainingTtl.attach(message, expiry - loop.nowMillis());
+        return expiry == QueueEntry.NEVER
+                ? RemainingTtl.detach(message)
+                : RemainingTtl.attach(message, expiry - loop.nowMillis());
     }
 
     private static void report(PublishOutcome outcome, QueueRecord target, Transfer.Answer answer) {

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.backlog.ForwardOutput.Answer;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Result;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Route;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Target;
+import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -53,7 +54,7 @@ final class Forwarder {
             forwarder.unanswered++;
             forwarder.sendTo(
                     queue.port(),
-                    message,
+                    failures.retriesRefusal() ? RemainingTtl.detach(message) : message,
                     failures.retriesRefusal(),
                     (sent, outcome) -> forwarder.answer(answer, outcome, queue, failures));
         }

@@ -1,7 +1,9 @@
 package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
@@ -122,12 +124,10 @@ final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Li
             }
             forwarder.countAnswer();
         };
+        Message message = RemainingTtl.detach(letter.returned());
         keysInFlight.add(letter.key());
         forwarder.countSent();
-        redrive.target()
-                .publish(
-                        loop,
-                        new Publication(letter.returned(), 0, 0, /* retriesRefusal= */ true, 1, loop, settlement));
+        redrive.target().publish(loop, new Publication(message, 0, 0, /* retriesRefusal= */ true, 1, loop, settlement));
         return Transfer.Sending.SENT;
     }
 

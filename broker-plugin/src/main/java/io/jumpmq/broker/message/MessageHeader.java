@@ -93,6 +93,11 @@ public abstract class MessageHeader {
         return headers().get(name);
     }
 
+    /** As {@link #header}, but it finds only a header that {@link #with} replaces and {@link #without} removes. */
+    public @Nullable Object brokerHeader(String name) {
+        return header(name);
+    }
+
     /** Decodes all properties. */
     public abstract MessageProperties properties();
 

@@ -63,8 +63,8 @@ final class Intake {
             boolean redelivered,
             @Nullable PublishTicket ticket,
             long nowMillis) {
-        // Honour the remaining-TTL header only if the broker itself has sent the message, so that a client cannot set
-        // it. Only the broker's own publishes are retried after a refusal, which is how they are recognized here.
+        // Honour the remaining-TTL header only if the broker itself has sent the message; see RemainingTtl. Only the
+        // broker's own publishes are retried after a refusal, which is how they are recognized here.
         long ttl = ticket != null && ticket.retriesRefusal() ? RemainingTtl.of(arriving) : QueueEntry.NEVER;
         Message message = ttl == QueueEntry.NEVER ? arriving : RemainingTtl.detach(arriving);
         MessageId id = window.idOf(message);

@@ -10,6 +10,7 @@ import io.jumpmq.broker.fence.RouteFence;
 import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -271,7 +272,8 @@ public final class Publisher {
     /** Sends a message that its sender keeps until it is accepted. See {@link Publication#retriesRefusal}. */
     public void transfer(Message message, QueuePort[] queues, Publication.Settlement settlement) {
         InFlight inFlight = new InFlight(queues, settlement, null);
-        handOver(new Publication(message, 0, 0, /* retriesRefusal= */ true, queues.length, loop, inFlight), queues);
+        Message sent = RemainingTtl.detach(message);
+        handOver(new Publication(sent, 0, 0, /* retriesRefusal= */ true, queues.length, loop, inFlight), queues);
     }
 
     private void send(Message message, long sequenceNumber, int unconfirmed, InFlight inFlight) {

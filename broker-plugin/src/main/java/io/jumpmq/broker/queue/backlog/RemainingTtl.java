@@ -7,6 +7,9 @@ import io.jumpmq.broker.queue.log.QueueEntry;
  * Carries the rest of a message's time to live along when the broker moves the message to another queue, without
  * changing its expiration property. The value travels in an internal header, because the other queue may be on another
  * node. That queue removes the header.
+ *
+ * <p>A publisher can set the header too. So a queue honours it only in a publish that the broker retries after a
+ * refusal, and each sender of such a publish first {@linkplain #attach replaces} or {@linkplain #detach removes} it.
  */
 public final class RemainingTtl {
     private static final String HEADER = "x-jumpmq-ttl";
@@ -19,12 +22,15 @@ public final class RemainingTtl {
 
     /** The remaining TTL in milliseconds; {@link QueueEntry#NEVER} if the message carries none. */
     public static long of(Message message) {
-        return message.header().header(HEADER) instanceof Number millis
+        return message.header().brokerHeader(HEADER) instanceof Number millis
                 ? Math.max(0, millis.longValue())
                 : QueueEntry.NEVER;
     }
 
+    /** Returns the message without a remaining TTL. */
     public static Message detach(Message message) {
-        return message.with(message.header().without(HEADER));
+        return of(message) == QueueEntry.NEVER
+                ? message
+                : message.with(message.header().without(HEADER));
     }
 }

@@ -228,6 +228,11 @@ public final class Amqp10Header extends MessageHeader {
         return headers(name::equals).get(name);
     }
 
+    @Override
+    public @Nullable Object brokerHeader(String name) {
+        return annotation(name);
+    }
+
     /** Selects the headers to convert. */
     private interface Wanted {
         boolean includes(String name);
@@ -434,12 +439,16 @@ public final class Amqp10Header extends MessageHeader {
     }
 
     private List<Death> formerDeaths() {
+        return Death.read(annotation(DEATHS));
+    }
+
+    private @Nullable Object annotation(String name) {
         FieldTableWriter writer = new FieldTableWriter();
         ByteBuf annotations = section(Sections.MESSAGE_ANNOTATIONS);
         if (annotations != null) {
-            writer.add(annotations, name -> name.equals(DEATHS) ? name : null);
+            writer.add(annotations, key -> key.equals(name) ? key : null);
         }
-        return Death.read(writer.table().get(DEATHS));
+        return writer.table().get(name);
     }
 
     private int failuresBeforeDeath() {
