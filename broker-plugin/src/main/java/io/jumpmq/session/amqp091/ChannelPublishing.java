@@ -245,21 +245,26 @@ final class ChannelPublishing {
     }
 
     /**
-     * Publishes a message of a committed transaction. It normally goes to the queues in {@code names}, to which it was
-     * routed at basic.publish; they are looked up again by name.
+     * Returns the queues for a message of a transaction that commits. They are normally the queues in {@code names}, to
+     * which it was routed at basic.publish; they are looked up again by name.
+     *
+     * @throws AmqpException if the message has to be routed again and an exchange fails, as a plugin's exchange may
      */
+    QueuePort[] routeAtCommit(ExchangeRecord exchange, Message message, List<String> names, long routingVersion) {
+        // The default exchange routes by name, so routing again also finds a queue that was declared since the publish.
+        return exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
+                        || !publisher.mayKeepRoute(exchange, message, routingVersion)
+                ? publisher.reroute(exchange, message)
+                : named(names, message);
+    }
+
+    /** Publishes a message of a committed transaction to the queues that {@link #routeAtCommit} has found. */
     void commit(
             ExchangeRecord exchange,
             Message message,
             boolean mandatory,
-            List<String> names,
-            long routingVersion,
+            QueuePort[] queues,
             TransactionMode.Commit commit) {
-        // The default exchange routes by name, so routing again also finds a queue that was declared since the publish.
-        QueuePort[] queues = exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
-                        || !publisher.mayKeepRoute(exchange, message, routingVersion)
-                ? publisher.reroute(exchange, message)
-                : named(names, message);
         commit.sent();
         if (queues.length > 0) {
             Publisher.countRouted(counters, exchange, queues.length);

@@ -6,6 +6,7 @@ import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.session.Departure;
 import io.jumpmq.value.AmqpException;
@@ -71,16 +72,24 @@ final class TransactionMode implements ChannelMode {
      * consumed message and the result published for it. A refusal by one queue does not undo the rest. If a message
      * misses a queue that is unreachable or was deleted, nothing is settled. In both cases the channel is closed with
      * an error.
+     *
+     * @throws AmqpException if an exchange cannot route one of the messages; the transaction is then unchanged
      */
     void commit() {
+        // Routing may fail, so it comes before anything is sent and before the connection is suspended.
+        List<QueuePort[]> routes = publications.stream()
+                .map(one -> publishing.routeAtCommit(one.exchange, one.message, one.queues, one.routingVersion))
+                .toList();
         List<Publish> published = publications;
         Commit commit = new Commit(settlements);
         pending = commit;
         forgetPublications();
         settlements = new ArrayList<>();
         connection.suspend();
-        published.forEach(one ->
-                publishing.commit(one.exchange, one.message, one.mandatory, one.queues, one.routingVersion, commit));
+        for (int i = 0; i < published.size(); i++) {
+            Publish one = published.get(i);
+            publishing.commit(one.exchange, one.message, one.mandatory, routes.get(i), commit);
+        }
         commit.answered();
     }
 

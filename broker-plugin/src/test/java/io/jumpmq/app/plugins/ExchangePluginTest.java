@@ -28,6 +28,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -86,7 +87,7 @@ class ExchangePluginTest {
 
     @AfterEach
     void stop() {
-        connection.abort();
+        connection.abort(Timeouts.MILLIS);
         broker.close();
     }
 
@@ -256,6 +257,40 @@ class ExchangePluginTest {
         declare();
         assertThat(refusal(c -> c.queueBind("q1", "sharded", "", Map.of("n", 1))))
                 .isEqualTo("406 PRECONDITION_FAILED - a binding of an x-modulus-crc exchange has no arguments");
+    }
+
+    @Test
+    void aRoutingFailureAtCommitRollsBackTheTransactionAndClosesOnlyItsChannel() throws Exception {
+        String routing = "class Calls { static int count; } if (Calls.count++ > 0) { throw new AssertionError(); }";
+        PluginJars.jar(
+                plugins.resolve("once.jar"),
+                PluginJars.manifest(),
+                "com.example.Once",
+                jars.source("Once", "x-once", "", routing));
+        restart();
+        channel.exchangeDeclare("once", "x-once", false, false, Map.of("alternate-exchange", "amq.fanout"));
+        channel.queueDeclare("deleted", true, false, false, null);
+        channel.queueBind("deleted", "amq.fanout", "");
+        channel.queueDeclare("work", true, false, false, null);
+        channel.basicPublish("", "work", null, "original".getBytes(UTF_8));
+        await().until(() -> channel.messageCount("work") == 1);
+
+        assertThat(refusal(c -> {
+                    c.txSelect();
+                    c.basicAck(c.basicGet("work", false).getEnvelope().getDeliveryTag(), false);
+                    c.basicPublish("", "work", null, "replacement".getBytes(UTF_8));
+                    c.basicPublish("once", "k", null, new byte[0]);
+                    c.queueDelete("deleted"); // The commit now has to route the last message again.
+                    c.txCommit();
+                }))
+                .startsWith("406 PRECONDITION_FAILED - exchange 'once' in vhost '/' cannot route this message");
+
+        assertThat(channel.asyncCompletableRpc(new AMQP.Basic.Qos.Builder().build()))
+                .as("the connection still answers")
+                .succeedsWithin(Duration.ofMillis(Timeouts.MILLIS));
+        assertThat(channel.basicGet("work", true).getBody()).asString(UTF_8).isEqualTo("original");
+        assertThat(channel.messageCount("work")).isZero();
+        assertThat(defects).isEmpty();
     }
 
     @Test
