@@ -63,7 +63,7 @@ final class TopologyChanges {
     private int bytes;
     private boolean askingDue;
 
-    /** Whether decoding is suspended until the current batch has been answered. */
+    /** Whether decoding is suspended until the current batch has been answered or dropped. */
     private boolean suspending;
 
     TopologyChanges(OpenConnection connection) {
@@ -90,7 +90,7 @@ final class TopologyChanges {
         hold(size);
         if (asked == 0 && !askingDue) {
             askingDue = true; // Batches all changes that arrive in this turn.
-            connection.atTurnEnd(this::ask);
+            connection.atTurnEnd(this::askAtTurnEnd);
         }
     }
 
@@ -99,7 +99,7 @@ final class TopologyChanges {
         connection.keep(more);
     }
 
-    /** Suspends decoding until the current batch has been answered. */
+    /** Suspends decoding until the current batch has been answered or dropped. */
     void suspend() {
         if (!suspending) {
             suspending = true;
@@ -135,8 +135,19 @@ final class TopologyChanges {
         }
     }
 
+    private void askAtTurnEnd() {
+        ask();
+        if (changes.isEmpty()) {
+            resume(); // All changes were dropped, so no reply will come that resumes decoding.
+        }
+    }
+
     private void goOn() {
         ask();
+        resume();
+    }
+
+    private void resume() {
         if (suspending) {
             suspending = false;
             connection.resume();

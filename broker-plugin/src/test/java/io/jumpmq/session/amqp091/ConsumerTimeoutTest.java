@@ -8,6 +8,7 @@ import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.value.FieldTable;
@@ -119,6 +120,27 @@ class ConsumerTimeoutTest {
                                 + DEFAULT_MILLIS + " ms (delivery tag 1)"));
         assertThat(timedOut()).isEqualTo(1);
         assertThat(heard(connect(), ConsumerTimeoutTest::consume)).containsExactly("basic.consume-ok", "basic.deliver");
+    }
+
+    @Test
+    void theConnectionContinuesIfAChannelTimesOutBeforeItsDeclarationIsSubmitted() {
+        declare(Map.of());
+        heard(client, ConsumerTimeoutTest::consume);
+        publish(1);
+        broker.advance(DEFAULT_MILLIS - 1_000);
+        ByteBuf out = Unpooled.buffer();
+        FrameWriter.method(out, 1, new Method.QueueDeclare("new", false, true, false, false, false, FieldTable.EMPTY));
+        FrameWriter.method(out, 2, new Method.ChannelOpen()); // Waits for the declaration.
+        Loop loop = broker.loop();
+        loop.run(() -> {
+            // The loop handles this tick after the frames, and before the end of their turn.
+            loop.send(loop, client.machine()::onTick, broker.nowMillis() + 2_000);
+            client.receiveUnsettled(ByteBufUtil.getBytes(out));
+        });
+        broker.settle();
+
+        assertThat(heard(client)).containsExactly(LATE.formatted(DEFAULT_MILLIS), "channel.open-ok");
+        assertThat(broker.vhost().queue("new")).isNull();
     }
 
     @Test
