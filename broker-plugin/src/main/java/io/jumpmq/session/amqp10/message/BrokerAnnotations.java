@@ -1,6 +1,5 @@
 package io.jumpmq.session.amqp10.message;
 
-import io.jumpmq.broker.queue.dedup.Exemption;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.session.amqp10.types.MapSection;
 import io.jumpmq.session.amqp10.types.ValueWriter;
@@ -8,6 +7,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,15 +43,10 @@ public final class BrokerAnnotations {
     public static final String FAILURES_BEFORE_DEATH = DeadLetter.FAILED_DELIVERIES;
 
     /** The annotations whose stored values are never passed on to a consumer. */
-    static final Set<String> NAMES = Set.of(
-            EXCHANGE,
-            ROUTING_KEY,
-            ACQUIRED_COUNT,
-            DELIVERY_COUNT,
-            DURABLE_OMITTED,
-            FAILURES_BEFORE_DEATH,
-            DeadLetter.PATH,
-            Exemption.HEADER);
+    static final Set<String> NAMES = Stream.concat(
+                    Stream.of(EXCHANGE, ROUTING_KEY, ACQUIRED_COUNT, DELIVERY_COUNT, DURABLE_OMITTED),
+                    DeadLetter.INTERNAL_HEADERS.stream())
+            .collect(Collectors.toUnmodifiableSet());
 
     private static final byte[] ONLY_DURABLE_OMITTED = withDurableOmitted(new MapSection());
 

@@ -72,6 +72,14 @@ class ConversionTest {
                         null));
     }
 
+    @Test
+    void noInternalHeaderReachesAnAmqp10Consumer() {
+        Map<String, Object> headers = new HashMap<>(Map.of("x-mine", 1));
+        DeadLetter.INTERNAL_HEADERS.forEach(name -> headers.put(name, "internal"));
+
+        assertThat(annotations(delivered(basic(headers)))).containsOnlyKeys("x-mine", "x-exchange", "x-routing-key");
+    }
+
     /** Each case has an AMQP 1.0 value and its encoding in an AMQP 0-9-1 table. */
     static Stream<Arguments> values() {
         return Stream.of(
