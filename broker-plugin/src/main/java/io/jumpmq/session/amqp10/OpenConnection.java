@@ -115,14 +115,15 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         gate().watchAlarms(this::adjustWindows);
     }
 
-    /**
-     * The cluster name, used as the container id. Clients compare it with the queue locations that the management node
-     * reports.
-     */
+    /** The cluster name, used as the container id. */
     static String name(ConnectionContext context) {
         return Objects.requireNonNullElse(context.serverProperties().text("cluster_name"), "");
     }
 
+    /**
+     * The properties of the open frame. Clients compare {@code node}, the node's name, with the queue locations that the
+     * management node reports.
+     */
     static Map<Symbol, Object> serverProperties(ConnectionContext context) {
         Map<Symbol, Object> properties = new HashMap<>();
         context.serverProperties().toMap().forEach((name, value) -> {
@@ -134,7 +135,6 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
                 Symbol.valueOf("version"),
                 COMPATIBLE_VERSION,
                 (configured, fallback) -> configured.toString().startsWith("3.") ? fallback : configured);
-        properties.put(Symbol.valueOf("node"), name(context));
         return properties;
     }
 

@@ -71,7 +71,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
                 Peer.at(InetAddress.getLoopbackAddress()),
                 "client " + id,
                 settings,
-                FieldTable.of(Map.of("product", "JumpMQ")),
+                FieldTable.of(Map.of("product", "JumpMQ", "cluster_name", "orders", "node", "jumpmq@here")),
                 this,
                 this);
         this.machine = new ProtocolNegotiation(List.of(new Amqp10()), context, chosen -> machine = chosen);

@@ -18,6 +18,7 @@ import org.apache.qpid.proton.amqp.security.SaslInit;
 import org.apache.qpid.proton.amqp.security.SaslMechanisms;
 import org.apache.qpid.proton.amqp.security.SaslOutcome;
 import org.apache.qpid.proton.amqp.security.SaslResponse;
+import org.apache.qpid.proton.amqp.transport.Open;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,6 +74,16 @@ class LoginTest {
         response.setResponse(new Binary(table("guest")));
         say(response);
         assertThat(client.hear(SaslOutcome.class).getCode()).isEqualTo(SaslCode.OK);
+    }
+
+    @Test
+    void theOpenFrameNamesTheClusterAndTheNode() {
+        FrameClient other = new FrameClient(node, 2, ConnectionSettings.DEFAULT).open();
+        node.settle();
+
+        Open open = other.hear(Open.class);
+        assertThat(open.getContainerId()).isEqualTo("orders");
+        assertThat(open.getProperties().get(Symbol.valueOf("node"))).isEqualTo("jumpmq@here");
     }
 
     @Test
