@@ -127,19 +127,24 @@ public final class EncodedProperties {
         };
     }
 
-    /** Parses a decimal number. Returns {@link Long#MAX_VALUE} for other text, which the channel refuses at publish. */
+    /**
+     * Parses a decimal number that is not negative. Like the channel, it accepts leading zeros and "-0". Returns {@link
+     * Long#MAX_VALUE} for a number of more than 18 significant digits and for other text; the channel refuses both at publish.
+     */
     private static long decimal(byte[] text, int from, int to) {
-        if (from == to || to - from > 18) {
+        boolean hasMinus = from < to && text[from] == '-';
+        int first = hasMinus ? from + 1 : from;
+        if (first == to) {
             return Long.MAX_VALUE;
         }
         long value = 0;
-        for (int i = from; i < to; i++) {
+        for (int i = first; i < to; i++) {
             int digit = text[i] - '0';
-            if (digit < 0 || digit > 9) {
+            if (digit < 0 || digit > 9 || value >= 100_000_000_000_000_000L) {
                 return Long.MAX_VALUE;
             }
             value = value * 10 + digit;
         }
-        return value;
+        return hasMinus && value != 0 ? Long.MAX_VALUE : value;
     }
 }

@@ -8,6 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class EncodedPropertiesTest {
@@ -54,7 +55,13 @@ class EncodedPropertiesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "-1", "1.5", "soon", "12345678901234567890"})
+    @CsvSource({"-0, 0", "-000, 0", "0000000000000000000, 0", "000000000000000000060000, 60000"})
+    void anExpirationMayBeNegativeZeroOrHaveLeadingZeros(String text, long millis) {
+        assertThat(EncodedProperties.expirationMillis(alone(null, null, text))).isEqualTo(millis);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "-", "-1", "-01", "0-0", "1.5", "soon", "12345678901234567890"})
     void aNonNumericExpirationNeverExpires(String text) {
         assertThat(EncodedProperties.expirationMillis(alone(null, null, text))).isEqualTo(Long.MAX_VALUE);
     }
