@@ -90,7 +90,8 @@ public record EffectivePolicy(
 
     /**
      * Returns the stricter of two values of a key. A negative limit means unlimited. So does 0 for the consumer
-     * timeout, the bucket prefetch and a ring's timeouts. For replica counts and minimum delays, the higher value is stricter.
+     * timeout, the bucket prefetch and a ring's timeouts. For replica counts and minimum delays, the higher value is
+     * stricter.
      */
     static long tighter(String key, long a, long b) {
         boolean zeroIsUnlimited = key.equals(Policy.CONSUMER_TIMEOUT)
