@@ -129,7 +129,8 @@ public final class EncodedProperties {
 
     /**
      * Parses a decimal number that is not negative. Like the channel, it accepts leading zeros and "-0". Returns {@link
-     * Long#MAX_VALUE} for a number of more than 18 significant digits and for other text; the channel refuses both at publish.
+     * Long#MAX_VALUE} for a number of more than 18 significant digits and for other text; the channel refuses both at
+     * publish.
      */
     private static long decimal(byte[] text, int from, int to) {
         boolean hasMinus = from < to && text[from] == '-';

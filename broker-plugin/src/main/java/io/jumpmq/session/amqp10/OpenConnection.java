@@ -121,8 +121,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     }
 
     /**
-     * The properties of the open frame. Clients compare {@code node}, the node's name, with the queue locations that the
-     * management node reports.
+     * The properties of the open frame. Clients compare {@code node}, the node's name, with the queue locations that
+     * the management node reports.
      */
     static Map<Symbol, Object> serverProperties(ConnectionContext context) {
         Map<Symbol, Object> properties = new HashMap<>();
