@@ -82,8 +82,15 @@ final class KeyedWorkStory extends Story {
     private final boolean hasFailures = !oneIn(3);
 
     private final boolean hasClassicQueues = oneIn(2);
-    private final long timeoutMillis = pick(List.of(0, 0, 2_000, 10_000));
-    private boolean keepsOrder = timeoutMillis == 0;
+
+    /**
+     * Whether the run avoids the settings and operations that give up order. Other runs nearly always give it up
+     * somewhere, and then cannot check it.
+     */
+    private final boolean protectsOrder;
+
+    private final long timeoutMillis;
+    private boolean keepsOrder;
 
     /** The queue whose consumers currently process nothing, so that it builds a backlog; empty for none. */
     private String slowQueue = "";
@@ -103,6 +110,10 @@ final class KeyedWorkStory extends Story {
 
     KeyedWorkStory(long seed) {
         super(seed);
+        protectsOrder = seed % 5 < 2;
+        int drawnTimeoutMillis = pick(List.of(0, 0, 2_000, 10_000));
+        timeoutMillis = protectsOrder ? 0 : drawnTimeoutMillis;
+        keepsOrder = timeoutMillis == 0;
         retiresAbandonedQueues = seed % 4 == 0;
         mayLoseNode = seed % 3 != 0;
         cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
@@ -145,6 +156,7 @@ final class KeyedWorkStory extends Story {
         if (keepsOrder && !reportsLostOrder) {
             running().forEach(node -> counts.add("retired messages in order", retiredMessages(node)));
             counts.add("binds during a retirement in order", counts.of("binds during a retirement"));
+            counts.add("runs in order");
             jobs.checkOrder();
         }
     }
@@ -178,7 +190,7 @@ final class KeyedWorkStory extends Story {
     }
 
     private void declareQueue(String name) {
-        WorkQueue queue = WorkQueue.draw(name, !hasClassicQueues || oneIn(2), random);
+        WorkQueue queue = WorkQueue.draw(name, !hasClassicQueues || oneIn(2), !protectsOrder, random);
         queues.put(name, queue);
         jobs.declared(name, queue.deduplicates());
         keepsOrder &= !queue.dropsHead();
@@ -220,7 +232,11 @@ final class KeyedWorkStory extends Story {
             case 8, 9 -> resume(pick(KEYS));
             case 10, 11 -> look(node, backlogged);
             case 12, 13 -> moveToRing(node, backlogged);
-            case 14 -> replace(node, queue);
+            case 14 -> {
+                if (!protectsOrder) {
+                    replace(node, queue);
+                }
+            }
             case 15 -> drain(node);
             case 16 -> deploy(queue);
             case 17 -> returnLeads(node);
@@ -323,7 +339,7 @@ final class KeyedWorkStory extends Story {
         counts.add("ring changes");
         List<String> changed = QUEUES.stream()
                 // Giving a retiring queue a weight ends its retirement.
-                .filter(queue -> !isRetiring(queue) || oneIn(30))
+                .filter(queue -> !isRetiring(queue) || (!protectsOrder && oneIn(30)))
                 .toList();
         if (changed.contains(kept)) {
             counts.add("ring changes during a retirement", changed.size() < QUEUES.size() ? 1 : 0);
@@ -432,7 +448,7 @@ final class KeyedWorkStory extends Story {
 
     private void moveToRing(ClusteredNode node, String name) {
         QueueRecord queue = record(node, name);
-        if (queue != null) {
+        if (queue != null && !protectsOrder) {
             cluster.trace("move messages of " + name);
             VirtualHost vhost = node.broker().vhost();
             Move move = new Move(vhost, vhost.requireExchange(RingClient.RING), null, 5, "guest", message -> {

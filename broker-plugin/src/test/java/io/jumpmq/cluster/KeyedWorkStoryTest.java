@@ -12,6 +12,7 @@ class KeyedWorkStoryTest {
     private static final List<String> FREQUENT_EVENTS = List.of(
             "confirms", "ring changes", "resends", "copies by consumers", "failures: POISON", "failures: FATAL");
     private static final List<String> RARE_EVENTS = List.of(
+            "runs in order",
             "pairs in order",
             "retired messages in order",
             "ring changes during a retirement",
@@ -39,7 +40,7 @@ class KeyedWorkStoryTest {
     @Test
     @Tag("slow")
     void allFeaturesWorkTogetherForMoreSeeds() {
-        run(Seeds.from(6, 20), RARE_EVENTS);
+        run(Seeds.from(6, 40), RARE_EVENTS);
     }
 
     @Test

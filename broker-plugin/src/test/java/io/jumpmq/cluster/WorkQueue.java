@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 record WorkQueue(String name, Map<String, Object> arguments) {
     static final int DELIVERY_LIMIT = 3;
 
-    static WorkQueue draw(String name, boolean isQuorum, SplittableRandom random) {
+    static WorkQueue draw(String name, boolean isQuorum, boolean mayDropHead, SplittableRandom random) {
         Map<String, Object> arguments = new HashMap<>();
         if (isQuorum) {
             arguments.putAll(Map.of("x-queue-type", "quorum", "x-delivery-limit", -1));
@@ -35,7 +35,7 @@ record WorkQueue(String name, Map<String, Object> arguments) {
         }
         if (random.nextInt(4) == 0) {
             arguments.put("x-max-length", random.nextInt(5, 30));
-            arguments.put("x-overflow", random.nextBoolean() ? "drop-head" : "reject-publish");
+            arguments.put("x-overflow", random.nextBoolean() && mayDropHead ? "drop-head" : "reject-publish");
         }
         return new WorkQueue(name, arguments);
     }
