@@ -78,7 +78,11 @@ public final class Provider {
         }
     }
 
-    /** Completes normally if this provider has signed the token; the signature is checked on {@code threads}. */
+    /**
+     * Completes normally if this provider has signed the token; the signature is checked on {@code threads}. A wrong
+     * issuer or algorithm throws {@link InvalidTokenException} at once; an unknown key or a wrong signature fails the
+     * future.
+     */
     CompletableFuture<Void> verify(JWSObject jwt, @Nullable String claimedIssuer, Executor threads) {
         if (issuer != null && (claimedIssuer == null || !base(issuer).equals(base(claimedIssuer)))) {
             throw new InvalidTokenException("its issuer is " + quoted(claimedIssuer) + ", not " + issuer

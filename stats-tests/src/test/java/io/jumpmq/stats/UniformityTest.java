@@ -9,9 +9,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * H₀: every key of a family goes to each bucket with the same probability, so that a destination's share is
- * proportional to its weight. All algorithms, bucket counts, weights and key families form one family of tests, with
- * the total error rate {@link ErrorBudget#UNIFORMITY}.
+ * H₀: for each kind of key ({@link KeyFamily}), a key goes to each bucket with the same probability, so that a
+ * destination's share is proportional to its weight. {@link ErrorBudget#UNIFORMITY} bounds the probability of any false
+ * rejection in this class, over all algorithms, bucket counts, weights and kinds of key.
  */
 class UniformityTest {
     private static final int[] BUCKET_COUNTS = IntStream.concat(
@@ -22,9 +22,9 @@ class UniformityTest {
 
     /**
      * The smaller sample size for the {@code rabbitmq} algorithm. That algorithm reduces every key to one of 2²¹ seeds,
-     * which do not divide evenly among the buckets. At 4,800 buckets a million keys reveal this (field data:
-     * chi-squared 7,171 on 4,799 degrees of freedom). The sample therefore stays below that known limit, which {@link
-     * RabbitmqLimitTest} demonstrates.
+     * which do not divide evenly among the buckets. With 4,800 buckets, a million keys are enough to reveal this bias
+     * (chi-squared 7,171 on 4,799 degrees of freedom), so this sample is much smaller. {@link RabbitmqLimitTest}
+     * demonstrates the bias.
      */
     private static final int RABBITMQ_SAMPLE = 100_000;
 

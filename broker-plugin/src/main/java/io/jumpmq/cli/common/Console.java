@@ -13,8 +13,9 @@ import java.io.OutputStream;
 import java.io.PrintWriter;
 
 /**
- * The three streams of a command. Text is UTF-8 whatever the locale, so that output is the same everywhere. All text
- * is {@linkplain InertWriter escaped} on its way out; only this class sends control sequences to the terminal.
+ * The three streams of a command. Text is UTF-8 whatever the locale, so that output is the same everywhere. Except
+ * through {@link #rawOut}, text is {@linkplain InertWriter escaped} on its way out, so that it cannot send control
+ * sequences to the terminal.
  */
 public final class Console {
     /** Says whether standard error is a terminal. The launcher sets this property, because Java 17 cannot tell. */

@@ -23,7 +23,10 @@ enum Delimiter {
         this.character = character;
     }
 
-    /** The cells of a row, unquoted as in RFC 4180. Null if the text ends inside quotes. */
+    /**
+     * The cells of a row, unquoted as in RFC 4180; null if the row ends inside quotes. {@link #space} treats quotes as
+     * ordinary characters, and returns at most two cells.
+     */
     @Nullable List<String> split(String row) {
         if (this == space) {
             Matcher matcher = NUMBER_FIRST.matcher(row);

@@ -60,7 +60,10 @@ public final class DefinitionResources {
         return call.visibleVhost();
     }
 
-    /** Responds with the document. With the parameter {@code download}, a browser saves it as a file of that name. */
+    /**
+     * Responds with the document. With the parameter {@code download}, a browser saves it as a file of that name. The
+     * parameter is ignored unless it has 1 to 100 ASCII letters, digits, underscores, dots or hyphens.
+     */
     private static Answer attached(Call call, Map<String, ?> document) {
         String name = call.query("download");
         boolean plain = name != null && name.matches("[\\w.-]{1,100}");

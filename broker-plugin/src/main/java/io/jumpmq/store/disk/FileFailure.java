@@ -13,8 +13,8 @@ public final class FileFailure {
     private FileFailure() {}
 
     /**
-     * Returns an error such as "/data/lock cannot be opened: permission denied for user 'nobody'". A failed flush
-     * already names its file.
+     * Returns an error such as "/data/lock cannot be opened: permission denied for user 'nobody'". If {@code cause} is
+     * a {@link FlushFailedException}, it is returned unchanged, because it already names its file.
      */
     public static IOException of(Path file, String deed, IOException cause) {
         return cause instanceof FlushFailedException ? cause : new IOException(text(file, deed, cause), cause);

@@ -1,4 +1,4 @@
-/** Tests of the verbs. */
+/** Tests of the subcommands of {@code jumpmq ctl}. */
 @NullMarked
 package io.jumpmq.cli.ctl;
 

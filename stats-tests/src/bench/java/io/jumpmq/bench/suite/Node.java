@@ -128,7 +128,10 @@ public final class Node {
         return sum;
     }
 
-    /** The processor time so far in µs, by thread name. Linux keeps 15 characters of a name. */
+    /**
+     * The processor time so far in µs of the root process's live threads, summed by thread name. Descendant processes
+     * are not included. Linux keeps 15 characters of a name.
+     */
     Map<String, Double> cpuMicrosByThread() throws IOException {
         Map<String, Double> micros = new TreeMap<>();
         try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid() + "/task"))) {
