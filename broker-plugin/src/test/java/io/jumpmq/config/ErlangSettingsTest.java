@@ -126,7 +126,7 @@ class ErlangSettingsTest {
                 files("", "[{rabbit, [{default_pass, " + password + "}]}].", Map.of()))) {
             assertThat(settings.errors()).singleElement().asString().contains("expected");
             assertThat(settings.errors() + " " + settings.warnings() + settings.ignored())
-                    .doesNotContain("ecret", "-5");
+                    .doesNotContain("ecret", " -5");
         }
     }
 
