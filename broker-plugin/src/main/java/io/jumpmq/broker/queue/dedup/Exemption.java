@@ -22,15 +22,13 @@ public final class Exemption {
 
     /** Returns the message with an exemption in every queue. */
     public static Message grant(Message message) {
-        return new Message(
-                message.exchange(), message.routingKey(), message.header().with(HEADER, 1), message.body());
+        return message.with(message.header().with(HEADER, 1));
     }
 
     /** Returns the message with an exemption in the queues that take their ids from one of these sources. */
     public static Message grant(Message message, List<IdSource> sources) {
         String listed = sources.stream().map(Exemption::entry).collect(Collectors.joining());
-        return new Message(
-                message.exchange(), message.routingKey(), message.header().with(HEADER, listed), message.body());
+        return message.with(message.header().with(HEADER, listed));
     }
 
     static boolean isGranted(Message message, IdSource source) {
