@@ -163,8 +163,8 @@ public final class ClusterNode {
     }
 
     /**
-     * Connects this node's queues to failure detection. The queues are told which nodes are unresponsive, and a node is
-     * listed as reachable only while the lanes to its queues are open.
+     * Connects this node's queues to failure detection. The failure detector then reports unresponsive nodes to the
+     * queues, and lists a node as reachable only while the lanes to its queues are open.
      */
     public void attach(ClusterQueues queues) {
         liveness.attach(queues);

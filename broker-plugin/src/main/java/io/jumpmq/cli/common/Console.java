@@ -14,7 +14,7 @@ import java.io.PrintWriter;
 
 /**
  * The three streams of a command. Text is UTF-8 whatever the locale, so that output is the same everywhere. Except
- * through {@link #rawOut}, text is {@linkplain InertWriter escaped} on its way out, so that it cannot send control
+ * through {@link #rawOut}, this class {@linkplain InertWriter escapes} all text, so that the text cannot send control
  * sequences to the terminal.
  */
 public final class Console {

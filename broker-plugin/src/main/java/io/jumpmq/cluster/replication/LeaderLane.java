@@ -240,8 +240,8 @@ final class LeaderLane implements LaneHandler {
     }
 
     /**
-     * Asks the follower to flush all records so far. When it has, the session is told that this {@link Safety.Mark} is
-     * flushed.
+     * Asks the follower to flush all records so far. When it has, this lane reports the {@link Safety.Mark} to the
+     * session as flushed.
      */
     void mark(int session, Safety.Mark mark) {
         pending.add(new Pending(requestFlush(), session, mark));

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads the catalog's files without changing them. */
 public final class CatalogRecovery {
     /**
-     * The end of the error message for a missing file. It names every kind of object, because nobody can tell what the
-     * file held.
+     * The end of the error message for a missing file. It names every kind of object, because recovery cannot tell what
+     * the file held.
      */
     public static final String WITH_ALL =
             "; the queues, exchanges, bindings, users, permissions and policies recorded there are lost";
