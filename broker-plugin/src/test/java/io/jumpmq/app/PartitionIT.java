@@ -90,12 +90,13 @@ class PartitionIT {
         }
     }
 
-    /** Checks that a declaration and a bind are refused, and returns how many milliseconds that took. */
+    /** Checks that three kinds of change are refused, and returns how many milliseconds that took. */
     private static long refuse(NodeProcess node) {
         long since = System.nanoTime();
         assertThat(node.status("PUT", "queues/%2F/refused", "{}")).isEqualTo(503);
         assertThat(node.status("POST", SPARE_BINDINGS, "{\"routing_key\":\"7\"}"))
                 .isEqualTo(503);
+        assertThat(node.status("DELETE", "shovels/vhost/%2F/unknown", null)).isEqualTo(503);
         return millisSince(since);
     }
 

@@ -123,6 +123,7 @@ class ShovelApiTest {
         monitor.delete(STATUS).expect(204);
         monitor.get(STATUS).expect(404);
         monitor.delete(STATUS + "/restart").expect(404);
+        monitor.delete(STATUS).expect(204);
         monitor.get("shovels/missing").expect(404);
     }
 

@@ -102,8 +102,14 @@ final class ShovelResources {
     private Answer delete(Call call) {
         call.requireMonitor();
         ShovelParameters.requireManager(call);
-        if (call.visibleVhost().shovel(call.at("name")) != null) {
-            call.carryOut(new Command.DeleteShovel(call.at("vhost"), call.at("name")));
+        Command deletion = new Command.DeleteShovel(call.visibleVhost().name(), call.at("name"));
+        try {
+            call.carryOut(deletion);
+        } catch (HttpError e) {
+            // A missing shovel is no error. The cluster decides that, because this node's catalog may be out of date.
+            if (e.status() != 404) {
+                throw e;
+            }
         }
         return Answer.done();
     }

@@ -261,6 +261,7 @@ final class ChannelTopology {
         connection.authorization().requireQueue(Operation.CONFIGURE, name);
         QueueRecord queue = connection.vhost().queue(name);
         if (queue == null) {
+            connection.context().broker().commands().requireNotCutOff();
             channel.answer(delete.nowait() ? null : new Method.QueueDeleteOk(0));
             return;
         }

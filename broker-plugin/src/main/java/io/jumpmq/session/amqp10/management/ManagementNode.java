@@ -220,6 +220,7 @@ public final class ManagementNode {
         authorization().requireQueue(Operation.CONFIGURE, requireName(name));
         QueueRecord queue = vhost.queue(name);
         if (queue == null) {
+            context.broker().commands().requireNotCutOff();
             count(0, answer);
             return;
         }

@@ -8,8 +8,11 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VhostLimits;
+import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.VolatileCatalogLog;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
+import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.security.Peer;
 import io.jumpmq.security.Permission;
 import io.jumpmq.security.Principal;
@@ -41,6 +44,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.apache.qpid.proton.Proton;
 import org.apache.qpid.proton.amqp.Binary;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
@@ -57,6 +61,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Sends management requests as messages to a management node on a whole broker. */
 class ManagementNodeTest {
     private final List<String> log = new ArrayList<>();
+    private boolean isCutOff;
     private SimulatedNode node;
     private ManagementNode management;
 
@@ -64,9 +69,29 @@ class ManagementNodeTest {
     void start() throws IOException {
         node = new SimulatedNode(
                 Simulation.inOrder(0),
-                new NodeStorage.Volatile(),
+                new NodeStorage.Volatile(TestIds.NODE, new CutOffLog()),
                 new SimulatedNode.Shape(2, Long.MAX_VALUE, Long.MAX_VALUE));
         management = connect(1);
+    }
+
+    /** A catalog log whose node a test can cut off from its cluster. */
+    private final class CutOffLog implements CatalogLog {
+        private final CatalogLog commits = new VolatileCatalogLog();
+
+        @Override
+        public boolean isCutOff() {
+            return isCutOff;
+        }
+
+        @Override
+        public void attach(Machine machine) {
+            commits.attach(machine);
+        }
+
+        @Override
+        public void propose(Batch batch, Consumer<Outcome> answer) {
+            commits.propose(batch, answer);
+        }
     }
 
     private ManagementNode connect(long connection) {
@@ -169,6 +194,13 @@ class ManagementNodeTest {
     }
 
     // Queues.
+
+    @Test
+    void aNodeCutOffFromTheClusterRefusesToDeleteAQueueThatItDoesNotKnow() {
+        assertThat(ask("DELETE", "/queues/unknown", null).status()).isEqualTo(200);
+        isCutOff = true;
+        assertThat(ask("DELETE", "/queues/unknown", null).status()).isEqualTo(503);
+    }
 
     @Test
     void aQueueIsDeclaredDescribedPurgedAndDeleted() {
