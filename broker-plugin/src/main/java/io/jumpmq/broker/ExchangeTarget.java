@@ -59,7 +59,7 @@ public final class ExchangeTarget implements Transfer.Target {
         this.vhost = firehose.vhost();
         this.firehose = firehose;
         this.counters = ChannelCounters.ofChannel(broker.counters().channels(firehose.from()));
-        this.publisher = broker.routers().publisher(broker, vhost, firehose.from(), () -> null);
+        this.publisher = broker.routers().publisher(broker, vhost, firehose.from(), expectsConfirm -> null);
         this.pacing = pacing;
         this.isCopy = isCopy;
         this.prepare = prepare;

@@ -108,7 +108,7 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
                         key.getBytes(UTF_8),
                         MessageProperties.ofHeaders(FieldTable.of(headers)),
                         about.payload());
-        Publisher publisher = broker.routers().publisher(broker, vhost, from, () -> null);
+        Publisher publisher = broker.routers().publisher(broker, vhost, from, expectsConfirm -> null);
         Backpressure backpressure = broker.backpressure();
         for (QueuePort queue : publisher.routeOrDrop(exchange, copy)) {
             if (backpressure.alarmFor(queue).isEmpty()

@@ -113,7 +113,7 @@ public final class OperatorChannel {
     }
 
     private Publisher publisher(VirtualHost vhost) {
-        return broker.routers().publisher(broker, vhost, ownerLoop, () -> null);
+        return broker.routers().publisher(broker, vhost, ownerLoop, expectsConfirm -> null);
     }
 
     /**

@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  * consumer gets its next message at once, but the queue deletes the original only when the target queues have confirmed
  * or refused those publishes. A target queue that is deleted or already unreachable counts as refusing. If the link to
  * a target queue's node breaks with a publish in flight, every message whose settlement waits for that publish is
- * requeued. A publish can be such a copy only if the connection has an unsettled delivery from a durable queue, so
- * other publishes are not tracked.
+ * requeued. Without confirms the client does not learn of that loss, so the messages that it still holds are requeued
+ * too when it settles them. A publish can be such a copy only if the connection has an unsettled delivery from a
+ * durable queue, so other publishes are not tracked.
  *
  * <p>During a memory or disk alarm the {@link PublishGate} parks publishes, that is, holds them back. A parked publish
  * defers only the acknowledgements of messages that were delivered before it. Acknowledgements of later deliveries take
@@ -77,6 +78,7 @@ public final class AckBarrier implements Publisher.Watcher {
         private final List<Runnable> followers = new ArrayList<>(0);
         private final long number = ++lastBatchNumber;
         private int inFlight;
+        private boolean hasPublishWithoutConfirm;
 
         /**
          * If one of its publishes was lost, the number of the newest batch at that time; otherwise 0. The lost publish
@@ -89,6 +91,9 @@ public final class AckBarrier implements Publisher.Watcher {
             if (outcome == PublishOutcome.UNKNOWN) {
                 lostThrough = lastBatchNumber;
                 isLostBeforeParked |= !behindParked.isEmpty();
+                if (hasPublishWithoutConfirm) {
+                    deliveries.publishLost();
+                }
             }
             if (--inFlight == 0) {
                 release();
@@ -111,7 +116,7 @@ public final class AckBarrier implements Publisher.Watcher {
         return deliveries;
     }
 
-    /** Records a delivery that the client must settle. The caller later calls {@link #defers} or {@link #forget}. */
+    /** Records a delivery that the client must settle. The caller later calls {@link #settle} or {@link #forget}. */
     public void delivered(QueueRecord queue) {
         held += queue.durable() ? 1 : 0;
     }
@@ -122,12 +127,13 @@ public final class AckBarrier implements Publisher.Watcher {
     }
 
     @Override
-    public Publication.@Nullable Settlement watch() {
+    public Publication.@Nullable Settlement watch(boolean expectsConfirm) {
         if (held == 0 && behindParked.isEmpty()) {
             return null;
         }
         Batch batch = batches.isEmpty() || !batches.getLast().waiting.isEmpty() ? newBatch() : batches.getLast();
         batch.inFlight++;
+        batch.hasPublishWithoutConfirm |= !expectsConfirm;
         return batch;
     }
 
@@ -139,7 +145,7 @@ public final class AckBarrier implements Publisher.Watcher {
 
     /**
      * The number of publishes that alarms have parked so far. A protocol that goes on decoding while publishes are
-     * parked stores this number with each delivery, and later passes it to {@code defers}.
+     * parked stores this number with each delivery, and later passes it to {@link #settle}.
      */
     public long parkedSoFar() {
         return parkedSoFar;
@@ -167,26 +173,42 @@ public final class AckBarrier implements Publisher.Watcher {
     }
 
     /**
-     * Defers a settlement if it must wait for earlier publishes; this class then sends it to the queue later. Returns
-     * false if it need not wait, in which case the caller must send it now.
+     * Settles a delivery for a protocol that stops decoding while a publish is parked. If the settlement must wait for
+     * earlier publishes, this class sends it to the queue later. Otherwise it goes to {@code returns} now.
      */
-    public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery) {
-        return defers(record, queue, how, delivery, parkedSoFar);
+    public void settle(
+            QueueRecord record,
+            QueuePort queue,
+            Settlement how,
+            Delivery delivery,
+            HeldDeliveries.Hold hold,
+            Returns returns) {
+        settle(record, queue, how, delivery, hold, returns, parkedSoFar);
     }
 
     /**
-     * Like the other {@code defers}, but the settlement waits for parked messages only if one was parked after the
+     * Like the other {@code settle}, but the settlement also waits for parked messages if one was parked after the
      * delivery was made.
      *
      * @param parkedBefore the value of {@link #parkedSoFar} at the time of the delivery
      */
-    public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery, long parkedBefore) {
+    public void settle(
+            QueueRecord record,
+            QueuePort queue,
+            Settlement how,
+            Delivery delivery,
+            HeldDeliveries.Hold hold,
+            Returns returns,
+            long parkedBefore) {
         forget(record);
+        boolean removesDurably = record.durable() && how.isFinal();
+        Settlement effective = removesDurably && hold.mayHaveLostCopy() ? Settlement.RELEASE : how;
         boolean mayHaveParkedCopy = hasParked && parkedSoFar > parkedBefore;
-        if ((batches.isEmpty() && !mayHaveParkedCopy) || !record.durable() || !how.isFinal()) {
-            return false;
+        if (!removesDurably || (batches.isEmpty() && !mayHaveParkedCopy)) {
+            returns.settle(loop, queue, effective, delivery);
+            return;
         }
-        Waiting settlement = new Waiting(queue, how, delivery);
+        Waiting settlement = new Waiting(queue, effective, delivery);
         if (mayHaveParkedCopy) {
             behindParked.add(settlement);
         } else {
@@ -196,7 +218,6 @@ public final class AckBarrier implements Publisher.Watcher {
         if (++deferred <= MAX_DEFERRED || mayHaveParkedCopy) {
             queue.settle(loop, Settlement.DEFER, delivery);
         }
-        return true;
     }
 
     /** Runs an action once the settlements that are now deferred for this queue have been sent to the queue. */

@@ -89,8 +89,8 @@ public abstract class Admitted implements Stage {
         Broker broker = context().broker();
         return broker.routers().publisher(broker, vhost(), context().loop(), new Publisher.Watcher() {
             @Override
-            public Publication.@Nullable Settlement watch() {
-                return watchPublish();
+            public Publication.@Nullable Settlement watch(boolean expectsConfirm) {
+                return watchPublish(expectsConfirm);
             }
 
             @Override
@@ -106,8 +106,8 @@ public abstract class Admitted implements Stage {
      * this node cannot reach a node that other nodes can. A publish that does not reach its queue then closes the
      * connection, so that the client reconnects to another node.
      */
-    private Publication.@Nullable Settlement watchPublish() {
-        Publication.Settlement barrier = ackBarrier.watch();
+    private Publication.@Nullable Settlement watchPublish(boolean expectsConfirm) {
+        Publication.Settlement barrier = ackBarrier.watch(expectsConfirm);
         if (context().broker().queues().placement().cutLink().isEmpty()) {
             return barrier;
         }

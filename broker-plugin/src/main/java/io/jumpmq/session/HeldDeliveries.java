@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks a connection's unsettled deliveries, on all its channels and links, to exempt republished messages from
  * deduplication. If the connection publishes a message with the id of one of these deliveries, that is a deliberate
- * copy, such as a retry, which must not be dropped. Belongs to the connection's loop.
+ * copy, such as a retry, which must not be dropped. The {@link AckBarrier} also notes here which deliveries may have
+ * lost their copy. Belongs to the connection's loop.
  *
  * <p>The deliveries are kept in a linked list. Their message ids are computed only once the connection publishes to a
  * queue that deduplicates.
@@ -35,9 +36,15 @@ public final class HeldDeliveries {
         private final MessageHeader header;
         private @Nullable Hold older;
         private @Nullable Hold newer;
+        private boolean mayHaveLostCopy;
 
         private Hold(MessageHeader header) {
             this.header = header;
+        }
+
+        /** Whether a publish without confirms was lost while this delivery was unsettled. */
+        boolean mayHaveLostCopy() {
+            return mayHaveLostCopy;
         }
 
         /** Removes the delivery, which was settled or has returned to its queue. Further calls have no effect. */
@@ -81,6 +88,14 @@ public final class HeldDeliveries {
         newest = hold;
         hold.count(1);
         return hold;
+    }
+
+    /** Marks all unsettled deliveries, because the lost publish may have been a copy of any of them. */
+    void publishLost() {
+        // The deliveries before a marked one are marked already.
+        for (Hold hold = newest; hold != null && !hold.mayHaveLostCopy; hold = hold.older) {
+            hold.mayHaveLostCopy = true;
+        }
     }
 
     /**

@@ -160,7 +160,7 @@ final class OrphanedPublishes implements Publisher.Watcher {
     }
 
     @Override
-    public Publication.@Nullable Settlement watch() {
+    public Publication.@Nullable Settlement watch(boolean expectsConfirm) {
         return null;
     }
 

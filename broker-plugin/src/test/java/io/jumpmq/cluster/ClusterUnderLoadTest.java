@@ -247,7 +247,7 @@ class ClusterUnderLoadTest {
     private static String queueOf(String key, ClusteredNode node) {
         VirtualHost vhost = node.broker().vhost();
         Publisher publisher = Routers.NONE.publisher(
-                node.broker().broker(), vhost, node.broker().loops().get(0), () -> null);
+                node.broker().broker(), vhost, node.broker().loops().get(0), expectsConfirm -> null);
         Message message = new Message(
                 "ring", key.getBytes(UTF_8), BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
         return Publisher.names(publisher.route(vhost.requireExchange("ring"), message))

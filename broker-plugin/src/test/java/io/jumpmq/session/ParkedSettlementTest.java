@@ -57,10 +57,10 @@ class ParkedSettlementTest {
         AckBarrier barrier = new AckBarrier(loop, new LongAdder());
         loop.run(() -> {
             barrier.delivered(queue);
-            Publication copy = new Publication(message, 0, 1, loop, barrier.watch());
+            HeldDeliveries.Hold hold = barrier.deliveries().add(message);
+            Publication copy = new Publication(message, 0, 1, loop, barrier.watch(true));
             barrier.parked();
-            assertThat(barrier.defers(queue, queue.port(), Settlement.ACK, held.get(0), 0))
-                    .isTrue();
+            barrier.settle(queue, queue.port(), Settlement.ACK, held.get(0), hold, new Returns(), 0);
             copy.settle(outcome, false);
             barrier.unparked(true);
         });

@@ -85,7 +85,8 @@ public final class PingProtocol implements Protocol {
                     queue.getBytes(US_ASCII),
                     PingFormat.ofClients(context.name()),
                     PingFormat.body(text.getBytes(US_ASCII)));
-            Publisher publisher = Routers.NONE.publisher(context.broker(), vhost, context.loop(), () -> null);
+            Publisher publisher =
+                    Routers.NONE.publisher(context.broker(), vhost, context.loop(), expectsConfirm -> null);
             QueuePort[] queues = publisher.route(vhost.requireExchange(VirtualHost.DEFAULT_EXCHANGE), message);
             publisher.send(message, queues);
             return queues.length;

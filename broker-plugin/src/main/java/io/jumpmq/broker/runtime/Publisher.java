@@ -39,8 +39,10 @@ public final class Publisher {
         /**
          * Called for each message. Returns the receiver of the message's outcome, or null if the watcher does not need
          * it.
+         *
+         * @param expectsConfirm whether the client is known to get a confirm or a nack for the message
          */
-        Publication.@Nullable Settlement watch();
+        Publication.@Nullable Settlement watch(boolean expectsConfirm);
 
         /** Reports a change in the memory taken by messages that a fence holds back until their route is known. */
         default void held(long bytes) {}
@@ -211,7 +213,7 @@ public final class Publisher {
 
     /** Sends a message without asking for an answer. */
     public void send(Message message, QueuePort[] queues) {
-        Publication.Settlement watched = watcher.watch();
+        Publication.Settlement watched = watcher.watch(false);
         if (watched == null) {
             handOver(message, queues);
         } else {
@@ -263,7 +265,7 @@ public final class Publisher {
             long sequenceNumber,
             int unconfirmed,
             Publication.Settlement settlement) {
-        Publication.Settlement watched = watcher.watch();
+        Publication.Settlement watched = watcher.watch(unconfirmed > 0);
         // Disable write-behind if the Watcher waits for this message's outcome. Write-behind waits for a consumer's
         // acknowledgement, and that acknowledgement may itself be held back until this message is confirmed.
         send(message, sequenceNumber, watched == null ? unconfirmed : 0, new InFlight(queues, settlement, watched));

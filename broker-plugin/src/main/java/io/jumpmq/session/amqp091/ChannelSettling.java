@@ -6,7 +6,6 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Fetched;
-import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
@@ -216,13 +215,10 @@ final class ChannelSettling {
             connection.ackBarrier().forget(held.queue());
             return;
         }
-        QueuePort queue = held.port();
         if (how == Settlement.ACK) {
             counters.acknowledged(held.queue().settings().quorum());
         }
-        if (!connection.ackBarrier().defers(held.queue(), queue, how, held.delivery())) {
-            returns.settle(loop, queue, how, held.delivery());
-        }
+        connection.ackBarrier().settle(held.queue(), held.port(), how, held.delivery(), held.hold(), returns);
         if (held.consumer() != null) {
             prefetch.settledDelivery();
         } else {

@@ -260,7 +260,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
     private void settle(Unsettled unsettled, Settlement how) {
         unsettled.hold.release();
-        session.settle(record, queue, unsettled.delivery, how, unsettled.parkedBefore);
+        session.settle(record, queue, unsettled.delivery, how, unsettled.hold, unsettled.parkedBefore);
     }
 
     /**

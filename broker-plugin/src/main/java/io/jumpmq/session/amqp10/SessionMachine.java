@@ -10,6 +10,7 @@ import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.Countdown;
 import io.jumpmq.session.Departure;
+import io.jumpmq.session.HeldDeliveries;
 import io.jumpmq.session.LinkInfo;
 import io.jumpmq.session.Returns;
 import io.jumpmq.value.AmqpException;
@@ -381,13 +382,12 @@ final class SessionMachine {
             QueuePort queue,
             io.jumpmq.broker.queue.port.Delivery delivery,
             Settlement how,
+            HeldDeliveries.Hold hold,
             long parkedBefore) {
         if (how == Settlement.ACK) {
             counters.acknowledged(record.settings().quorum());
         }
-        if (!connection.ackBarrier().defers(record, queue, how, delivery, parkedBefore)) {
-            returns.settle(loop(), queue, how, delivery);
-        }
+        connection.ackBarrier().settle(record, queue, how, delivery, hold, returns, parkedBefore);
     }
 
     /** Handles a disposition that bypassed Proton; see {@link SentDeliveries}. */

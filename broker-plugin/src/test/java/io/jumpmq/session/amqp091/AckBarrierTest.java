@@ -119,6 +119,40 @@ class AckBarrierTest {
         assertThat(figures(nodes.near, "in").ready()).isEqualTo(1);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"basic.ack", "basic.reject"})
+    void aMessageThatIsSettledAfterABrokenLinkHasLostItsCopyIsRequeuedOnce(String settlement) {
+        ScriptedClient relay = loseCopyOfHeldMessage(new ScriptedClient(nodes.near));
+
+        relay.play("> 1 " + settlement + " delivery-tag=1");
+        assertThat(figures(nodes.near, "in").ready()).isEqualTo(1);
+
+        relay.play("> 1 basic.get queue=in\n" + content("basic.get-ok redelivered=true") + "> 1 " + settlement
+                + " delivery-tag=2");
+        assertThat(figures(nodes.near, "in").ready()).isZero();
+        assertThat(figures(nodes.near, "in").unacknowledged()).isZero();
+    }
+
+    @Test
+    void aConsumerThatHasReceivedANackForItsLostCopyMayStillAcknowledgeTheMessage() {
+        ScriptedClient relay = loseCopyOfHeldMessage(new ScriptedClient(nodes.near).confirming());
+
+        relay.play("< 1 basic.nack delivery-tag=1\n> 1 basic.ack delivery-tag=1");
+        assertThat(figures(nodes.near, "in").ready()).isZero();
+        assertThat(figures(nodes.near, "in").counters().acknowledged()).isEqualTo(1);
+    }
+
+    private ScriptedClient loseCopyOfHeldMessage(ScriptedClient relay) {
+        new ScriptedClient(nodes.near)
+                .play("> 1 queue.declare queue=in durable=true\n< 1 queue.declare-ok\n" + publish("routing-key=in"));
+        relay.play("> 1 basic.get queue=in\n" + content("basic.get-ok"));
+        nodes.stall();
+        relay.play(publish("routing-key=far"));
+        nodes.cut();
+        assertThat(figures(nodes.far, "far").ready()).isZero();
+        return relay;
+    }
+
     @Test
     void aRemoteQueueEventuallyAppliesADeferredAcknowledgement() {
         new ScriptedClient(nodes.far)

@@ -96,7 +96,7 @@ class CreditTest {
             }
             node.settle();
             hear();
-            publisher = Routers.NONE.publisher(node.broker(), node.vhost(), loop(), () -> null);
+            publisher = Routers.NONE.publisher(node.broker(), node.vhost(), loop(), expectsConfirm -> null);
         }
 
         Loop loop() {
