@@ -113,7 +113,7 @@ public final class CatalogActor implements CatalogLog.Machine {
      */
     public void requireNotCutOff() {
         if (isCutOff()) {
-            throw new NoQuorumException("this node is cut off from the cluster, whose catalog may have changed");
+            throw new NoQuorumException("this node cannot reach a majority or its leader");
         }
     }
 
