@@ -250,7 +250,30 @@ class RetirementIT {
     private void awaitReceived(int count) {
         while (firstMissing() < count) {
             int missing = firstMissing();
-            NodeProcess.await("message " + missing + " has arrived", () -> firstMissing() > missing);
+            try {
+                NodeProcess.await("message " + missing + " has arrived", () -> firstMissing() > missing);
+            } catch (AssertionError timeout) {
+                throw new AssertionError(describeProgress(), timeout);
+            }
         }
+    }
+
+    /** Shows whether a missing message is lost, waits in a queue, or has reached a consumer that has stopped. */
+    private String describeProgress() {
+        List<String> lines = new ArrayList<>();
+        synchronized (this) {
+            lines.add("%d confirmed, %d received, %d duplicates; the first missing is %d, and the last received %d"
+                    .formatted(
+                            confirmed.get(),
+                            received.cardinality(),
+                            duplicates,
+                            firstMissing(),
+                            received.length() - 1));
+        }
+        for (String path : List.of("queues/%2F/a", "queues/%2F/b", "queues/%2F/c", "consumers")) {
+            lines.add(path + ": " + nodes.get(0).get(path));
+        }
+        lines.add("dropped: " + nodes.get(0).get("overview").path("message_drops"));
+        return String.join("\n", lines);
     }
 }
