@@ -173,24 +173,12 @@ public final class AckBarrier implements Publisher.Watcher {
     }
 
     /**
-     * Settles a delivery for a protocol that stops decoding while a publish is parked. If the settlement must wait for
-     * earlier publishes, this class sends it to the queue later. Otherwise it goes to {@code returns} now.
-     */
-    public void settle(
-            QueueRecord record,
-            QueuePort queue,
-            Settlement how,
-            Delivery delivery,
-            HeldDeliveries.Hold hold,
-            Returns returns) {
-        settle(record, queue, how, delivery, hold, returns, parkedSoFar);
-    }
-
-    /**
-     * Like the other {@code settle}, but the settlement also waits for parked messages if one was parked after the
-     * delivery was made.
+     * Settles a delivery. If the settlement must wait for earlier publishes, this class sends it to the queue later.
+     * Otherwise it goes to {@code returns} now. It waits for parked messages only if one was parked after the delivery
+     * was made.
      *
-     * @param parkedBefore the value of {@link #parkedSoFar} at the time of the delivery
+     * @param parkedBefore the value of {@link #parkedSoFar} at the time of the delivery, or its present value for a
+     *     protocol that stops decoding while a publish is parked
      */
     public void settle(
             QueueRecord record,

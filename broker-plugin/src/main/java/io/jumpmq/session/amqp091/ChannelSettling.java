@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
+import io.jumpmq.session.AckBarrier;
 import io.jumpmq.session.Returns;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -218,7 +219,8 @@ final class ChannelSettling {
         if (how == Settlement.ACK) {
             counters.acknowledged(held.queue().settings().quorum());
         }
-        connection.ackBarrier().settle(held.queue(), held.port(), how, held.delivery(), held.hold(), returns);
+        AckBarrier barrier = connection.ackBarrier();
+        barrier.settle(held.queue(), held.port(), how, held.delivery(), held.hold(), returns, barrier.parkedSoFar());
         if (held.consumer() != null) {
             prefetch.settledDelivery();
         } else {
