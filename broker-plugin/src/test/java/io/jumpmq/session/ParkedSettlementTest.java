@@ -54,6 +54,7 @@ class ParkedSettlementTest {
         });
         node.settle();
 
+        List<Publication> copies = new ArrayList<>();
         AckBarrier barrier = new AckBarrier(loop, new LongAdder());
         loop.run(() -> {
             barrier.delivered(queue);
@@ -61,7 +62,15 @@ class ParkedSettlementTest {
             Publication copy = new Publication(message, 0, 1, loop, barrier.watch(true));
             barrier.parked();
             barrier.settle(queue, queue.port(), Settlement.ACK, held.get(0), hold, new Returns(), 0);
-            copy.settle(outcome, false);
+            copies.add(copy);
+        });
+        node.settle();
+        assertThat(queue.port().figures().unacknowledged())
+                .as("the acknowledgement waits")
+                .isEqualTo(1);
+
+        loop.run(() -> {
+            copies.get(0).settle(outcome, false);
             barrier.unparked(true);
         });
         node.settle();
