@@ -135,10 +135,17 @@ class DiskStoreTest {
             loop.submit((Consumer<@Nullable MessageQueue> run) -> run.accept(queue.getNow(null)), action);
         }
 
+        /**
+         * Answers at the end of the loop's turn, because only then does the store receive what the queue has logged.
+         * The test may therefore close the store as soon as it has the answer.
+         */
         <R> R ask(Function<MessageQueue, R> question) {
             CompletableFuture<R> answer = new CompletableFuture<>();
-            tell(asked -> answer.complete(question.apply(queue.join())));
-            return answer.join();
+            tell(asked -> {
+                R result = question.apply(queue.join());
+                loop.atTurnEnd(() -> answer.complete(result));
+            });
+            return answer.orTimeout(Timeouts.SECONDS, TimeUnit.SECONDS).join();
         }
 
         void publish(int from, int count, int size) {
