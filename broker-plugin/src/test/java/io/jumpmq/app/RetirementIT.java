@@ -248,8 +248,8 @@ class RetirementIT {
 
     /** Waits until this many messages have arrived. It fails only if there is no progress for a long time. */
     private void awaitReceived(int count) {
-        while (firstMissing() < count) {
-            int missing = firstMissing();
+        for (int next = firstMissing(); next < count; next = firstMissing()) {
+            int missing = next;
             try {
                 NodeProcess.await("message " + missing + " has arrived", () -> firstMissing() > missing);
             } catch (AssertionError timeout) {
