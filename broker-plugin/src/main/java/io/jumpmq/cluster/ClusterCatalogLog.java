@@ -312,13 +312,14 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
      * be out of date, and lack an object that other nodes have added.
      *
      * <p>Other removals need no entry here. The catalog refuses some if their object is missing, such as {@code
-     * DeleteShovel}. Others name their object by its id, such as {@code DeleteQueue}, so a missing one is really gone.
+     * DeleteShovel}. Others name their object by an id that this node has seen, so a missing one is really gone.
      */
     private static boolean mayRemove(Command command) {
         return command instanceof Command.Unbind
                 || command instanceof Command.OfReplicas
                 || command instanceof Command.SetWeights
                 || command instanceof Command.ReleaseRing
+                || (command instanceof Command.DeleteQueue delete && delete.namesUnknownQueue())
                 || command instanceof Command.DeleteExchange
                 || command instanceof Command.DeleteVhost
                 || command instanceof Command.DeleteUser

@@ -134,6 +134,23 @@ public sealed interface Command {
      * @param id the queue's id, so that a late command does not delete a newer queue of the same name
      */
     record DeleteQueue(String vhost, String name, long id) implements InVirtualHost {
+        /** No queue has this id. */
+        private static final long NO_ID = 0;
+
+        /**
+         * Returns the command for a queue that this node's catalog lacks, perhaps only because the catalog lags behind
+         * the cluster's. The command deletes nothing, but needs a quorum. Once it is answered, this node knows every
+         * queue that was declared before it, and the caller can look up the name again.
+         */
+        public static DeleteQueue ofUnknown(String vhost, String name) {
+            return new DeleteQueue(vhost, name, NO_ID);
+        }
+
+        /** Whether {@link #ofUnknown} has created this command. */
+        public boolean namesUnknownQueue() {
+            return id == NO_ID;
+        }
+
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.deleteQueue(this);

@@ -260,8 +260,29 @@ final class ChannelTopology {
         String name = queueName(delete.queue());
         connection.authorization().requireQueue(Operation.CONFIGURE, name);
         QueueRecord queue = connection.vhost().queue(name);
+        if (queue != null) {
+            deleteIfFound(queue, delete);
+            return;
+        }
+        // Unlike other catalog changes, this one is not pipelined: the client's next request must follow the deletion.
+        Receiver<Outcome> lookUpAgain = connection.awaiting(channel.number(), outcome -> {
+            connection.during(Method.QueueDelete.ID);
+            AmqpException failure = outcome.failure();
+            if (failure != null) {
+                throw failure;
+            }
+            deleteIfFound(connection.vhost().queue(name), delete);
+        });
+        Command command = Command.DeleteQueue.ofUnknown(connection.vhost().name(), name);
+        connection
+                .context()
+                .broker()
+                .commands()
+                .submit(channel.loop(), command, connection.user().name(), true, lookUpAgain);
+    }
+
+    private void deleteIfFound(@Nullable QueueRecord queue, Method.QueueDelete delete) {
         if (queue == null) {
-            connection.context().broker().commands().requireNotCutOff();
             channel.answer(delete.nowait() ? null : new Method.QueueDeleteOk(0));
             return;
         }

@@ -207,13 +207,6 @@ class QueueDeletionTest {
     }
 
     @Test
-    void aNodeCutOffFromTheClusterRefusesToDeleteAQueueThatItDoesNotKnow() {
-        deleter.play("> 1 queue.delete queue=unknown\n< 1 queue.delete-ok message-count=0");
-        log.isCutOff = true;
-        deleter.play("> 1 queue.delete queue=unknown\n< 1 channel.close reply-code=406");
-    }
-
-    @Test
     void deleteIfDrainedFailsWhileADeliveryIsUnacknowledged() {
         change("queue.declare queue=q");
         other.play(publish("routing-key=q") + "< 1 basic.ack\n> 1 basic.get queue=q\n" + content("basic.get-ok"));

@@ -106,17 +106,6 @@ public final class CatalogActor implements CatalogLog.Machine {
         return log.isCutOff();
     }
 
-    /**
-     * Called before reporting success for the deletion of an object that this node's catalog lacks. Any thread.
-     *
-     * @throws NoQuorumException if this node is cut off, so that the other nodes may have the object
-     */
-    public void requireNotCutOff() {
-        if (isCutOff()) {
-            throw new NoQuorumException("this node cannot reach a majority or its leader");
-        }
-    }
-
     /** The loop that changes the catalog, and does nothing else. */
     public Loop loop() {
         return loop;

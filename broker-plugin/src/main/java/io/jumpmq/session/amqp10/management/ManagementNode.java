@@ -30,6 +30,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code /management} node of one connection. It handles the requests of RabbitMQ 4's clients, each an HTTP method
@@ -219,8 +220,19 @@ public final class ManagementNode {
     private void deleteQueue(String name, ManagementAnswer answer) {
         authorization().requireQueue(Operation.CONFIGURE, requireName(name));
         QueueRecord queue = vhost.queue(name);
+        if (queue != null) {
+            deleteIfFound(queue, answer);
+            return;
+        }
+        change(
+                Command.DeleteQueue.ofUnknown(vhost.name(), name),
+                ManagementAnswer.BAD_REQUEST,
+                answer,
+                outcome -> deleteIfFound(vhost.queue(name), answer));
+    }
+
+    private void deleteIfFound(@Nullable QueueRecord queue, ManagementAnswer answer) {
         if (queue == null) {
-            context.broker().commands().requireNotCutOff();
             count(0, answer);
             return;
         }

@@ -61,6 +61,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Sends management requests as messages to a management node on a whole broker. */
 class ManagementNodeTest {
     private final List<String> log = new ArrayList<>();
+    private final List<Command> missed = new ArrayList<>();
     private boolean isCutOff;
     private SimulatedNode node;
     private ManagementNode management;
@@ -69,19 +70,14 @@ class ManagementNodeTest {
     void start() throws IOException {
         node = new SimulatedNode(
                 Simulation.inOrder(0),
-                new NodeStorage.Volatile(TestIds.NODE, new CutOffLog()),
+                new NodeStorage.Volatile(TestIds.NODE, new LaggingLog()),
                 new SimulatedNode.Shape(2, Long.MAX_VALUE, Long.MAX_VALUE));
         management = connect(1);
     }
 
-    /** A catalog log whose node a test can cut off from its cluster. */
-    private final class CutOffLog implements CatalogLog {
+    /** A catalog log that applies the {@link #missed} commands before the next proposal, unless it is cut off. */
+    private final class LaggingLog implements CatalogLog {
         private final CatalogLog commits = new VolatileCatalogLog();
-
-        @Override
-        public boolean isCutOff() {
-            return isCutOff;
-        }
 
         @Override
         public void attach(Machine machine) {
@@ -90,6 +86,12 @@ class ManagementNodeTest {
 
         @Override
         public void propose(Batch batch, Consumer<Outcome> answer) {
+            if (isCutOff) {
+                answer.accept(new Outcome.NoQuorum("no leader"));
+                return;
+            }
+            missed.forEach(command -> commits.propose(new Batch(List.of(command), "", false, 0), outcome -> {}));
+            missed.clear();
             commits.propose(batch, answer);
         }
     }
@@ -200,6 +202,21 @@ class ManagementNodeTest {
         assertThat(ask("DELETE", "/queues/unknown", null).status()).isEqualTo(200);
         isCutOff = true;
         assertThat(ask("DELETE", "/queues/unknown", null).status()).isEqualTo(503);
+    }
+
+    @Test
+    void aQueueIsDeletedAlthoughTheNodeHasNotHeardOfItYet() {
+        missed.add(new Command.DeclareQueue(
+                SimulatedNode.VHOST,
+                "q",
+                true,
+                false,
+                false,
+                FieldTable.EMPTY,
+                node.broker().operator()));
+        assertThat(ask("DELETE", "/queues/q", null).status()).isEqualTo(200);
+        assertThat(missed).isEmpty();
+        assertThat(node.vhost().queue("q")).isNull();
     }
 
     @Test
