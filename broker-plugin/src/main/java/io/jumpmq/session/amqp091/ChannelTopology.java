@@ -220,16 +220,8 @@ final class ChannelTopology {
             reply.accept(() -> answerDeclared(nowait, name, NEW));
             return;
         }
-        Runnable again = () -> connection
-                .context()
-                .broker()
-                .commands()
-                .submit(
-                        channel.loop(),
-                        command,
-                        connection.user().name(),
-                        !nowait,
-                        second -> onDeclared(command, nowait, second, false, reply));
+        Runnable again =
+                () -> submitAlone(command, !nowait, second -> onDeclared(command, nowait, second, false, reply));
         if (queue == null) {
             again.run();
             return;
@@ -273,12 +265,7 @@ final class ChannelTopology {
             }
             deleteIfFound(connection.vhost().queue(name), delete);
         });
-        Command command = Command.DeleteQueue.ofUnknown(connection.vhost().name(), name);
-        connection
-                .context()
-                .broker()
-                .commands()
-                .submit(channel.loop(), command, connection.user().name(), true, lookUpAgain);
+        submitAlone(Command.DeleteQueue.ofUnknown(connection.vhost().name(), name), true, lookUpAgain);
     }
 
     private void deleteIfFound(@Nullable QueueRecord queue, Method.QueueDelete delete) {
@@ -439,6 +426,15 @@ final class ChannelTopology {
         if (exchange.isEmpty()) {
             throw new AmqpException(ReplyCode.ACCESS_REFUSED, "operation not permitted on the default exchange");
         }
+    }
+
+    /** Submits a command directly to the catalog, outside the connection's pipeline of changes. */
+    private void submitAlone(Command command, boolean awaited, Receiver<Outcome> answer) {
+        connection
+                .context()
+                .broker()
+                .commands()
+                .submit(channel.loop(), command, connection.user().name(), awaited, answer);
     }
 
     /** Submits a catalog change. If the client expects a reply, the change is made durable first. */
