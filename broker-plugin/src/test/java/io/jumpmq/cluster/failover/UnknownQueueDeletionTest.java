@@ -60,9 +60,20 @@ class UnknownQueueDeletionTest extends FailoverScenario {
     }
 
     @Test
+    void deletingAQueueThatNeverExistedSucceedsWhileOneNodeIsDead() {
+        reconnectTheNode();
+        cluster.crash(LEADER);
+        Method delete = new Method.QueueDelete("missing", false, false, false);
+        assertThat(client.call(delete, Method.QueueDeleteOk.class).messageCount())
+                .isZero();
+    }
+
+    @Test
     void aNodeWithoutAQuorumRefusesTheDeletion() {
         cluster.run(20_000);
-        assertThat(client.call(DELETE, Method.ChannelClose.class).replyText()).contains("cannot reach a majority");
+        Method.ChannelClose refusal = client.call(DELETE, Method.ChannelClose.class);
+        assertThat(refusal.replyCode()).isEqualTo(406);
+        assertThat(refusal.replyText()).contains("cannot reach a majority");
         assertThat(cluster.queue(STABLE, Q)).isNotNull();
     }
 }
