@@ -557,7 +557,8 @@ public final class LocalQueue implements RunningQueue {
 
     @Override
     public void settingsChanged(Loop from) {
-        mailbox.send(from, () -> core.update(queue.settings(), loop.nowMillis()));
+        // Once the change is answered, a client's next request must find the new settings, also on this queue's loop.
+        from.sendUrgent(loop, mailbox::run, (Runnable) () -> core.update(queue.settings(), loop.nowMillis()));
     }
 
     @Override

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,10 @@ public final class Loop {
 
     private final AtomicBoolean awake = new AtomicBoolean();
     private final AtomicLong backlog = new AtomicLong();
+
+    /** The number of batches in the mailbox that hold a message of {@link #sendUrgent}. */
+    private final AtomicInteger urgentBatches = new AtomicInteger();
+
     private final Runnable turn = this::takeTurn;
     private final Runnable roundEnd = this::endRound;
 
@@ -127,6 +132,21 @@ public final class Loop {
 
     /** Sends a message, to be received on the target's thread after the current call. */
     public <M> void send(Loop target, Receiver<M> receiver, M message) {
+        batchFor(target).add(receiver, message);
+    }
+
+    /**
+     * As {@link #send}, for a rare message that the target must receive before anything that it sends to itself later.
+     * A loop's messages to itself, such as a publish to a queue on the connection's loop, otherwise overtake the
+     * messages that wait in its mailbox.
+     */
+    public <M> void sendUrgent(Loop target, Receiver<M> receiver, M message) {
+        Batch batch = batchFor(target);
+        batch.add(receiver, message);
+        batch.isUrgent = true;
+    }
+
+    private Batch batchFor(Loop target) {
         if (target.index >= outbox.length) {
             outbox = Arrays.copyOf(outbox, target.index + 1);
         }
@@ -135,7 +155,7 @@ public final class Loop {
             batch = new Batch(target);
             outbox[target.index] = batch;
         }
-        batch.add(receiver, message);
+        return batch;
     }
 
     /** Sends a message to this loop from any thread. */
@@ -261,6 +281,9 @@ public final class Loop {
                 return;
             }
             outbox[index] = null;
+            for (boolean hasMore = true; hasMore && urgentBatches.get() > 0; ) {
+                hasMore = receiveFromMailbox();
+            }
             receive(own);
         }
     }
@@ -307,6 +330,9 @@ public final class Loop {
 
     private void deliver(Batch batch) {
         backlog.addAndGet(batch.size);
+        if (batch.isUrgent) {
+            urgentBatches.incrementAndGet();
+        }
         mailbox.offer(batch);
         wake();
     }
@@ -322,17 +348,28 @@ public final class Loop {
         awake.set(false); // From here on, a new batch wakes the loop again.
         long enough = received + MESSAGES_PER_TURN;
         for (int i = 0; i < BATCHES_PER_TURN && received < enough; i++) {
-            Batch batch = mailbox.poll();
-            if (batch == null) {
+            if (!receiveFromMailbox()) {
                 break;
             }
-            receive(batch);
-            backlog.addAndGet(-batch.size);
         }
         endTurn();
         if (!mailbox.isEmpty()) {
             wake();
         }
+    }
+
+    /** Receives the oldest waiting batch, and returns false if there is none. */
+    private boolean receiveFromMailbox() {
+        Batch batch = mailbox.poll();
+        if (batch == null) {
+            return false;
+        }
+        if (batch.isUrgent) {
+            urgentBatches.decrementAndGet();
+        }
+        receive(batch);
+        backlog.addAndGet(-batch.size);
+        return true;
     }
 
     @SuppressWarnings("unchecked") // Batch.add is only called with a receiver of the message's type.
@@ -387,6 +424,7 @@ public final class Loop {
         private final Loop target;
         private Object[] pairs = new Object[16];
         private int size;
+        private boolean isUrgent;
 
         Batch(Loop target) {
             this.target = target;

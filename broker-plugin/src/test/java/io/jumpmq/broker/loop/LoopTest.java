@@ -91,6 +91,17 @@ class LoopTest {
     }
 
     @Test
+    void aMessageToTheSameLoopOvertakesOnlyWhatWaitsBehindTheLastUrgentMessage() {
+        second.run(() -> second.send(first, note, "before"));
+        second.run(() -> second.sendUrgent(first, note, "urgent"));
+        second.run(() -> second.send(first, note, "behind"));
+        first.run(() -> first.send(first, note, "own"));
+        firstThread.runTasks();
+        assertThat(events).containsExactly("before", "urgent", "own", "behind");
+        assertThat(first.backlog()).isZero();
+    }
+
+    @Test
     void messagesForOtherLoopsAreSentBeforeTheEndOfTurnActionsRun() {
         first.run(() -> {
             first.atTurnEnd(() -> events.add("flush, " + secondThread.tasks.size() + " handed over"));
