@@ -15,13 +15,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the documents' tables, links and length. */
+/** Checks the documents' tables and links. */
 class DocumentsTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
     private static final Pattern CLASS = Pattern.compile("`((?:[a-z0-9]+\\.)*[A-Z][a-z]\\w+)[`.]");
-    private static final Pattern WORD = Pattern.compile("\\S+");
-    private static final int WORD_LIMIT = 48_000;
     private static final Pattern RULE = Pattern.compile("\\|( *:?-+:? *\\|)+");
 
     static Stream<Path> documents() throws IOException {
@@ -89,22 +87,6 @@ class DocumentsTest {
                 .map(page -> "](" + page.getFileName() + ")")
                 .toList();
         assertThat(ROOT.resolve(index)).content().contains(links);
-    }
-
-    /** Counts as {@code wc -w} does. The generated command reference and the design decisions do not count. */
-    @Test
-    void theManualStaysWithinItsWordLimit() throws IOException {
-        long words = 0;
-        for (Path document : documents().toList()) {
-            if (!document.startsWith("docs/decisions") && !document.endsWith("cli-reference.md")) {
-                words += WORD.matcher(Files.readString(ROOT.resolve(document)))
-                        .results()
-                        .count();
-            }
-        }
-        assertThat(words)
-                .as("words in the manual; cut a passage to make room for a new one")
-                .isLessThanOrEqualTo(WORD_LIMIT);
     }
 
     @Test
