@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A consumer's own timeout for acknowledgements, which overrides that of its queue. */
+/** A consumer's own timeout for acknowledgements, which overrides that of its queue, but not an operator policy. */
 public final class ConsumerTimeout {
     /** The argument of {@code basic.consume}. */
     public static final String ARGUMENT = "x-consumer-timeout";
@@ -32,5 +32,14 @@ public final class ConsumerTimeout {
                             + ArgumentReader.MAX_MILLIS);
         }
         return OptionalLong.of(Long.parseLong(text));
+    }
+
+    /** The stricter of a consumer's own timeout and that of its queue's operator policy; 0 means no limit. */
+    public static long bounded(long ownMillis, QueueRecord queue) {
+        Policy operator = queue.policy().operatorPolicy();
+        return operator != null && operator.definition().get(Policy.CONSUMER_TIMEOUT) instanceof Long limit
+                ? EffectivePolicy.tighter(
+                        Policy.CONSUMER_TIMEOUT, ownMillis, Math.min(limit, ArgumentReader.MAX_MILLIS))
+                : ownMillis;
     }
 }

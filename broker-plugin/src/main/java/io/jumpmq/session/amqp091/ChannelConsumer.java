@@ -121,7 +121,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     @Override
     public long timeoutMillis(ConnectionContext context) {
-        return ownTimeoutMillis.orElse(context.consumerTimeoutMillis(queueRecord));
+        return context.consumerTimeoutMillis(queueRecord, ownTimeoutMillis);
     }
 
     long number() {

@@ -452,7 +452,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     private long timeoutMillis() {
-        return ownTimeoutMillis.orElse(session.connection().context().consumerTimeoutMillis(record));
+        return session.connection().context().consumerTimeoutMillis(record, ownTimeoutMillis);
     }
 
     // Closing.

@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A consumer that does not acknowledge in time loses its deliveries. */
 class ConsumerTimeoutTest {
@@ -176,6 +178,35 @@ class ConsumerTimeoutTest {
         heard(client, out -> FrameWriter.method(out, 1, new Method.BasicGet("q", false)));
         broker.advance(11_000);
         assertThat(heard(client)).containsExactly(LATE.formatted(10_000));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "consumer, 0, true, 5000",
+        "consumer, 600000, true, 5000",
+        "consumer, 2000, true, 2000",
+        "consumer, 9000, false, 9000",
+        "queue, 0, true, 5000",
+        "queue, 600000, true, 5000",
+        "queue, 2000, true, 2000"
+    })
+    void noArgumentExtendsTheTimeoutOfAnOperatorPolicy(String owner, int asked, boolean operator, int inEffect) {
+        Map<String, Object> arguments = Map.of("x-consumer-timeout", asked);
+        declare(owner.equals("queue") ? arguments : Map.of());
+        Policy policy = Policy.of("p", "", Policy.Target.QUEUES, 0, Map.of("consumer-timeout", 5_000), operator);
+        CompletableFuture<?> set =
+                broker.broker().commands().administer(List.of(new Command.SetPolicy(SteppedBroker.VHOST, policy)));
+        broker.settle();
+        assertThat(set).isCompleted();
+        FieldTable own = owner.equals("consumer") ? FieldTable.of(arguments) : FieldTable.EMPTY;
+        heard(
+                client,
+                out -> FrameWriter.method(out, 1, new Method.BasicConsume("q", "c", false, false, false, false, own)));
+        publish(1);
+
+        broker.advance(inEffect + 1_000);
+
+        assertThat(heard(client)).containsExactly(LATE.formatted(inEffect));
     }
 
     @Test
