@@ -14,6 +14,7 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,13 +80,47 @@ public record Authorization(
         }
     }
 
-    /** Checks that the user may add, remove or see this binding. */
+    /** Checks that the user may add this binding. */
     public void requireBinding(String source, DestinationKind kind, String destination, String key) {
+        requireUnbinding(source, kind, destination, key);
+        requireJoining(source, kind, destination);
+    }
+
+    /** Checks that the user may remove or see this binding. */
+    public void requireUnbinding(String source, DestinationKind kind, String destination, String key) {
         require(Operation.WRITE, kind == DestinationKind.QUEUE ? "queue" : "exchange", destination);
         requireExchange(Operation.READ, source);
         ExchangeRecord exchange = vhost.exchange(source);
         if (exchange != null) {
             requireTopic(exchange, Operation.READ, key);
+        }
+    }
+
+    /**
+     * Checks what a new destination needs in addition to the permissions of a binding: if the source is a ring that
+     * retires queues automatically, the user must be allowed to retire the queue.
+     */
+    public void requireJoining(String source, DestinationKind kind, String destination) {
+        ExchangeRecord exchange = vhost.exchange(source);
+        if (kind == DestinationKind.QUEUE && exchange != null && exchange.retireAfterMillis() > 0) {
+            requireAutomaticRetirement(source, destination);
+        }
+    }
+
+    /** Whether the user may unbind the queue, consume its messages and publish them to the ring. */
+    public boolean mayRetire(String ring, String queue) {
+        return Stream.of(Operation.READ, Operation.WRITE)
+                .allMatch(operation -> allows(operation, ring) && allows(operation, queue));
+    }
+
+    /** Checks that the user may let {@code x-retire-after} apply to this queue. */
+    public void requireAutomaticRetirement(String ring, String queue) {
+        if (!mayRetire(ring, queue)) {
+            throw new AmqpException(
+                    ReplyCode.ACCESS_REFUSED,
+                    "user '" + name + "' needs read and write permission on queue '" + queue + "' and on exchange '"
+                            + ring + "' in vhost '" + vhost.name()
+                            + "', because retire-after moves the queue's messages through that exchange");
         }
     }
 

@@ -53,9 +53,7 @@ public final class ExchangeRecord implements Destination {
     void adopt(EffectivePolicy newPolicy) {
         policy = newPolicy;
         ordering = hasRing() ? RingOrdering.of(declared.arguments(), newPolicy) : null;
-        Object retireAfter =
-                hasRing() ? RingSettings.setting(RingSettings.RETIRE_AFTER, declared.arguments(), newPolicy) : null;
-        retireAfterMillis = retireAfter instanceof Long millis ? millis : 0;
+        retireAfterMillis = retireAfterMillis(newPolicy);
         String argument = declared.arguments().text("alternate-exchange");
         alternate = argument == null ? newPolicy.text("alternate-exchange") : argument;
     }
@@ -165,6 +163,16 @@ public final class ExchangeRecord implements Destination {
      */
     public long retireAfterMillis() {
         return retireAfterMillis;
+    }
+
+    private long retireAfterMillis(EffectivePolicy under) {
+        Object setting = RingSettings.setting(RingSettings.RETIRE_AFTER, declared.arguments(), under);
+        return hasRing() && setting instanceof Long millis ? millis : 0;
+    }
+
+    /** What {@link #retireAfterMillis()} would be if its virtual host had these policies. */
+    long retireAfterMillisUnder(Iterable<Policy> policies) {
+        return hasRing() ? retireAfterMillis(EffectivePolicy.of(policies, declared)) : 0;
     }
 
     public Router router() {

@@ -276,7 +276,8 @@ public final class Rings {
         return RingSnapshot.digest(state, DIGESTED);
     }
 
-    private static void requireEpoch(ExchangeRecord exchange, RingState<RingMember> state, long wanted) {
+    /** Refuses a change that was meant for another epoch of the ring. */
+    public static void requireEpoch(ExchangeRecord exchange, RingState<RingMember> state, long wanted) {
         if (state.epoch() != wanted) {
             throw new StaleEpochException(exchange, wanted, state.epoch());
         }

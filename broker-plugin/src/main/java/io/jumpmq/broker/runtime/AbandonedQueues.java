@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RetirementPermissions;
 import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogLog;
@@ -16,6 +17,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -143,6 +146,7 @@ public final class AbandonedQueues {
             absences = isServed && !context.commands().isCutOff() ? found : Map.of();
             List<QueueRecord> due = members.stream()
                     .filter(this::isDue)
+                    .filter(this::isPermitted)
                     .limit(RetirementRules.MAX_PER_RING)
                     .toList();
             if (!due.isEmpty()) {
@@ -184,6 +188,17 @@ public final class AbandonedQueues {
         private boolean isDue(QueueRecord queue) {
             Absence absence = absences.get(queue);
             return absence != null && loop.nowMillis() - absence.sinceMillis >= exchange.retireAfterMillis();
+        }
+
+        /** Whether the users' permissions allow the retirement. If not, the queue's time starts again. */
+        private boolean isPermitted(QueueRecord queue) {
+            Optional<String> objection =
+                    RetirementPermissions.objection(context.commands().catalog(), exchange, queue.name());
+            objection.ifPresent(reason -> {
+                Objects.requireNonNull(absences.get(queue)).sinceMillis = loop.nowMillis();
+                reportOnce(queue, exchange.retireAfterMillis(), reason);
+            });
+            return objection.isEmpty();
         }
 
         /**

@@ -150,7 +150,7 @@ public final class BindingResources {
         Fields fields = call.json();
         String key = fields.text("routing_key", "");
         FieldTable arguments = fields.table("arguments");
-        call.requireTopic(vhost, Operation.READ, call.at("source"), key);
+        call.authorization(vhost).requireBinding(call.at("source"), kind, call.at("destination"), key);
         if (!ShortString.fits(key)) {
             throw HttpError.badRequest("a routing key must not exceed 255 bytes");
         }

@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
+import io.jumpmq.broker.catalog.RetirementPermissions;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
@@ -19,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /policies} and {@code /operator-policies}. */
@@ -49,6 +51,7 @@ public final class PolicyResources {
                 .delete(path + "/{vhost}/{name}", call -> {
                     require(call, operator);
                     one(call, operator);
+                    requireRetirements(call, operator, null);
                     call.carryOut(new Command.DeletePolicy(call.at("vhost"), call.at("name"), operator));
                     return Answer.done();
                 });
@@ -59,6 +62,25 @@ public final class PolicyResources {
             call.requireAdministrator();
         } else {
             call.requirePolicymaker();
+        }
+    }
+
+    /**
+     * Refuses a change that lets a ring retire queues which the user may not retire. Deleting or narrowing a policy can
+     * do that too, because another one then applies.
+     *
+     * @param replacement what replaces the path's policy; null if it is deleted
+     */
+    private static void requireRetirements(Call call, boolean operator, @Nullable Policy replacement) {
+        if (!call.isAdministrator()) {
+            VirtualHost vhost = call.visibleVhost();
+            Stream<Policy> others = vhost.policies().stream()
+                    .filter(other ->
+                            other.operator() != operator || !other.name().equals(call.at("name")));
+            RetirementPermissions.requirePolicies(
+                    vhost,
+                    Stream.concat(others, Stream.ofNullable(replacement)).toList(),
+                    call.authorization(vhost)::requireAutomaticRetirement);
         }
     }
 
@@ -107,7 +129,8 @@ public final class PolicyResources {
     private static Answer put(Call call, boolean operator) {
         VirtualHost vhost = call.visibleVhost();
         boolean isNew = vhost.policy(call.at("name"), operator) == null;
-        Command command = command(vhost.name(), call.at("name"), call.json(), operator);
+        Command.SetPolicy command = command(vhost.name(), call.at("name"), call.json(), operator);
+        requireRetirements(call, operator, command.policy());
         call.carryOut(command);
         ReplicationLog.carriedOut(call, command);
         return Answer.put(isNew);

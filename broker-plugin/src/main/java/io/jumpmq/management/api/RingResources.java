@@ -3,9 +3,11 @@ package io.jumpmq.management.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -250,14 +252,27 @@ final class RingResources {
         ConsistentHashRouter router = router(call, vhost);
         Fields fields = call.json();
         List<Command.Weight> weights = weights(fields);
-        weights.forEach(
-                weight -> call.require(vhost, Operation.WRITE, Documents.kind(weight.kind()), weight.destination()));
+        requireDestinations(call, vhost, router.state(), weights);
         return change(
                 call,
                 vhost,
                 router,
                 new Command.SetWeights(vhost.name(), call.at("exchange"), weights, ifEpoch(fields)),
                 entry -> gives(entry.change(), weights));
+    }
+
+    /** Checks the permissions of a bind or an unbind for each destination that a request names. */
+    private static void requireDestinations(
+            Call call, VirtualHost vhost, RingState<RingMember> ring, List<Command.Weight> weights) {
+        Authorization user = call.authorization(vhost);
+        Map<RingMember, Integer> members = ring.weights();
+        for (Command.Weight weight : weights) {
+            user.require(Operation.WRITE, Documents.kind(weight.kind()), weight.destination());
+            QueueRecord queue = vhost.queue(weight.destination());
+            if (weight.weight() > 0 && (queue == null || !members.containsKey(new RingMember(queue)))) {
+                user.requireJoining(call.at("exchange"), weight.kind(), weight.destination());
+            }
+        }
     }
 
     static OptionalLong ifEpoch(Fields fields) {
@@ -295,8 +310,16 @@ final class RingResources {
         } catch (NumberFormatException e) {
             throw HttpError.badRequest("if_epoch must be a whole number, not '" + epoch + "'");
         }
-        array.runs()
-                .forEach(run -> call.require(vhost, Operation.WRITE, Documents.kind(run.kind()), run.destination()));
+        RingState<RingMember> replaced = router.state();
+        requireDestinations(call, vhost, replaced, array.runs());
+        replaced.weights().keySet().stream()
+                .map(RingMember::destination)
+                .forEach(old -> call.require(vhost, Operation.WRITE, Documents.kind(old), old.name()));
+        if (!call.isAdministrator()) {
+            // Any other state of the ring may have destinations that were not checked.
+            Rings.requireEpoch(vhost.requireExchange(call.at("exchange")), replaced, ifEpoch.orElse(replaced.epoch()));
+            ifEpoch = OptionalLong.of(replaced.epoch());
+        }
         return change(
                 call,
                 vhost,

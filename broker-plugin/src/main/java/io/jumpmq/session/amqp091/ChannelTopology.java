@@ -51,7 +51,7 @@ final class ChannelTopology {
         } else if (method instanceof Method.ExchangeDelete delete) {
             return connection.vhost().exchange(delete.exchange()) != null;
         } else if (method instanceof Method.QueueBind bind) {
-            return isFreeOfTopics(bind.exchange());
+            return isFreeOfTopics(bind.exchange()) && mayRetire(bind);
         } else if (method instanceof Method.QueueUnbind unbind) {
             return isFreeOfTopics(unbind.exchange());
         } else if (method instanceof Method.ExchangeBind bind) {
@@ -66,6 +66,15 @@ final class ChannelTopology {
      */
     private boolean isFreeOfTopics(String exchange) {
         return connection.authorization().hasNoTopics(exchange);
+    }
+
+    /**
+     * Whether the user may retire the queue from the exchange. If not, the permission check depends on the exchange's
+     * {@code x-retire-after}, which a pending change may set.
+     */
+    private boolean mayRetire(Method.QueueBind bind) {
+        String queue = stripped(bind.queue());
+        return connection.authorization().mayRetire(bind.exchange(), queue.isEmpty() ? lastQueue : queue);
     }
 
     /** Handles a topology method, or returns false for any other method. */
@@ -377,7 +386,8 @@ final class ChannelTopology {
             String key,
             FieldTable arguments,
             @Nullable Method ok) {
-        requireBindable(kind, destination, source, key);
+        requireBindable(kind, destination, source);
+        connection.authorization().requireBinding(source, kind, destination, key);
         change(
                 new Command.Bind(
                         connection.vhost().name(),
@@ -399,7 +409,8 @@ final class ChannelTopology {
             String key,
             FieldTable arguments,
             @Nullable Method ok) {
-        requireBindable(kind, destination, source, key);
+        requireBindable(kind, destination, source);
+        connection.authorization().requireUnbinding(source, kind, destination, key);
         change(
                 new Command.Unbind(
                         connection.vhost().name(),
@@ -414,12 +425,11 @@ final class ChannelTopology {
                 () -> channel.answer(ok));
     }
 
-    private void requireBindable(DestinationKind kind, String destination, String source, String key) {
+    private static void requireBindable(DestinationKind kind, String destination, String source) {
         requireNotDefault(source);
         if (kind == DestinationKind.EXCHANGE) {
             requireNotDefault(destination);
         }
-        connection.authorization().requireBinding(source, kind, destination, key);
     }
 
     private static void requireNotDefault(String exchange) {

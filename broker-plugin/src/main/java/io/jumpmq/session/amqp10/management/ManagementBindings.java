@@ -44,7 +44,7 @@ final class ManagementBindings {
         request.requireFields(Set.of(SOURCE, TO_QUEUE, TO_EXCHANGE, KEY, ARGUMENTS));
         FieldTable body = request.body();
         Ends ends = Ends.of(body.text(SOURCE), body.text(TO_QUEUE), body.text(TO_EXCHANGE), body.text(KEY));
-        require(ends);
+        node.authorization().requireBinding(ends.source, ends.kind, ends.destination, ends.key);
         Command bind = new Command.Bind(
                 node.vhost().name(),
                 ends.source,
@@ -69,7 +69,7 @@ final class ManagementBindings {
             }
         }
         Ends ends = Ends.of(parts.get("src"), parts.get("dstq"), parts.get("dste"), parts.get("key"));
-        require(ends);
+        requireVisible(ends);
         find(ends, answer, bindings -> {
             for (Change.BindingAdded binding : bindings) {
                 if (hash(binding.arguments()).equals(parts.get("args"))) {
@@ -96,7 +96,7 @@ final class ManagementBindings {
     void list(Map<String, String> parameters, ManagementAnswer answer) {
         Ends ends =
                 Ends.of(parameters.get("src"), parameters.get("dstq"), parameters.get("dste"), parameters.get("key"));
-        require(ends);
+        requireVisible(ends);
         find(
                 ends,
                 answer,
@@ -135,8 +135,8 @@ final class ManagementBindings {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     }
 
-    private void require(Ends ends) {
-        node.authorization().requireBinding(ends.source, ends.kind, ends.destination, ends.key);
+    private void requireVisible(Ends ends) {
+        node.authorization().requireUnbinding(ends.source, ends.kind, ends.destination, ends.key);
     }
 
     /**
