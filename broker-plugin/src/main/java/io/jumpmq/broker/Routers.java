@@ -4,7 +4,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.cluster.RouterState;
-import io.jumpmq.broker.fence.NodeRoutes;
+import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
@@ -75,14 +75,13 @@ public interface Routers {
         return Congestion.NONE;
     }
 
+    /** The catalog by which this process routes messages. */
+    default RouteSource routes(Broker broker) {
+        return broker.queues().routes();
+    }
+
     /** A publisher for the clients of a loop. */
     default Publisher publisher(Broker broker, VirtualHost vhost, Loop loop, Publisher.Watcher watcher) {
-        return new Publisher(
-                broker.catalog(),
-                new NodeRoutes(broker.commands()),
-                broker.counters().drops(),
-                vhost,
-                loop,
-                watcher);
+        return new Publisher(broker.catalog(), routes(broker), broker.counters().drops(), vhost, loop, watcher);
     }
 }

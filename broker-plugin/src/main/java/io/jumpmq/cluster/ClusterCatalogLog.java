@@ -537,7 +537,10 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
             requests.succeed(this::changesNothing);
             requests.refuse(new Outcome.NoQuorum(whyWithoutLeader()));
         }
-        wasWithoutLeader = isWithoutLeader;
+        if (isWithoutLeader != wasWithoutLeader) {
+            wasWithoutLeader = isWithoutLeader;
+            Objects.requireNonNull(machine, "attached").waits().changed();
+        }
         requests.giveUp(now - PATIENCE_MILLIS, new Outcome.Unknown("timed out waiting for a quorum"));
         Consumer<List<byte[]>> way = wayToLeader();
         if (way != null) {

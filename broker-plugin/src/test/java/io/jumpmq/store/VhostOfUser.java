@@ -3,6 +3,7 @@ package io.jumpmq.store;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.catalog.log.CatalogWaits;
 import java.util.List;
 import java.util.Set;
 
@@ -23,6 +24,11 @@ public class VhostOfUser implements CatalogLog.Machine {
     @Override
     public List<Change> snapshot() {
         return List.of();
+    }
+
+    @Override
+    public CatalogWaits waits() {
+        throw new UnsupportedOperationException();
     }
 
     @Override

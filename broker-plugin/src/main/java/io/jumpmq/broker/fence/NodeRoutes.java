@@ -5,16 +5,23 @@ import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.RouteVersion;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * The {@link RouteSource} of a node, as opposed to a router. It routes by the node's own copy of the catalog. A node
  * receives every change without asking, so it catches up just by waiting.
  */
-public record NodeRoutes(CatalogActor commands) implements RouteSource {
+public final class NodeRoutes implements RouteSource {
     /** How long to wait for the catalog to catch up. It equals the time that publishes wait for a failover. */
     private static final long TIMEOUT_MILLIS = 30_000;
 
-    private static final long MAX_POLL_MILLIS = 64;
+    private final CatalogActor commands;
+    private final AtomicLong rounds = new AtomicLong(RouteVersion.NO_ROUND);
+
+    public NodeRoutes(CatalogActor commands) {
+        this.commands = commands;
+    }
 
     @Override
     public long version() {
@@ -34,21 +41,22 @@ public record NodeRoutes(CatalogActor commands) implements RouteSource {
 
     @Override
     public long nextRound() {
-        return RouteVersion.NO_ROUND;
+        return rounds.incrementAndGet();
+    }
+
+    @Override
+    public void afterChange(Loop from, Runnable then) {
+        commands.waits().afterChange(from, then);
     }
 
     @Override
     public void catchUp(Loop from, long outdated, Receiver<Boolean> done) {
-        awaitChange(from, outdated, 0, done);
-    }
-
-    private void awaitChange(Loop from, long outdated, long waitedMillis, Receiver<Boolean> done) {
-        boolean hasChanged = commands.catalog().routingVersion() != outdated;
-        if (hasChanged || waitedMillis >= TIMEOUT_MILLIS || commands.isCutOff()) {
-            from.send(from, done, hasChanged);
-        } else {
-            long delay = Math.min(1 + waitedMillis / 4, MAX_POLL_MILLIS);
-            from.schedule(() -> awaitChange(from, outdated, waitedMillis + delay, done), delay);
-        }
+        BooleanSupplier hasChanged = () -> commands.catalog().routingVersion() != outdated;
+        commands.waits()
+                .await(
+                        from,
+                        () -> hasChanged.getAsBoolean() || commands.isCutOff(),
+                        TIMEOUT_MILLIS,
+                        () -> done.receive(hasChanged.getAsBoolean()));
     }
 }

@@ -28,8 +28,6 @@ import java.util.function.LongConsumer;
  * route is current.
  */
 public final class RouteFence {
-    private static final long POLL_MILLIS = 1;
-
     private enum State {
         /** New messages are sent, as long as the routes have not changed. */
         OPEN,
@@ -65,7 +63,7 @@ public final class RouteFence {
 
     private long round;
     private boolean isCatchingUp;
-    private boolean isPolling;
+    private boolean awaitsChange;
 
     /**
      * The messages below this sequence number arrived before the last completed catch-up began, so their routes are
@@ -87,7 +85,12 @@ public final class RouteFence {
         this.catalog = catalog;
         this.router = router;
         this.heldBytes = heldBytes;
-        this.round = catalog.nextRound();
+        this.round = nextRound();
+    }
+
+    /** Only a router needs its publishes refused as a series. On a node, each queue's epoch has that effect. */
+    private long nextRound() {
+        return catalog.mayLag() ? catalog.nextRound() : RouteVersion.NO_ROUND;
     }
 
     /** Whether all its messages are answered. */
@@ -142,7 +145,7 @@ public final class RouteFence {
     void refusalArrived() {
         if (state != State.REFUSED) {
             state = State.REFUSED;
-            round = catalog.nextRound();
+            round = nextRound();
             isOutdated = true;
             unanswered.forEach((number, forward) -> forward.markStale());
             catchUp();
@@ -176,14 +179,12 @@ public final class RouteFence {
     }
 
     private void advanceLater() {
-        if (!isPolling) {
-            isPolling = true;
-            loop.schedule(
-                    () -> {
-                        isPolling = false;
-                        advance();
-                    },
-                    POLL_MILLIS);
+        if (!awaitsChange) {
+            awaitsChange = true;
+            catalog.afterChange(loop, () -> {
+                awaitsChange = false;
+                advance();
+            });
         }
     }
 

@@ -29,6 +29,9 @@ public interface RouteSource {
     /** Returns a new id for a series of publishes that must stay in order; see {@code RouteVersion.round}. */
     long nextRound();
 
+    /** Runs an action on the calling loop once the change that makes the {@link #version} {@link #CHANGING} is applied. */
+    void afterChange(Loop from, Runnable then);
+
     /**
      * Brings this copy of the catalog up to date. {@code done} receives false if this process is cut off from its
      * cluster, or if a node's routes have not changed within a timeout.

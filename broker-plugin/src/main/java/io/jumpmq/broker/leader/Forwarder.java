@@ -181,7 +181,7 @@ final class Forwarder {
     private boolean mustAwaitCatalog() {
         if (!awaitsCatalog && catalog.isChanging()) {
             awaitsCatalog = true;
-            context.commands().loop().submit(loop -> loop.submit(Forwarder::catalogChanged, this), loop);
+            context.commands().waits().afterChange(loop, this::catalogChanged);
         }
         return awaitsCatalog;
     }

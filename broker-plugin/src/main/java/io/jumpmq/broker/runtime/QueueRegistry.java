@@ -4,6 +4,8 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogActor;
+import io.jumpmq.broker.fence.NodeRoutes;
+import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
@@ -40,6 +42,7 @@ public final class QueueRegistry {
     private final DrainProbes probes;
     private final PauseWarnings pauses;
     private final AbandonedQueues abandoned;
+    private final NodeRoutes routes;
 
     /** The queues that run here, by the ids under which the store keeps them. */
     private final Map<Long, RunningQueue> local = new ConcurrentHashMap<>();
@@ -80,6 +83,7 @@ public final class QueueRegistry {
         this.probes = new DrainProbes(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.abandoned = new AbandonedQueues(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.pauses = new PauseWarnings(context);
+        this.routes = new NodeRoutes(commands);
         placement.attach(context);
     }
 
@@ -239,6 +243,11 @@ public final class QueueRegistry {
     /** The highest id under which any node stores a queue, as far as this node's catalog has seen. */
     public long newestQueue() {
         return newestQueue;
+    }
+
+    /** The catalog by which this node routes messages. */
+    public RouteSource routes() {
+        return routes;
     }
 
     /** Whether queues may run on other nodes. */

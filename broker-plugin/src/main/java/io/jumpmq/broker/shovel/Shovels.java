@@ -8,9 +8,10 @@ import io.jumpmq.broker.ShovelWorkers;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.log.CatalogActor;
+import io.jumpmq.broker.catalog.log.CatalogWaits;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.security.Authenticator;
 import java.util.Comparator;
@@ -37,8 +38,6 @@ public final class Shovels implements ShovelWorkers {
      * messages first.
      */
     private static final long TAKEOVER_MILLIS = Worker.STOP_MILLIS + 1_000;
-
-    private static final long QUORUM_CHECK_MILLIS = 250;
 
     /**
      * What shovels need from outside the broker.
@@ -74,7 +73,7 @@ public final class Shovels implements ShovelWorkers {
     /** The shovels that another node may be running. */
     private Set<Key> elsewhere = Set.of();
 
-    private Timer quorumCheck = Timer.NONE;
+    private boolean watchesQuorum;
     private boolean isStarted;
     private boolean isPaused;
     private boolean isClosed;
@@ -193,26 +192,22 @@ public final class Shovels implements ShovelWorkers {
         }
         unwanted.forEach(this::stop);
         elsewhere = others;
-        quorumCheck.cancel();
-        if (!shovels.isEmpty() && cluster.size() > 0 && !isClosed) {
+        if (!watchesQuorum && !shovels.isEmpty()) {
             watchQuorum(isCutOff);
         }
     }
 
     /**
-     * Polls whether this node is cut off from the cluster, and stops or starts workers when that changes. A cut-off
-     * node is not told that others have taken over its shovels.
+     * Stops or starts the workers when this node loses or regains its quorum. A cut-off node is not told that others
+     * have taken over its shovels.
      */
     private void watchQuorum(boolean wasCutOff) {
-        quorumCheck = loop.scheduleTick(
-                () -> {
-                    if (broker.commands().isCutOff() == wasCutOff) {
-                        watchQuorum(wasCutOff);
-                    } else {
-                        review();
-                    }
-                },
-                QUORUM_CHECK_MILLIS);
+        watchesQuorum = true;
+        CatalogActor commands = broker.commands();
+        commands.waits().await(loop, () -> commands.isCutOff() != wasCutOff, CatalogWaits.NO_TIMEOUT, () -> {
+            watchesQuorum = false;
+            review();
+        });
     }
 
     private boolean isResponsible(ClusterRecord cluster, Key key) {

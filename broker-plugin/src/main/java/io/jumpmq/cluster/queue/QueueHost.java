@@ -36,8 +36,6 @@ final class QueueHost implements LaneHandler {
      */
     private static final int CATALOG_LAG_MILLIS = 2_000;
 
-    private static final int CATALOG_POLL_MILLIS = 2;
-
     /**
      * If a router's consumers or deliveries were suspended when its lane closed, the router still counts as connected
      * for this long, so that leaders keep them for it. By then a router that has not reconnected has disconnected its
@@ -87,7 +85,7 @@ final class QueueHost implements LaneHandler {
     private long version;
     private @Nullable Lane lane;
     private final Deque<Deferred> deferred = new ArrayDeque<>();
-    private boolean isPollScheduled;
+    private boolean awaitsCatalog;
 
     /**
      * The highest queue id for which requests run at once. A higher id may belong to a queue that this node's catalog
@@ -224,21 +222,30 @@ final class QueueHost implements LaneHandler {
             } else {
                 ByteBuf rest = Unpooled.copiedBuffer(in.readSlice(end - in.readerIndex()));
                 deferred.add(new Deferred(queue, () -> apply(order, queue, rest), loop.nowMillis()));
-                schedulePoll();
+                awaitCatalog();
             }
         }
     }
 
-    private void schedulePoll() {
-        if (!isPollScheduled) {
-            isPollScheduled = true;
-            loop.schedule(this::poll, CATALOG_POLL_MILLIS);
+    /** Retries the deferred requests when the catalog has a new queue, or the oldest one has timed out. */
+    private void awaitCatalog() {
+        if (!awaitsCatalog) {
+            awaitsCatalog = true;
+            long newest = known;
+            long waitedMillis = loop.nowMillis() - deferred.element().sinceMillis;
+            broker.commands()
+                    .waits()
+                    .await(
+                            loop,
+                            () -> broker.queues().newestQueue() > newest,
+                            Math.max(0, CATALOG_LAG_MILLIS - waitedMillis),
+                            this::retryDeferred);
         }
     }
 
-    /** Retries the deferred requests. As in {@link #received}, a malformed one closes only the lane. */
-    private void poll() {
-        isPollScheduled = false;
+    /** As in {@link #received}, a malformed request closes only the lane. */
+    private void retryDeferred() {
+        awaitsCatalog = false;
         try {
             followCatalog();
         } catch (RuntimeException e) {
@@ -271,7 +278,7 @@ final class QueueHost implements LaneHandler {
             }
         }
         if (!deferred.isEmpty()) {
-            schedulePoll();
+            awaitCatalog();
         }
     }
 

@@ -3,7 +3,6 @@ package io.jumpmq.cluster.router;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.ClusterLoad;
 import io.jumpmq.broker.Routers;
-import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
@@ -16,7 +15,6 @@ import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.cluster.link.Wire;
@@ -241,8 +239,8 @@ public final class RouterNode implements Routers, AutoCloseable {
     }
 
     @Override
-    public Publisher publisher(Broker broker, VirtualHost vhost, Loop of, Publisher.Watcher watcher) {
-        return new Publisher(broker.catalog(), routes, broker.counters().drops(), vhost, of, watcher);
+    public RouteSource routes(Broker broker) {
+        return routes;
     }
 
     /** Tells the other members that this router stops. It blocks, so do not call it on a loop. */

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.router;
 
+import io.jumpmq.broker.catalog.log.CatalogWaits;
 import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -53,6 +54,11 @@ final class RouterRoutes implements RouteSource {
     @Override
     public long nextRound() {
         return rounds.incrementAndGet();
+    }
+
+    @Override
+    public void afterChange(Loop from, Runnable then) {
+        log.machine().waits().await(from, () -> version() != CHANGING, CatalogWaits.NO_TIMEOUT, then);
     }
 
     @Override

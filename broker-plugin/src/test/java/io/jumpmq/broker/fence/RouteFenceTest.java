@@ -88,6 +88,11 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Override
+    public void afterChange(Loop from, Runnable then) {
+        from.schedule(then, 1);
+    }
+
+    @Override
     public void catchUp(Loop from, long outdated, Receiver<Boolean> done) {
         catchUps.add(done);
     }

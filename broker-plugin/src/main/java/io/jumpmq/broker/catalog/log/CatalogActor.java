@@ -46,6 +46,7 @@ public final class CatalogActor implements CatalogLog.Machine {
     private final Iterable<ExchangeType> types;
     private final Catalog catalog;
     private final CatalogLog log;
+    private final CatalogWaits waits;
     private final Receiver<Request> propose = this::onRequest;
     private final Receiver<Sequence> proposeEach = this::onSequence;
 
@@ -72,6 +73,7 @@ public final class CatalogActor implements CatalogLog.Machine {
         this.types = types;
         this.catalog = new Catalog(types, observer);
         this.log = log;
+        this.waits = new CatalogWaits(loop);
         log.attach(this);
     }
 
@@ -104,6 +106,11 @@ public final class CatalogActor implements CatalogLog.Machine {
     /** Whether this node is cut off from its cluster, so that bindings may exist which it does not know. Any thread. */
     public boolean isCutOff() {
         return log.isCutOff();
+    }
+
+    @Override
+    public CatalogWaits waits() {
+        return waits;
     }
 
     /** The loop that changes the catalog, and does nothing else. */
@@ -492,5 +499,6 @@ public final class CatalogActor implements CatalogLog.Machine {
         applying = true;
         catalog.applyAll(changes, loop::noteProgress);
         applying = false;
+        waits.changed();
     }
 }

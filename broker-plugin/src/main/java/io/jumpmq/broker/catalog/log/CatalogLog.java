@@ -92,6 +92,8 @@ public interface CatalogLog {
 
         Catalog catalog();
 
+        CatalogWaits waits();
+
         /** Runs an action on the catalog's loop after a delay. */
         void schedule(Runnable action, long delayMillis);
     }
