@@ -2,48 +2,43 @@ package io.jumpmq.broker;
 
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
-import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.dedup.Exemption;
 import io.jumpmq.broker.queue.dedup.MessageId;
 import io.jumpmq.broker.queue.port.Delivery;
-import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.transfer.Pacing;
+import io.jumpmq.broker.transfer.QueueTarget;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.broker.transfer.Transfer.Sending;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The destination of a {@link Transfer}, such as a shovel or an operator's move of messages: it publishes each message
- * to an exchange of this broker. A message that no queue accepts counts as failed.
+ * to an exchange of this broker. A message that has no queue counts as failed.
  */
-public final class ExchangeTarget implements Transfer.Target {
+public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender {
     private final Broker broker;
     private final VirtualHost vhost;
     private final Firehose firehose;
     private final ChannelCounters counters;
     private final Publisher publisher;
-    private final @Nullable Pacing pacing;
     private final boolean isCopy;
     private final Function<Delivery, Message> prepare;
-    private @Nullable Transfer transfer;
-
-    /** The catalog's routing version when the messages in flight were routed. */
-    private long version = -1;
-
-    /** The last message that was routed but had to wait. Ring statistics must not count it again when it is retried. */
-    private @Nullable Delivery blocked;
+    private final QueueTarget queues;
+    private final VirtualHost.Routing routing = new VirtualHost.Routing();
+    private final VirtualHost.Routing rerouting = VirtualHost.Routing.uncounted();
 
     /**
      * Creates a target.
@@ -60,59 +55,38 @@ public final class ExchangeTarget implements Transfer.Target {
         this.firehose = firehose;
         this.counters = ChannelCounters.ofChannel(broker.counters().channels(firehose.from()));
         this.publisher = broker.routers().publisher(broker, vhost, firehose.from(), expectsConfirm -> null);
-        this.pacing = pacing;
         this.isCopy = isCopy;
         this.prepare = prepare;
+        this.queues = new QueueTarget(
+                firehose.from(), broker.catalog(), vhost, broker.routers().routes(broker), pacing, this);
     }
 
     @Override
-    public void start(Transfer started) {
-        transfer = started;
-        if (pacing != null) {
-            pacing.start(started);
-        }
+    public void start(Transfer transfer) {
+        queues.start(transfer);
     }
 
     @Override
     public Sending send(Delivery delivery, Transfer.Answer answer) {
-        Message message = prepare.apply(delivery);
-        ExchangeRecord exchange = vhost.requireExchange(message.exchange());
-        QueuePort[] queues =
-                delivery.equals(blocked) ? publisher.reroute(exchange, message) : publisher.route(exchange, message);
-        if (mayOvertake() || (pacing != null && !pacing.admit(message, queues))) {
-            blocked = delivery;
-            return Sending.BLOCKED;
-        }
-        blocked = null;
-        publish(exchange, isCopy ? exempt(message, queues) : message, queues, answer);
-        return mayRefuse(queues) ? Sending.ALONE : Sending.SENT;
+        return queues.send(delivery, answer);
     }
 
-    /**
-     * Whether the next message could overtake one in flight, because the routes have changed. The earlier message may
-     * fail at a deleted queue and be sent again, after the next one has reached another queue.
-     */
-    private boolean mayOvertake() {
-        long now = broker.catalog().routingVersion();
-        if (now != version && Objects.requireNonNull(transfer).inFlight() > 1) {
-            return true;
-        }
-        version = now;
-        return false;
+    @Override
+    public void stop() {
+        queues.stop();
     }
 
-    private boolean mayRefuse(QueuePort[] queues) {
-        for (QueuePort port : queues) {
-            QueueRecord queue = vhost.queue(port.name());
-            if (queue == null || queue.settings().mayRefuse()) {
-                return true;
-            }
-        }
-        return queues.length == 0;
+    @Override
+    public QueueTarget.Routed route(Delivery delivery, boolean isFirst) {
+        Message message = RemainingTtl.detach(prepare.apply(delivery));
+        VirtualHost.Routing found = isFirst ? routing : rerouting;
+        vhost.route(vhost.requireExchange(message.exchange()), message, found);
+        Route route = Route.of(broker.catalog().routingVersion(), found);
+        return new QueueTarget.Routed(isCopy ? exempt(message, route) : message, route.targets());
     }
 
-    private Message exempt(Message message, QueuePort[] queues) {
-        Set<IdSource> sources = publisher.idSources(queues);
+    private Message exempt(Message message, Route route) {
+        Set<IdSource> sources = publisher.idSources(Route.queuesOf(route.targets()));
         if (sources.isEmpty()) {
             return message;
         } else if (broker.catalog().cluster().allKnow(ClusterRecord.EXEMPTIONS)) {
@@ -125,29 +99,6 @@ public final class ExchangeTarget implements Transfer.Target {
         return message;
     }
 
-    private void publish(ExchangeRecord exchange, Message message, QueuePort[] queues, Transfer.Answer answer) {
-        counters.published(false, message.bodyBytes());
-        if (vhost.isTraced()) {
-            firehose.published(message, Publisher.names(queues));
-        }
-        Publication.Settlement settlement = (sent, outcome) -> {
-            if (outcome == PublishOutcome.ACCEPTED) {
-                answer.accepted();
-            } else {
-                answer.failed(outcome, whyNot(outcome));
-            }
-        };
-        if (queues.length == 0) {
-            publisher.sendUnrouted(counters, exchange, message, 0, settlement, () -> {
-                publisher.countUnroutable(counters, exchange, false, /* isNacked= */ true);
-                answer.failed(PublishOutcome.UNROUTABLE, whyNot(PublishOutcome.UNROUTABLE));
-            });
-        } else {
-            Publisher.countRouted(counters, exchange, queues.length);
-            publisher.transfer(message, queues, settlement);
-        }
-    }
-
     static String whyNot(PublishOutcome outcome) {
         return switch (outcome) {
             case UNROUTABLE -> "no queue takes it from there";
@@ -158,9 +109,16 @@ public final class ExchangeTarget implements Transfer.Target {
     }
 
     @Override
-    public void stop() {
-        if (pacing != null) {
-            pacing.stop();
+    public void sending(Message message, QueuePort[] targets) {
+        counters.published(false, message.bodyBytes());
+        if (vhost.isTraced()) {
+            firehose.published(message, Publisher.names(targets));
+        }
+        ExchangeRecord exchange = vhost.exchange(message.exchange());
+        if (exchange != null && targets.length == 0) {
+            publisher.countUnroutable(counters, exchange, false, /* isNacked= */ true);
+        } else if (exchange != null) {
+            Publisher.countRouted(counters, exchange, targets.length);
         }
     }
 }

@@ -174,7 +174,7 @@ public final class OperatorChannel {
         }
 
         @Override
-        public void failed(String reason) {
+        public void failed(PublishOutcome outcome, String reason) {
             stopped = reason;
             transfer.stop();
         }

@@ -15,7 +15,6 @@ import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -175,8 +174,8 @@ class ForwardingHandOverTest {
     }
 
     private Redrive redrive(QueueLeader reader, Stored stored) {
-        Redrive.Letter letter = new Redrive.Letter(stored, stored.message(), ByteBuffer.allocate(0));
-        return new Redrive(reader, queue(first, "a").port(), false, List.of(letter));
+        Redrive.Letter letter = new Redrive.Letter(stored, stored.message());
+        return new Redrive(reader, queue(first, "a").port(), List.of(letter));
     }
 
     private SimulatedClient connect(ClusteredNode node) {

@@ -89,7 +89,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     @Override
     public Boolean availabilityChanged(Change.AvailabilityChanged changed) {
         catalog.cluster().put(changed.availability());
-        return false;
+        return true; // The publishes of transfers carry its version.
     }
 
     @Override

@@ -99,6 +99,9 @@ public final class ClusterRecord {
     /** From this version on, a quorum queue that fails over remembers its preferred leader, and returns to it. */
     public static final int PREFERRED_LEADERS = 6;
 
+    /** Once all members know this version, a queue that refuses one message of a transfer refuses those behind it. */
+    public static final int ORDERED_TRANSFERS = 7;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 

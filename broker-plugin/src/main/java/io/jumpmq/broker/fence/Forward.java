@@ -94,7 +94,7 @@ final class Forward implements Publication.Settlement {
         for (Publication attempt : sent) {
             RouteVersion stamp = attempt.route();
             if (stamp.round() != RouteVersion.NO_ROUND) {
-                attempt.routedBy(new RouteVersion(stamp.epoch(), RouteVersion.STALE, stamp.round()));
+                attempt.routedBy(stamp.asStale());
             }
         }
     }

@@ -26,12 +26,21 @@ public record Route(long version, boolean isOrdered, Target[] targets) {
          * Whether sending a message to the other target as well would duplicate it. That is so if both are the same
          * queue, or the same ordered ring chose both.
          */
-        boolean covers(Target other) {
+        public boolean covers(Target other) {
             return queue == other.queue || (ring != null && ring.equals(other.ring));
         }
     }
 
     static final Target[] NO_TARGETS = {};
+
+    /** The queues of these targets. */
+    public static QueuePort[] queuesOf(Target[] targets) {
+        QueuePort[] queues = new QueuePort[targets.length];
+        for (int i = 0; i < queues.length; i++) {
+            queues[i] = targets[i].queue();
+        }
+        return queues;
+    }
 
     /** The route of a message whose exchange was deleted. */
     public static Route none(long version) {

@@ -1,10 +1,11 @@
 package io.jumpmq.broker.leader;
 
-import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Retirement;
 import io.jumpmq.broker.catalog.Retirements;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.MessageQueue;
@@ -12,27 +13,24 @@ import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.dedup.Exemption;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
-import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
-import io.jumpmq.broker.queue.port.RouteVersion;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.transfer.Pacing;
+import io.jumpmq.broker.transfer.QueueTarget;
 import io.jumpmq.broker.transfer.Transfer;
-import io.jumpmq.broker.transfer.Transfer.Sending;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the messages of a queue that is being drained from a ring (a <i>retiring</i> queue), as the source and the
- * target of a {@link Transfer}. It fetches each message from the queue, and publishes it to the queue to which the ring
+ * Moves the messages of a queue that is being drained from a ring (a <i>retiring</i> queue), with a {@link Transfer}. It fetches each message from the queue, and publishes it to the queue to which the ring
  * now routes its key. It runs on the queue's loop.
  */
-final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Listener {
-    private final Catalog catalog;
+final class BacklogMove implements Transfer.Source, QueueTarget.Sender, Transfer.Listener {
+    private final QueueContext context;
     private final Retirements retirements;
     private final QueueRecord queue;
     private final Loop loop;
@@ -43,22 +41,6 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     private final Pacing pacing;
     private final Transfer transfer;
 
-    /**
-     * The hashes of the keys that have a message in flight to a queue whose length limit may refuse it. To preserve
-     * order, such a key has only one message in flight, since that queue could refuse one and accept the next.
-     */
-    private final Set<Long> exclusiveKeys = new HashSet<>();
-
-    /**
-     * The positions of the messages that a failed attempt may have brought to another queue after all. When they are
-     * sent again, they are flagged as redelivered.
-     */
-    private final Set<Long> possiblyMoved = new HashSet<>();
-
-    /** The {@link Catalog#routingVersion} by which all messages in flight were routed. */
-    private long routingVersion;
-
-    private int unanswered;
     private boolean isRequested;
     private boolean isFetching;
     private boolean isStopping;
@@ -71,19 +53,20 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
             LeaderContext leader,
             MessageQueue core,
             Forwarder forwarder,
-            Retirements retirements,
+            VirtualHost vhost,
             ConsistentHashRouter ring) {
-        this.catalog = leader.node().commands().catalog();
+        this.context = leader.node();
         this.queue = leader.queue();
-        this.retirements = retirements;
+        this.retirements = vhost.retirements();
         this.loop = leader.loop();
         this.mailbox = leader.mailbox();
         this.core = core;
         this.forwarder = forwarder;
         this.ring = ring;
         this.pacing = leader.node().backpressure().pacing(loop);
-        this.transfer = new Transfer(this, this, Transfer.UNLIMITED, this);
-        pacing.start(transfer);
+        QueueTarget target = new QueueTarget(
+                loop, context.commands().catalog(), vhost, context.queues().routes(), pacing, this);
+        this.transfer = new Transfer(this, target, Transfer.UNLIMITED, this);
         transfer.start();
     }
 
@@ -164,7 +147,6 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     @Override
     public void acknowledge(Delivery delivery) {
         failure = null;
-        possiblyMoved.remove(delivery.position());
         ring.retiredMessages().increment();
         mailbox.run(() -> core.acknowledge(delivery, loop.nowMillis()));
     }
@@ -177,61 +159,45 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
         });
     }
 
-    // Transfer.Target.
+    // QueueTarget.Sender.
 
     @Override
-    public Sending send(Delivery delivery, Transfer.Answer answer) {
-        long version = catalog.routingVersion();
+    public QueueTarget.@Nullable Routed route(Delivery delivery, boolean isFirst) {
         Retirement retirement = retirements.of(queue);
-        long hash = ring.hashOf(delivery.message());
-        QueueRecord target = retirement == null ? null : targetOf(hash, retirement);
-        long epoch = target == null ? 0 : retirements.routeEpoch(target);
-        // Wait while the routes change: an earlier message may be refused for its outdated route, and this one would
-        // overtake it.
-        if (catalog.isChanging()
-                || catalog.routingVersion() != version
-                || (unanswered > 0 && version != routingVersion)) {
-            return Sending.BLOCKED;
-        } else if (retirement == null || mailbox.isClosed() || !forwarder.maySend()) {
-            return Sending.BLOCKED;
-        } else if (target == null) {
+        if (retirement == null || !isLeader() || !forwarder.maySend()) {
+            return null;
+        }
+        QueueRecord target = targetOf(ring.hashOf(delivery.message()), retirement);
+        if (target == null) {
             throw new AmqpException(ReplyCode.NOT_FOUND, "the ring has no queue for the next message");
         }
-        boolean isExclusive = target.settings().mayRefuse();
-        if ((isExclusive && exclusiveKeys.contains(hash)) || !pacing.admit(delivery.message(), target.port())) {
-            return Sending.BLOCKED;
-        } else if (isExclusive) {
-            exclusiveKeys.add(hash);
-        }
-        routingVersion = version;
-        unanswered++;
-        forwarder.countSent();
-        Publication publication = new Publication(
+        return new QueueTarget.Routed(
                 forTarget(delivery, target),
-                0,
-                0,
-                /* retriesRefusal= */ true,
-                1,
-                loop,
-                (sent, outcome) -> {
-                    unanswered--;
-                    if (isExclusive) {
-                        exclusiveKeys.remove(hash);
-                    }
-                    if (outcome == PublishOutcome.UNKNOWN || sent.isResent()) {
-                        possiblyMoved.add(delivery.position());
-                    }
-                    report(outcome, target, answer);
-                    forwarder.countAnswer();
-                });
-        if (delivery.redelivered() || possiblyMoved.contains(delivery.position())) {
-            publication.markResent();
-        }
-        target.port()
-                .publish(
-                        loop,
-                        publication.routedBy(new RouteVersion(epoch, RouteVersion.CURRENT, RouteVersion.NO_ROUND)));
-        return Sending.SENT;
+                new Route.Target(target.port(), retirement.exchange(), retirements.routeEpoch(target)));
+    }
+
+    /**
+     * Whether this node may still act for the queue. It asks the catalog, because the queue learns later that it has
+     * been replaced, and a node that is declared down is about to be.
+     */
+    private boolean isLeader() {
+        return !mailbox.isClosed()
+                && queue.leaderNode().node().equals(context.incarnation().node())
+                && context.commands()
+                        .catalog()
+                        .cluster()
+                        .availability()
+                        .isUp(context.incarnation().node());
+    }
+
+    @Override
+    public void sending(Message message, QueuePort[] queues) {
+        forwarder.countSent();
+    }
+
+    @Override
+    public void answered() {
+        forwarder.countAnswer();
     }
 
     /**
@@ -258,30 +224,10 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
                 : RemainingTtl.attach(message, expiry - loop.nowMillis());
     }
 
-    private static void report(PublishOutcome outcome, QueueRecord target, Transfer.Answer answer) {
-        String problem = switch (outcome) {
-            case ACCEPTED -> null;
-            case REFUSED -> "is full";
-            case DELETED -> "was deleted";
-            case STALE -> "has a newer version of the ring";
-            case UNROUTABLE, UNREACHABLE, UNKNOWN -> "is unreachable";
-        };
-        if (problem == null) {
-            answer.accepted();
-        } else {
-            answer.failed("queue '" + target.name() + "' " + problem);
-        }
-    }
-
-    @Override
-    public void stop() {
-        pacing.stop();
-    }
-
     // Transfer.Listener.
 
     @Override
-    public void failed(String reason) {
+    public void failed(PublishOutcome outcome, String reason) {
         failure = reason;
     }
 

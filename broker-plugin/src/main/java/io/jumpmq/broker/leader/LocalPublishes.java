@@ -28,6 +28,7 @@ final class LocalPublishes {
     private final Stamps stamps;
     private final SavedStamps saved;
     private final RingGate gate;
+    private final TransferFence transfers;
     private final SafetyWaits safety;
 
     private boolean isConfirming = true;
@@ -52,6 +53,7 @@ final class LocalPublishes {
         this.stamps = stamps;
         this.saved = new SavedStamps(leader, core);
         this.gate = gate;
+        this.transfers = new TransferFence(context.commands().catalog().cluster());
         this.safety = safety;
     }
 
@@ -80,12 +82,15 @@ final class LocalPublishes {
         if (!mailbox.isOpen()) {
             mailbox.run(() -> publish(publication), () -> turnAway(publication), publication.footprint());
         } else if (!isConfirming || !deletion.isOpen()) {
+            transfers.noteRefusal(TransferFence.THIS_NODE, publication);
             turnAway(publication);
-        } else if (gate.refuses(publication.route())) {
-            refuseRoute(publication);
+        } else if (isOutdated(TransferFence.THIS_NODE, publication)) {
+            refuseRoute(TransferFence.THIS_NODE, publication);
         } else {
             Ticket ticket = new Ticket(publication, loop);
-            core.publish(publication.message(), null, publication.isResent(), ticket, loop.nowMillis());
+            if (!core.publish(publication.message(), null, publication.isResent(), ticket, loop.nowMillis())) {
+                transfers.noteRefusal(TransferFence.THIS_NODE, publication);
+            }
             mailbox.worked();
         }
     }
@@ -108,14 +113,14 @@ final class LocalPublishes {
 
     private void answer(NumberedPublish publish, Stamps.History history) {
         Publication publication = publish.publication();
-        if ((gate.refuses(publication.route()) || publish.isStale()) && mayReroute(publish.number(), history)) {
+        if ((isOutdated(publish.origin(), publication) || publish.isStale()) && mayReroute(publish.number(), history)) {
             if (publish.resent() && core.isDuplicate(publication.message(), loop.nowMillis())) {
                 // An earlier leader has received this message. Let this queue's deduplication window discard it, since
                 // rerouting it to another queue would deliver it twice.
                 core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
             } else {
                 history.refuseRoute(publish.number());
-                refuseRoute(publication);
+                refuseRoute(publish.origin(), publication);
             }
         } else if (history.isNew(publish.number())) {
             enqueue(publish, history);
@@ -124,8 +129,13 @@ final class LocalPublishes {
                     () -> publication.answer(loop, PublishOutcome.ACCEPTED),
                     () -> publication.answer(loop, PublishOutcome.UNKNOWN));
         } else {
+            transfers.noteRefusal(publish.origin(), publication);
             publication.answer(loop, PublishOutcome.REFUSED);
         }
+    }
+
+    private boolean isOutdated(long origin, Publication publication) {
+        return gate.refuses(publication.route()) || transfers.refuses(origin, publication);
     }
 
     /**
@@ -143,7 +153,8 @@ final class LocalPublishes {
      * (see {@link Barriers}) is safe. Otherwise a new leader could lack that record, and accept a later publish with
      * the same outdated route.
      */
-    private void refuseRoute(Publication publication) {
+    private void refuseRoute(long origin, Publication publication) {
+        transfers.noteRefusal(origin, publication);
         safety.add(() -> publication.answer(loop, PublishOutcome.STALE), () -> turnAway(publication));
     }
 
@@ -158,6 +169,7 @@ final class LocalPublishes {
         Ticket ticket = publish.awaitsSafety() ? new Ticket(publication, loop) : null;
         if (!core.publish(publication.message(), stored, publish.resent(), ticket, loop.nowMillis())) {
             history.refuseFull();
+            transfers.noteRefusal(publish.origin(), publication);
         }
         if (ticket == null) {
             // The publisher waits for no confirm, so even a refused message is answered as accepted. The queue has

@@ -484,12 +484,16 @@ public final class LocalQueue implements RunningQueue {
 
     @Override
     public void redrive(Loop from, Redrive redrive, Receiver<QueueReply<Redrive.Result>> answer) {
-        if (!equals(redrive.reader())) {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        if (vhost == null || !equals(redrive.reader())) {
             from.send(from, answer, new QueueReply.NotLeader<>());
             return;
         }
         Consumer<Redrive.Result> done = result -> loop.send(from, answer, new QueueReply.Answered<>(result));
-        requests.ask(from, answer, () -> new RedriveMove(requests, core, output.forwarder(), redrive, done).begin());
+        requests.ask(
+                from,
+                answer,
+                () -> new RedriveMove(context, vhost, requests, core, output.forwarder(), redrive, done).begin());
     }
 
     // The queue as a whole.

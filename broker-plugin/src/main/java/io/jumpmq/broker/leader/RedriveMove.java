@@ -1,35 +1,45 @@
 package io.jumpmq.broker.leader;
 
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.port.Delivery;
-import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Redrive;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.broker.transfer.QueueTarget;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.value.AmqpException;
-import java.nio.ByteBuffer;
+import io.jumpmq.value.ReplyCode;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the dead letters of one {@link Redrive} back to the queue in which they died. It is both the source and the
- * target of a {@link Transfer}, and runs on the dead-letter queue's loop. A leader transfer of that queue waits until
+ * Moves the dead letters of one {@link Redrive} back to the queue in which they died. It uses a {@link Transfer},
+ * and runs on the dead-letter queue's loop. A leader transfer of that queue waits until
  * the messages in flight are answered.
  */
-final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Listener {
+final class RedriveMove implements Transfer.Source, QueueTarget.Sender, Transfer.Listener {
     /**
      * The longest duration of one redrive. An HTTP request waits for the result, so the remaining letters are left to
      * the next redrive.
      */
     private static final long MAX_MILLIS = 1_000;
 
+    private final VirtualHost vhost;
     private final QueueRequests requests;
     private final Loop loop;
     private final MessageQueue core;
@@ -37,8 +47,11 @@ final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Li
     private final Redrive redrive;
     private final Consumer<Redrive.Result> done;
     private final long deadlineMillis;
-    private final Transfer transfer = new Transfer(this, this, Transfer.UNLIMITED, this);
-    private final Set<ByteBuffer> keysInFlight = new HashSet<>();
+    private final Transfer transfer;
+
+    /** The messages to publish, by the positions of their dead letters. */
+    private final Map<Long, Message> taken = new HashMap<>();
+
     private final Set<Long> returned = new HashSet<>();
     private final Set<Long> missing = new HashSet<>();
 
@@ -50,11 +63,14 @@ final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Li
     private @Nullable String failure;
 
     RedriveMove(
+            QueueContext context,
+            VirtualHost vhost,
             QueueRequests requests,
             MessageQueue core,
             Forwarder forwarder,
             Redrive redrive,
             Consumer<Redrive.Result> done) {
+        this.vhost = vhost;
         this.requests = requests;
         this.loop = requests.loop();
         this.core = core;
@@ -62,6 +78,9 @@ final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Li
         this.redrive = redrive;
         this.done = done;
         this.deadlineMillis = loop.nowMillis() + MAX_MILLIS;
+        QueueTarget target = new QueueTarget(
+                loop, context.commands().catalog(), vhost, context.queues().routes(), null, this);
+        this.transfer = new Transfer(this, target, Transfer.UNLIMITED, this);
     }
 
     void begin() {
@@ -75,6 +94,11 @@ final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Li
 
     @Override
     public void start(Transfer started) {}
+
+    @Override
+    public boolean keepsRedelivered() {
+        return false;
+    }
 
     @Override
     public void request() {
@@ -91,44 +115,43 @@ final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Li
                 || loop.nowMillis() > deadlineMillis
                 || !forwarder.maySend()
                 || !requests.deletion().isOpen()) {
-            end();
+            // Otherwise the transfer asks again after the next confirm, or reports the failure.
+            if (transfer.held() == 0) {
+                end();
+            }
             return;
         }
-        Redrive.Letter letter = redrive.letters().get(next);
-        if (redrive.mayRefuse() && keysInFlight.contains(letter.key())) {
-            return; // The transfer asks again after the next confirm.
-        }
-        next++;
+        Redrive.Letter letter = redrive.letters().get(next++);
         Delivery delivery = core.take(letter.stored(), loop.nowMillis());
         if (delivery == null) {
             missing.add(letter.stored().position());
             request();
         } else {
+            taken.put(delivery.position(), RemainingTtl.detach(letter.returned()));
             transfer.offer(delivery);
         }
     }
 
     @Override
-    public Transfer.Sending send(Delivery delivery, Transfer.Answer answer) {
-        Redrive.Letter letter = redrive.letters().get(next - 1);
-        assert letter.stored().position() == delivery.position() : "a letter is sent when it is fetched";
-        Publication.Settlement settlement = (sent, outcome) -> {
-            keysInFlight.remove(letter.key());
-            if (outcome == PublishOutcome.ACCEPTED) {
-                answer.accepted();
-            } else {
-                String problem = outcome == PublishOutcome.REFUSED ? "is full" : "did not confirm a message";
-                failure = "queue '" + redrive.target().name() + "' " + problem;
-                answer.failed(failure);
-                end();
-            }
-            forwarder.countAnswer();
-        };
-        Message message = RemainingTtl.detach(letter.returned());
-        keysInFlight.add(letter.key());
+    public QueueTarget.Routed route(Delivery delivery, boolean isFirst) {
+        QueuePort target = redrive.target();
+        QueueRecord current = vhost.queue(target.name());
+        if (current == null || !current.port().equals(target)) {
+            throw new AmqpException(ReplyCode.NOT_FOUND, "queue '" + target.name() + "' was deleted");
+        }
+        return new QueueTarget.Routed(
+                Objects.requireNonNull(taken.get(delivery.position())),
+                new Route.Target(target, null, RouteVersion.CURRENT));
+    }
+
+    @Override
+    public void sending(Message message, QueuePort[] queues) {
         forwarder.countSent();
-        redrive.target().publish(loop, new Publication(message, 0, 0, /* retriesRefusal= */ true, 1, loop, settlement));
-        return Transfer.Sending.SENT;
+    }
+
+    @Override
+    public void answered() {
+        forwarder.countAnswer();
     }
 
     @Override
@@ -144,7 +167,8 @@ final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Li
     }
 
     @Override
-    public void failed(String reason) {
+    public void failed(PublishOutcome outcome, String reason) {
+        failure = reason;
         end();
     }
 

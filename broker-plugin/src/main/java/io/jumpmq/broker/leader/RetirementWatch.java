@@ -248,7 +248,7 @@ final class RetirementWatch {
                 || (!waits.isEmpty() && mayBeSettled)) {
             return;
         } else if (waits.isEmpty() || lastAccepted instanceof Command.RecordLostOrder) {
-            move = new BacklogMove(leader, core, forwarder, vhost.retirements(), ring);
+            move = new BacklogMove(leader, core, forwarder, vhost, ring);
             movedAtPoll = 0;
             allowance = left();
         } else if (mayPropose()) {

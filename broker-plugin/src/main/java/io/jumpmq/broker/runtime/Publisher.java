@@ -10,7 +10,6 @@ import io.jumpmq.broker.fence.RouteFence;
 import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -27,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Routes messages in one virtual host, counts them, sends them to their queues and collects the answers. Channels of
- * all protocols, the management API, shovels and the firehose each have their own. Dead letters and delayed messages do
- * not pass through it. It belongs to one loop.
+ * all protocols, the management API and the firehose each have their own. Dead letters, delayed messages and transfers
+ * are not sent through it. It belongs to one loop.
  */
 public final class Publisher {
     /**
@@ -269,13 +268,6 @@ public final class Publisher {
         // Disable write-behind if the Watcher waits for this message's outcome. Write-behind waits for a consumer's
         // acknowledgement, and that acknowledgement may itself be held back until this message is confirmed.
         send(message, sequenceNumber, watched == null ? unconfirmed : 0, new InFlight(queues, settlement, watched));
-    }
-
-    /** Sends a message that its sender keeps until it is accepted. See {@link Publication#retriesRefusal}. */
-    public void transfer(Message message, QueuePort[] queues, Publication.Settlement settlement) {
-        InFlight inFlight = new InFlight(queues, settlement, null);
-        Message sent = RemainingTtl.detach(message);
-        handOver(new Publication(sent, 0, 0, /* retriesRefusal= */ true, queues.length, loop, inFlight), queues);
     }
 
     private void send(Message message, long sequenceNumber, int unconfirmed, InFlight inFlight) {

@@ -22,8 +22,13 @@ public interface Endpoint {
         Endpoint open(Request request, Owner owner);
     }
 
-    /** What an endpoint is opened for. */
-    record Request(Loop loop, Shovel shovel, ShovelSettings settings, boolean isSource, ShovelUri uri) {
+    /**
+     * What an endpoint is opened for.
+     *
+     * @param isTakeover whether the shovel's previous worker, on another node, may still hold messages of the source
+     */
+    record Request(
+            Loop loop, Shovel shovel, ShovelSettings settings, boolean isSource, ShovelUri uri, boolean isTakeover) {
         public ShovelSettings.End end() {
             return isSource ? settings.source().end() : settings.target().end();
         }
@@ -44,6 +49,12 @@ public interface Endpoint {
 
         /** The endpoint could not be opened, or is no longer usable. Its messages in flight may remain unanswered. */
         void lost(String reason);
+
+        /**
+         * As {@link #lost}, but trying again would cost the source more and fail in the same way. The shovel stays
+         * stopped until it is restarted or changed.
+         */
+        void halted(String reason);
 
         void alarmChanged();
     }

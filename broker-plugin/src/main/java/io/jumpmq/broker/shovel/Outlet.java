@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.ShovelSettings;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.transfer.SendHistory;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.broker.transfer.Transfer.Sending;
 import io.jumpmq.metrics.DropCounters;
@@ -31,9 +32,6 @@ final class Outlet implements Transfer.Target {
 
     private boolean isBlocked;
 
-    /** The first failure, other than a refusal, since the destination was opened. */
-    private @Nullable String failure;
-
     /** @param onChange runs when a message is sent, blocked or answered */
     Outlet(Shovel shovel, ShovelSettings settings, DropCounters drops, Runnable onChange) {
         this.shovel = shovel;
@@ -44,7 +42,6 @@ final class Outlet implements Transfer.Target {
 
     void attach(Transfer.Target opened, Transfer transfer) {
         target = opened;
-        failure = null;
         opened.start(transfer);
     }
 
@@ -55,7 +52,7 @@ final class Outlet implements Transfer.Target {
     void detach() {
         stop();
         while (!attempts.isEmpty()) {
-            attempts.element().failed("the destination did not confirm a message");
+            attempts.element().failed(PublishOutcome.UNKNOWN, "the destination did not confirm a message");
         }
     }
 
@@ -66,14 +63,6 @@ final class Outlet implements Transfer.Target {
     /** Whether the destination made the last message wait. */
     boolean isBlocked() {
         return isBlocked;
-    }
-
-    /**
-     * The first failure since the destination was opened; null if there was none, or messages were merely refused, as
-     * by a full queue.
-     */
-    @Nullable String failure() {
-        return failure;
     }
 
     @Override
@@ -92,7 +81,7 @@ final class Outlet implements Transfer.Target {
             }
             return sending;
         } catch (AmqpException e) {
-            attempt.failed(String.valueOf(e.getMessage()));
+            attempt.failed(PublishOutcome.UNREACHABLE, String.valueOf(e.getMessage()));
             return Sending.SENT;
         }
     }
@@ -110,10 +99,12 @@ final class Outlet implements Transfer.Target {
      * {@link #detach} has failed the message.
      */
     private final class Attempt implements Transfer.Answer {
+        private final SendHistory history;
         private Transfer.@Nullable Answer answer;
 
         Attempt(Transfer.Answer answer) {
             this.answer = answer;
+            this.history = answer.history();
         }
 
         private Transfer.Answer end(Transfer.Answer open) {
@@ -133,8 +124,8 @@ final class Outlet implements Transfer.Target {
         }
 
         @Override
-        public void failed(String reason) {
-            failed(PublishOutcome.UNKNOWN, reason);
+        public SendHistory history() {
+            return history;
         }
 
         @Override
@@ -145,10 +136,10 @@ final class Outlet implements Transfer.Target {
                 drops.count(DropReason.UNROUTABLE, shovel.toString(), 1);
                 accepted();
                 return;
-            } else if (failure == null && outcome != PublishOutcome.REFUSED) {
-                failure = reason;
+            } else if (outcome == PublishOutcome.UNKNOWN) {
+                history.noteMayHaveArrived();
             }
-            end(answer).failed(reason);
+            end(answer).failed(outcome, reason);
         }
     }
 }

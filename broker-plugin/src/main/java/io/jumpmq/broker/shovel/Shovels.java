@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,12 +34,6 @@ import org.jspecify.annotations.Nullable;
  * belongs to the catalog's loop, and any thread may call its public methods.
  */
 public final class Shovels implements ShovelWorkers {
-    /**
-     * How long a node waits before it starts a shovel that it takes over, so that the previous worker can requeue its
-     * messages first.
-     */
-    private static final long TAKEOVER_MILLIS = Worker.STOP_MILLIS + 1_000;
-
     /**
      * What shovels need from outside the broker.
      *
@@ -71,7 +66,7 @@ public final class Shovels implements ShovelWorkers {
     private final Set<Key> stopping = new HashSet<>();
 
     /** The shovels that another node may be running. */
-    private Set<Key> elsewhere = Set.of();
+    private final Set<Key> elsewhere = new HashSet<>();
 
     private boolean watchesQuorum;
     private boolean isStarted;
@@ -150,11 +145,12 @@ public final class Shovels implements ShovelWorkers {
         if (change instanceof Change.ShovelSet set) {
             stop(new Key(set.shovel()));
             reviewSoon();
-        } else if (change instanceof Change.ShovelDeleted
-                || change instanceof Change.VhostDeleted
-                || change instanceof Change.AvailabilityChanged
+        } else if (change instanceof Change.ShovelDeleted || change instanceof Change.VhostDeleted) {
+            reviewSoon();
+        } else if (change instanceof Change.AvailabilityChanged
                 || change instanceof Change.MemberPut
                 || change instanceof Change.MemberRemoved) {
+            stopReplaced();
             reviewSoon();
         }
         if (change instanceof Change.UserDeleted
@@ -163,6 +159,19 @@ public final class Shovels implements ShovelWorkers {
                 || change instanceof Change.TopicPermissionSet
                 || change instanceof Change.VhostDeleted) {
             workers.values().forEach(worker -> loop.send(worker.loop(), Worker::recheck, worker));
+        }
+    }
+
+    /**
+     * Stops the workers whose shovels now belong to other nodes. This cannot wait for a review: after a stall, this node
+     * learns in one go that it was declared down and is up again, while another node has run its shovels in between.
+     */
+    private void stopReplaced() {
+        for (Key key : workers.keySet()) {
+            if (!isResponsible(broker.catalog().cluster(), key)) {
+                elsewhere.add(key);
+                stop(key);
+            }
         }
     }
 
@@ -180,18 +189,17 @@ public final class Shovels implements ShovelWorkers {
         ClusterRecord cluster = broker.catalog().cluster();
         boolean isCutOff = broker.commands().isCutOff();
         boolean serves = isStarted && !isPaused && !isClosed && !isCutOff;
-        Set<Key> others = new HashSet<>();
+        elsewhere.retainAll(shovels.stream().map(Key::new).collect(Collectors.toSet()));
         Set<Key> unwanted = new HashSet<>(workers.keySet());
         for (Shovel shovel : shovels) {
             Key key = new Key(shovel);
             if (!serves || !isResponsible(cluster, key)) {
-                others.add(key);
+                elsewhere.add(key);
             } else if (!unwanted.remove(key)) {
-                startWorker(shovel, elsewhere.contains(key) && cluster.size() > 1 ? TAKEOVER_MILLIS : 0);
+                startWorker(shovel, elsewhere.remove(key) && cluster.size() > 1);
             }
         }
         unwanted.forEach(this::stop);
-        elsewhere = others;
         if (!watchesQuorum && !shovels.isEmpty()) {
             watchQuorum(isCutOff);
         }
@@ -223,18 +231,18 @@ public final class Shovels implements ShovelWorkers {
         return UUID.nameUUIDFromBytes(text.getBytes(UTF_8));
     }
 
-    private void startWorker(Shovel shovel, long delayMillis) {
+    private void startWorker(Shovel shovel, boolean takesOver) {
         nextLoop = (nextLoop + 1) % broker.loops().size();
         Worker worker = new Worker(broker, wiring, this::open, broker.loops().get(nextLoop), shovel, loop.wallMillis());
         workers.put(new Key(shovel), worker);
-        loop.send(worker.loop(), worker::start, delayMillis);
+        loop.send(worker.loop(), worker::start, takesOver);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The future cannot fail.
     private void stop(Key key) {
         Worker worker = workers.get(key);
         if (worker != null && stopping.add(key)) {
-            loop.send(worker.loop(), Worker::stop, worker);
+            worker.stop(loop);
             worker.stopped()
                     .thenRun(() -> change(() -> {
                         workers.remove(key);

@@ -9,13 +9,18 @@ import io.jumpmq.broker.catalog.ShovelSettings;
 import io.jumpmq.broker.catalog.ShovelUri;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.ReplyCode;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,18 +29,22 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  * <li>If the destination refuses a message, as a full queue does, the worker soon sends it again.
  * <li>After any other failure of the destination, it reopens only that end, after {@code reconnect-delay}.
- * <li>After a failure of the source, it ends the transfer, and starts again after that delay.
+ * <li>After a failure of the source, it ends the transfer, and starts again after that delay. If the source
+ *     is another broker, it first sends a {@link Probe}.
  * </ul>
  *
  * <p>If {@code reconnect-delay} is 0, a failure of either end, other than a refusal, ends the transfer, and the worker
- * does not start again.
+ * does not start again. Neither does it once an end has {@linkplain Endpoint.Owner#halted halted}.
  */
 final class Worker implements Transfer.Listener {
     /**
      * How long a stopping transfer waits for outstanding confirms. Messages that are still unconfirmed then are sent
      * again later.
      */
-    static final long STOP_MILLIS = 2_000;
+    private static final long STOP_MILLIS = 2_000;
+
+    /** How long a worker that takes over from another node waits, so that the previous one can stop first. */
+    private static final long TAKEOVER_MILLIS = STOP_MILLIS + 1_000;
 
     private static final long MIN_RETRY_MILLIS = 10;
     private static final long MAX_RETRY_MILLIS = 1_000;
@@ -58,11 +67,20 @@ final class Worker implements Transfer.Listener {
      */
     private Timer timer = Timer.NONE;
 
-    /** The running transfer; null unless the source is open. */
+    /** The running transfer; null unless the source is open or the probe is being sent. */
     private @Nullable Transfer transfer;
 
+    /** What the destination must accept before the source is opened again; null if nothing. */
+    private @Nullable Probe probe;
+
+    /** The {@linkplain Endpoint#cluster cluster} of the source, when it was last open. */
+    private String origin = "";
+
+    private boolean isTakeover;
+    private boolean reconnects;
+
     private boolean isEnding;
-    private boolean isStopping;
+    private volatile boolean isStopping;
 
     /** The messages that earlier transfers have moved. */
     private long forwardedBefore;
@@ -96,6 +114,7 @@ final class Worker implements Transfer.Listener {
         this.shovel = shovel;
         this.settings = shovel.settings();
         this.outlet = new Outlet(shovel, settings, broker.counters().drops(), this::changed);
+        this.reconnects = settings.reconnectDelaySeconds() > 0;
         this.goal = settings.source().deleteAfterCount().orElse(Transfer.UNLIMITED);
         this.status = new Status(
                 State.STARTING, "", nowMillis, 0, 0, 0, 0, settings.source().deleteAfterCount());
@@ -118,13 +137,16 @@ final class Worker implements Transfer.Listener {
         return stopped;
     }
 
-    void start(long delayMillis) {
-        after(delayMillis, target::open);
+    /** @param takesOver whether another node may have run the shovel until now */
+    void start(boolean takesOver) {
+        isTakeover = takesOver;
+        after(takesOver ? TAKEOVER_MILLIS : 0, target::open);
     }
 
-    void stop() {
+    /** Stops the worker from another loop. It sends no further message once this call has returned. */
+    void stop(Loop from) {
         isStopping = true;
-        end();
+        from.send(loop, Worker::end, this);
     }
 
     /** Checks the permissions of the ends in this cluster again. */
@@ -142,7 +164,7 @@ final class Worker implements Transfer.Listener {
     }
 
     private long forwarded() {
-        return forwardedBefore + (transfer == null ? 0 : transfer.transferred());
+        return forwardedBefore + (transfer == null || probe != null ? 0 : transfer.transferred());
     }
 
     private void opened(Side side, long backlog) {
@@ -152,30 +174,45 @@ final class Worker implements Transfer.Listener {
             // have to be sent twice.
             goal = Math.max(goal == Transfer.UNLIMITED ? 0 : goal, forwarded() + backlog);
         }
-        if (!source.isOpen) {
-            source.open();
-        } else if (transfer != null) {
+        if (side.isSource) {
+            origin = source.endpoint().cluster();
+            isTakeover = false;
+        }
+        if (transfer != null) {
             Transfer waiting = transfer;
             attach(waiting);
             waiting.retry();
             waiting.resume();
+        } else if (probe != null) {
+            begin(probe, 1);
+        } else if (!source.isOpen) {
+            source.open();
         } else if (forwarded() >= goal) {
             end();
         } else {
-            Transfer started = new Transfer(source.endpoint().source(), outlet, goal - forwarded(), this);
-            transfer = started;
-            attach(started);
-            started.start();
+            begin(source.endpoint().source(), goal - forwarded());
         }
+    }
+
+    private void begin(Transfer.Source from, long limit) {
+        Transfer started = new Transfer(from, outlet, limit, this);
+        transfer = started;
+        attach(started);
+        started.start();
     }
 
     private void attach(Transfer to) {
         FieldTable hop = Rewriter.hop(wiring.clusterName().get(), source.request(), target.request());
         Rewriter rewriter = new Rewriter(loop, wiring.format(), settings.target(), hop);
-        String origin = source.endpoint().cluster();
         boolean isCopy = !origin.isEmpty() && origin.equals(target.endpoint().cluster());
-        outlet.attach(target.endpoint().target(isCopy, rewriter), to);
-        if (to.held() == 0) {
+        Function<Delivery, Message> prepare = delivery -> {
+            if (isStopping) {
+                throw new AmqpException(ReplyCode.NOT_ALLOWED, "the shovel is stopping");
+            }
+            return rewriter.apply(delivery);
+        };
+        outlet.attach(target.endpoint().target(isCopy, prepare), to);
+        if (to.held() == 0 && probe == null) {
             // If the transfer holds messages, the problem is cleared only once the destination has answered them.
             problem = "";
         }
@@ -183,13 +220,15 @@ final class Worker implements Transfer.Listener {
     }
 
     @Override
-    public void failed(String reason) {
-        if (!outlet.isAttached()) {
+    public void failed(PublishOutcome outcome, String reason) {
+        if (!outlet.isAttached() || isStopping) {
             return;
-        }
-        String failure = outlet.failure();
-        if (failure != null) {
-            target.lost("a message was not accepted: " + failure);
+        } else if (outcome != PublishOutcome.REFUSED) {
+            boolean isMandatory = outcome == PublishOutcome.UNROUTABLE
+                    && settings.target().end().queue() == null;
+            String advice =
+                    isMandatory ? "; bind a queue, or set dest-mandatory to false to discard such messages" : "";
+            target.lost("a message was not accepted: " + reason + advice);
             return;
         }
         retryMillis = stalledAt == forwarded() ? Math.min(2 * retryMillis, MAX_RETRY_MILLIS) : MIN_RETRY_MILLIS;
@@ -206,7 +245,7 @@ final class Worker implements Transfer.Listener {
             outlet.detach();
             target.close();
         }
-        if (side.isSource || transfer == null || isEnding || settings.reconnectDelaySeconds() == 0) {
+        if (side.isSource || transfer == null || isEnding || !reconnects) {
             end();
         } else {
             reconnect();
@@ -243,6 +282,11 @@ final class Worker implements Transfer.Listener {
             note(source.describe(String.valueOf(cause.getMessage())));
         }
         forwardedBefore = forwarded();
+        boolean hasProbed = probe != null && transfer != null && transfer.transferred() > 0;
+        if (transfer != null) {
+            Delivery oldest = transfer.oldestKept();
+            probe = oldest == null || source.request().uri().isLocal() ? null : new Probe(oldest);
+        }
         transfer = null;
         isEnding = false;
         timer.cancel();
@@ -254,7 +298,9 @@ final class Worker implements Transfer.Listener {
             stopped.complete(null);
         } else if (forwardedBefore >= goal) {
             finish();
-        } else if (settings.reconnectDelaySeconds() > 0) {
+        } else if (hasProbed) {
+            after(0, target::open);
+        } else if (reconnects) {
             reconnect();
         }
     }
@@ -346,7 +392,7 @@ final class Worker implements Transfer.Listener {
         }
 
         Endpoint.Request request() {
-            return new Endpoint.Request(loop, shovel, settings, isSource, uris().get(uri));
+            return new Endpoint.Request(loop, shovel, settings, isSource, uris().get(uri), isTakeover);
         }
 
         Endpoint endpoint() {
@@ -384,6 +430,12 @@ final class Worker implements Transfer.Listener {
             } else {
                 Worker.this.lost(this, describe(reason));
             }
+        }
+
+        @Override
+        public void halted(String reason) {
+            reconnects = false;
+            Worker.this.lost(this, describe(reason));
         }
 
         @Override

@@ -51,6 +51,11 @@ public final class FetchingSource implements Transfer.Source {
     }
 
     @Override
+    public boolean keepsRedelivered() {
+        return false;
+    }
+
+    @Override
     public void request() {
         isRequestedAgain = isFetching;
         if (!isFetching) {

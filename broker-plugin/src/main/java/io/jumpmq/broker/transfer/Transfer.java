@@ -14,12 +14,13 @@ import org.jspecify.annotations.Nullable;
  * to one loop.
  *
  * <p>Many messages are in flight at once. After a failure nothing more is sent, so that no further message overtakes
- * the failed one. If a target might refuse one message and accept the next, it keeps their order by having only
- * {@linkplain Sending#ALONE one in flight} at a time.
+ * the failed one. A retry starts with one message, and each accepted message allows one more in flight. {@link
+ * QueueTarget} keeps those that were already in flight from overtaking.
  *
  * <pre>
  * RUNNING -> FAILING    the target has not accepted a message
  * FAILING -> FAILED     all messages in flight are answered
+ * FAILING -> RUNNING    likewise, but only the route of the oldest failed message was outdated
  * FAILED  -> RUNNING    retry
  * any     -> STOPPING   stop, the limit is reached, or the source has ended
  * STOPPING -> ENDED     all messages in flight are answered
@@ -47,6 +48,14 @@ public final class Transfer {
         void acknowledge(Delivery delivery);
 
         /**
+         * Whether a redelivered message is flagged as redelivered in its new queue too. That is right for a transfer
+         * that continues the work of a failed one, which may have sent the message already.
+         */
+        default boolean keepsRedelivered() {
+            return true;
+        }
+
+        /**
          * Stops offering messages, and requeues those that were not transferred.
          *
          * @param stopped to be run once the requeues and all acknowledgements have taken effect, or the source is lost
@@ -71,13 +80,8 @@ public final class Transfer {
 
     /** What a target has done with a message. */
     public enum Sending {
-        /**
-         * It has sent the message, and the next one may follow at once: if this one is refused, later ones are refused
-         * too.
-         */
+        /** It has sent the message, and the next one may follow at once. */
         SENT,
-        /** It has sent the message, and the next one must wait for the answer. */
-        ALONE,
         /** It has not sent the message. The transfer tries again after the next answer or {@link Transfer#resume}. */
         BLOCKED
     }
@@ -87,18 +91,19 @@ public final class Transfer {
         void accepted();
 
         /** The target has refused the message, or the outcome is unknown. */
-        void failed(String reason);
+        void failed(PublishOutcome outcome, String reason);
 
-        /** As {@link #failed(String)}, for a target that knows the outcome of the publish. */
-        default void failed(PublishOutcome outcome, String reason) {
-            failed(reason);
-        }
+        /** What the earlier attempts to send this message have done. */
+        SendHistory history();
     }
 
     /** Receives the failures and the end of a transfer. */
     public interface Listener {
-        /** A message has failed, and none is in flight. The transfer waits for {@link #retry} or {@link #stop}. */
-        void failed(String reason);
+        /**
+         * Reports the oldest message that has failed, once none is in flight. The transfer waits for {@link #retry} or
+         * {@link #stop}.
+         */
+        void failed(PublishOutcome outcome, String reason);
 
         /**
          * Called last, once the source has requeued all messages that were not transferred.
@@ -120,17 +125,18 @@ public final class Transfer {
     private final Target target;
     private final long limit;
     private final Listener listener;
-    private final ArrayDeque<Delivery> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Flight> waiting = new ArrayDeque<>();
 
     /** The messages that have failed since the transfer last ran, in the order in which they were sent. */
     private final TreeMap<Long, Flight> failed = new TreeMap<>();
 
     private State state = State.RUNNING;
     private @Nullable AmqpException problem;
-    private @Nullable Flight alone;
+    private @Nullable Delivery oldestKept;
     private boolean isAdvancing;
-    private long attempts;
+    private long offers;
     private long transferred;
+    private int window = WINDOW_MESSAGES;
     private int inFlight;
     private long inFlightBytes;
 
@@ -152,6 +158,7 @@ public final class Transfer {
     public void retry() {
         if (state == State.FAILED) {
             state = State.RUNNING;
+            window = 1;
             resume();
         }
     }
@@ -166,20 +173,20 @@ public final class Transfer {
         return transferred;
     }
 
-    /** How many messages the target has yet to answer. */
-    public int inFlight() {
-        return inFlight;
-    }
-
     /** How many offered messages are unacknowledged, including those in flight. */
     public int held() {
         return waiting.size() + inFlight + failed.size();
     }
 
+    /** The oldest message that the ended transfer has returned to its source; null if it has returned none. */
+    public @Nullable Delivery oldestKept() {
+        return oldestKept;
+    }
+
     /** Takes the source's next message. Only the source calls it. */
     public void offer(Delivery delivery) {
         assert state != State.ENDED : "a source offers nothing after it was stopped";
-        waiting.add(delivery);
+        waiting.add(new Flight(delivery));
         resume();
     }
 
@@ -215,39 +222,43 @@ public final class Transfer {
 
     private boolean maySend() {
         return state == State.RUNNING
-                && alone == null
-                && inFlight < WINDOW_MESSAGES
+                && inFlight < window
                 && inFlightBytes < WINDOW_BYTES
                 && transferred + inFlight < limit;
     }
 
     private void sendWaiting() {
         while (maySend() && !waiting.isEmpty()) {
-            Flight flight = new Flight(waiting.remove());
+            Flight flight = waiting.remove();
+            flight.takeOff();
             try {
-                Sending sending = target.send(flight.delivery, flight);
-                if (sending == Sending.BLOCKED) {
+                if (target.send(flight.delivery, flight) == Sending.BLOCKED) {
                     flight.land();
-                    waiting.addFirst(flight.delivery);
+                    waiting.addFirst(flight);
                     return;
-                } else if (sending == Sending.ALONE && !flight.isAnswered) {
-                    alone = flight;
                 }
             } catch (AmqpException e) {
-                flight.failed(String.valueOf(e.getMessage()));
+                flight.failed(PublishOutcome.UNREACHABLE, String.valueOf(e.getMessage()));
             }
         }
     }
 
     private void conclude() {
         if (state == State.FAILING) {
-            String reason = failed.firstEntry().getValue().reason;
+            Flight oldest = failed.firstEntry().getValue();
             takeBackFailed();
-            state = State.FAILED;
-            listener.failed(reason);
+            if (isOutdated(oldest.outcome)) {
+                state = State.RUNNING;
+                resume();
+            } else {
+                state = State.FAILED;
+                listener.failed(oldest.outcome, oldest.reason);
+            }
         } else if (state == State.STOPPING || (state == State.RUNNING && transferred == limit)) {
             takeBackFailed();
-            List<Delivery> kept = List.copyOf(waiting);
+            List<Delivery> kept =
+                    waiting.stream().map(flight -> flight.delivery).toList();
+            oldestKept = kept.isEmpty() ? null : kept.get(0);
             waiting.clear();
             state = State.ENDED;
             target.stop();
@@ -256,42 +267,64 @@ public final class Transfer {
     }
 
     private void takeBackFailed() {
-        failed.descendingMap().values().forEach(flight -> waiting.addFirst(flight.delivery));
+        failed.descendingMap().values().forEach(waiting::addFirst);
         failed.clear();
     }
 
-    /** One attempt to send a message. */
+    /** Whether a message has failed only because of its route, so that it can be routed and sent again at once. */
+    static boolean isOutdated(PublishOutcome outcome) {
+        return outcome == PublishOutcome.STALE || outcome == PublishOutcome.DELETED;
+    }
+
+    /** One message, from its offer until the target has accepted it. */
     private final class Flight implements Answer {
-        private final long number = attempts++;
+        private final long number = offers++;
         private final Delivery delivery;
-        private boolean isAnswered;
+        private final SendHistory history = new SendHistory();
+        private boolean isInFlight;
+
+        // How the last attempt has failed.
+        private PublishOutcome outcome = PublishOutcome.UNKNOWN;
         private String reason = "";
 
         Flight(Delivery delivery) {
             this.delivery = delivery;
+            if (delivery.redelivered() && source.keepsRedelivered()) {
+                history.noteMayHaveArrived();
+            }
+        }
+
+        void takeOff() {
+            isInFlight = true;
             inFlight++;
             inFlightBytes += delivery.message().footprint();
         }
 
         void land() {
-            assert !isAnswered : "a target answers a message once";
-            isAnswered = true;
+            assert isInFlight : "a target answers each attempt once";
+            isInFlight = false;
             inFlight--;
             inFlightBytes -= delivery.message().footprint();
-            alone = alone == this ? null : alone;
+        }
+
+        @Override
+        public SendHistory history() {
+            return history;
         }
 
         @Override
         public void accepted() {
             land();
             transferred++;
+            window = Math.min(window + 1, WINDOW_MESSAGES);
             source.acknowledge(delivery);
             resume();
         }
 
         @Override
-        public void failed(String why) {
+        public void failed(PublishOutcome how, String why) {
             land();
+            outcome = how;
             reason = why;
             failed.put(number, this);
             state = state == State.RUNNING ? State.FAILING : state;

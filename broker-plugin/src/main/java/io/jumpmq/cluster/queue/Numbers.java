@@ -35,9 +35,10 @@ record Numbers<E extends Enum<E>>(List<E> values) {
 
     /**
      * The current protocol version. Version 5 adds the settlements {@code ABANDON}, {@code SUSPECT} and {@code
-     * PRIME_SUSPECT}, which requeue the deliveries of a consumer that has died.
+     * PRIME_SUSPECT}, which requeue the deliveries of a consumer that has died. Version 6 adds the
+     * availability version to the publishes of transfers.
      */
-    static final int PROTOCOL = 5;
+    static final int PROTOCOL = 6;
 
     // The values of an answer's first byte.
     static final int UNREACHABLE = 0;

@@ -122,7 +122,7 @@ final class OriginLane implements LaneHandler {
 
     void publish(long queue, NumberedPublish publish) {
         mayLag = true;
-        publishes.write(begin(Order.ENQUEUE, queue), publish);
+        publishes.write(begin(Order.ENQUEUE, queue), publish, peerVersion);
         outbox.end();
     }
 

@@ -18,15 +18,24 @@ final class PublishCodec {
     /** The flag that says that a {@link RouteVersion} follows. */
     private static final int ROUTED = 2;
 
+    /** The flag that says that the route's {@link RouteVersion#availability} follows too. */
+    private static final int FENCED = 4;
+
     private PublishCodec() {}
 
-    static void write(ByteBuf out, NumberedPublish publish, MessageWriter messages) {
+    /** @param protocol the protocol version of the receiving node */
+    static void write(ByteBuf out, NumberedPublish publish, MessageWriter messages, int protocol) {
         Publication publication = publish.publication();
         RouteVersion route = publication.route();
         boolean isRouted = !route.equals(RouteVersion.NONE);
-        out.writeLong(publish.number()).writeByte((publish.resent() ? RESENT : 0) | (isRouted ? ROUTED : 0));
+        boolean isFenced = route.availability() != RouteVersion.CURRENT && protocol >= 6;
+        out.writeLong(publish.number())
+                .writeByte((publish.resent() ? RESENT : 0) | (isRouted ? ROUTED : 0) | (isFenced ? FENCED : 0));
         if (isRouted) {
             out.writeLong(route.epoch()).writeLong(route.routedAt()).writeLong(route.round());
+        }
+        if (isFenced) {
+            out.writeLong(route.availability());
         }
         out.writeByte(publish.awaitsSafety() ? Awaited.of(publication) : Awaited.NOT);
         messages.write(out, publication.message());
@@ -43,7 +52,11 @@ final class PublishCodec {
         int flags = in.readByte();
         RouteVersion route = (flags & ROUTED) == 0
                 ? RouteVersion.NONE
-                : new RouteVersion(in.readLong(), in.readLong(), in.readLong());
+                : new RouteVersion(
+                        in.readLong(),
+                        in.readLong(),
+                        in.readLong(),
+                        (flags & FENCED) == 0 ? RouteVersion.CURRENT : in.readLong());
         int awaited = in.readUnsignedByte();
         Publication publication = Awaited.publication(awaited, messages.read(in), number, loop, answers);
         return new NumberedPublish(

@@ -7,13 +7,12 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.RefusedRounds;
 import io.jumpmq.broker.queue.port.RouteVersion;
-import java.util.LinkedHashSet;
-import java.util.Set;
 
 /**
- * Refuses the publishes that a router has routed by outdated bindings. Each lane has one instance; if the lane comes
- * from a node and not from a router, nothing is refused.
+ * Refuses the publishes that a router has routed by outdated bindings. Each lane has one instance. The routes of
+ * a node's publishes are always current.
  *
  * <p>A router whose catalog is behind still routes a message correctly, unless the message passes an exchange whose
  * routes have changed since. Even then the publish is accepted if this node would route it to the same queue and no
@@ -24,15 +23,9 @@ import java.util.Set;
  * refused. Otherwise a later message of the same key could overtake the refused one, if the ring changed back.
  */
 final class RouteCheck {
-    /**
-     * How many refused round numbers are remembered. A router stops using a number long before this many later ones are
-     * refused.
-     */
-    private static final int MAX_REFUSED_ROUNDS = 16_384;
-
     private final Broker broker;
     private final VirtualHost.Routing routing = VirtualHost.Routing.uncounted();
-    private final Set<Long> refusedRounds = new LinkedHashSet<>();
+    private final RefusedRounds refusedRounds = new RefusedRounds();
 
     RouteCheck(Broker broker) {
         this.broker = broker;
@@ -50,11 +43,11 @@ final class RouteCheck {
         }
         long routedAt = stamp.routedAt();
         boolean isRefused = routedAt == RouteVersion.STALE
-                || (!refusedRounds.isEmpty() && refusedRounds.contains(stamp.round()))
+                || refusedRounds.contains(stamp.round())
                 || (routedAt < broker.routers().routeIndex()
                         && isStale(id, queue.name(), publication.message(), routedAt));
-        if (isRefused && refusedRounds.add(stamp.round()) && refusedRounds.size() > MAX_REFUSED_ROUNDS) {
-            refusedRounds.remove(refusedRounds.iterator().next());
+        if (isRefused) {
+            refusedRounds.add(stamp.round());
         }
         return isRefused;
     }

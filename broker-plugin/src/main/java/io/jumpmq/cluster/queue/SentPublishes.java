@@ -31,9 +31,9 @@ final class SentPublishes {
         this.loop = loop;
     }
 
-    void write(ByteBuf out, NumberedPublish publish) {
+    void write(ByteBuf out, NumberedPublish publish, int protocol) {
         int start = out.writerIndex();
-        PublishCodec.write(out, publish, writer);
+        PublishCodec.write(out, publish, writer, protocol);
         count(out.writerIndex() - start);
         sentNumber++;
     }

@@ -106,8 +106,7 @@ final class RedriveBatch {
         }
         Map<QueueRecord, Supplier<QueueReply<Redrive.Result>>> replies = new LinkedHashMap<>();
         lettersByTarget.forEach((target, letters) -> {
-            Redrive redrive =
-                    new Redrive(reader, target.port(), target.settings().mayRefuse(), letters);
+            Redrive redrive = new Redrive(reader, target.port(), letters);
             replies.put(target, leaders.send(source, (leader, loop, reply) -> leader.redrive(loop, redrive, reply)));
         });
         replies.forEach((target, reply) -> account(target, reply.get()));
@@ -161,7 +160,7 @@ final class RedriveBatch {
         } else {
             lettersByTarget
                     .computeIfAbsent(target, queue -> new ArrayList<>())
-                    .add(new Redrive.Letter(stored, route.message(), route.key()));
+                    .add(new Redrive.Letter(stored, route.message()));
         }
     }
 

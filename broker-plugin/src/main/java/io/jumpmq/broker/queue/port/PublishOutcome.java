@@ -17,8 +17,8 @@ public enum PublishOutcome {
     UNREACHABLE,
 
     /**
-     * The message's route has changed since it was sent, and the queue does not have it. The publisher's fence sends it
-     * again.
+     * The queue does not have the message, because its route has changed since it was sent, or it follows a refused
+     * message of its round. The publisher's fence or transfer sends it again.
      */
     STALE,
     /**

@@ -2,7 +2,6 @@ package io.jumpmq.broker.queue.port;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.stored.LogListener;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -11,11 +10,10 @@ import org.jspecify.annotations.Nullable;
  * A request to move dead letters back to one queue in which they died, in the given order.
  *
  * @param reader the leader whose {@link QueueLeader#browse} returned the dead letters
- * @param mayRefuse whether that queue may refuse one message and accept the next
  */
-public record Redrive(QueueLeader reader, QueuePort target, boolean mayRefuse, List<Letter> letters) {
-    /** A stored dead letter, the message that is published to the target in its place, and that message's key. */
-    public record Letter(LogListener.Stored stored, Message returned, ByteBuffer key) {}
+public record Redrive(QueueLeader reader, QueuePort target, List<Letter> letters) {
+    /** A stored dead letter, and the message that is published to the target in its place. */
+    public record Letter(LogListener.Stored stored, Message returned) {}
 
     /**
      * The result of a redrive, as positions in the dead-letter queue. Dead letters in neither set are still in that

@@ -7,10 +7,14 @@ package io.jumpmq.broker.queue.port;
  *     keys to or from the queue, according to that catalog (the queue's epoch); else {@link #CURRENT}
  * @param routedAt the index of the last entry of the catalog's log that the router had applied, or {@link #CURRENT} or
  *     {@link #STALE}
- * @param round identifies a series of publishes from a router's loop that must stay in order. Once a node has refused
- *     one of them, it refuses all later ones
+ * @param round identifies a series of publishes from one loop of a router, or from one transfer, that must stay in
+ *     order. Once one of them is refused for its route, all later ones are refused. A queue that refuses a transfer's
+ *     publish because it is full also refuses the later ones
+ * @param availability for a node's transfer, the version of the nodes' availability that its sender knew; else {@link
+ *     #CURRENT}. The cluster replaces a failed sender only after raising that version, so a queue that refuses older
+ *     versions takes nothing more from the replaced sender
  */
-public record RouteVersion(long epoch, long routedAt, long round) {
+public record RouteVersion(long epoch, long routedAt, long round, long availability) {
     /** The route needs no check. */
     public static final long CURRENT = Long.MAX_VALUE;
 
@@ -21,9 +25,19 @@ public record RouteVersion(long epoch, long routedAt, long round) {
      */
     public static final long STALE = -1;
 
-    /** The {@code round} of publishes that come from a node, and not from a router. */
+    /** The {@code round} of the publishes of a node's clients. */
     public static final long NO_ROUND = 0;
 
     /** The version of a publish that cannot be routed again. */
     public static final RouteVersion NONE = new RouteVersion(CURRENT, CURRENT, NO_ROUND);
+
+    /** The version of a publish whose sender cannot be replaced. */
+    public RouteVersion(long epoch, long routedAt, long round) {
+        this(epoch, routedAt, round, CURRENT);
+    }
+
+    /** Returns a copy whose {@code routedAt} is {@link #STALE}. */
+    public RouteVersion asStale() {
+        return new RouteVersion(epoch, STALE, round, availability);
+    }
 }

@@ -1,0 +1,52 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.RefusedRounds;
+import io.jumpmq.broker.queue.port.RouteVersion;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The receiving queue's part in keeping a transfer in order; {@code QueueTarget} is the sender's. The queue refuses the
+ * publishes that follow one that it has refused, and those of a sender that may have been replaced. It runs on the
+ * queue's loop.
+ */
+final class TransferFence {
+    /** The origin of all publishes on a node that is not in a cluster. */
+    static final long THIS_NODE = 0;
+
+    private final ClusterRecord cluster;
+
+    /** Null until the queue refuses a transfer's publish, to keep queues small. */
+    private @Nullable RefusedRounds refused;
+
+    TransferFence(ClusterRecord cluster) {
+        this.cluster = cluster;
+    }
+
+    /** Whether a publish belongs to a transfer, and must be refused. */
+    boolean refuses(long origin, Publication publication) {
+        RouteVersion route = publication.route();
+        return isOfTransfer(publication)
+                && (route.routedAt() == RouteVersion.STALE
+                        || route.availability() < cluster.availability().version()
+                        || (refused != null && refused.contains(roundOf(origin, route))));
+    }
+
+    /** Records that the queue has not accepted a publish, for whatever reason. */
+    void noteRefusal(long origin, Publication publication) {
+        if (isOfTransfer(publication)) {
+            refused = refused == null ? new RefusedRounds() : refused;
+            refused.add(roundOf(origin, publication.route()));
+        }
+    }
+
+    private static boolean isOfTransfer(Publication publication) {
+        return publication.retriesRefusal() && publication.route().round() != RouteVersion.NO_ROUND;
+    }
+
+    /** Each process counts its rounds from 1, and an origin's id is a 64-bit hash, so their sum is unique. */
+    private static long roundOf(long origin, RouteVersion route) {
+        return origin + route.round();
+    }
+}
