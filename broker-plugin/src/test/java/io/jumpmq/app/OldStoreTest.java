@@ -17,6 +17,7 @@ import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.release.Contents;
 import io.jumpmq.release.Endpoint;
 import io.jumpmq.release.KeyedWorkload;
+import io.jumpmq.release.TransferWorkload;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,8 +59,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * the ring while an exclusive queue also had two buckets, and ten more are in a quorum queue.
  *
  * <p>The other fixtures are named after the release that wrote them and the way in which it ended. {@code
- * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.Workload}, and since 0.2.0 also a {@link
- * KeyedWorkload}; the JSON file beside each holds what that release read back.
+ * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.Workload}, since 0.2.0 also a {@link
+ * KeyedWorkload}, and since 0.3.0 a {@link TransferWorkload}; the JSON file beside each holds what that release read
+ * back.
  */
 class OldStoreTest {
     private static final Path STORES = Path.of("src/test/resources/stores");
@@ -338,6 +340,10 @@ class OldStoreTest {
                     "messages");
             if (expected.has("keyed")) {
                 assertContains(KeyedWorkload.observe(Endpoint.of(nodes.get(0))), expected.path("keyed"), "keyed");
+            }
+            if (expected.has("transfers")) {
+                assertContains(
+                        TransferWorkload.observe(Endpoint.of(nodes.get(0))), expected.path("transfers"), "transfers");
             }
         }
     }

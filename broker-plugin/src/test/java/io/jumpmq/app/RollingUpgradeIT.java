@@ -17,7 +17,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades three nodes and a router of release 0.2.0 one by one, under load. The router comes last, so that it meets
+ * Upgrades three nodes and a router of an earlier release one by one, under load. The router comes last, so that it meets
  * nodes of both versions. {@code -Dupgrade.from} names that release's launcher; {@code .ci/run upgrade} builds it.
  */
 @EnabledIfSystemProperty(named = "upgrade.from", matches = ".+")
@@ -26,6 +26,7 @@ class RollingUpgradeIT {
     private static final String CHANGING = "rings/%2F/changing";
 
     private static final String ELASTIC = "{\"arguments\": {\"x-queue-type\": \"elastic\"}, \"durable\": true}";
+    private static final List<String> RELEASES = List.of("0.2.0", "0.3.0");
     private static final int KEYS = 20;
 
     private final Path release = Path.of(System.getProperty("upgrade.from")).toAbsolutePath();
@@ -44,8 +45,8 @@ class RollingUpgradeIT {
         ServerJar.command(List.of()); // Prepares this build's jar now, so that no node is down while that happens.
         NodeProcess.startThree(folder, processes, release);
         List<NodeProcess> nodes = List.copyOf(processes);
-        assertThat(nodes.get(0).get("overview").path("product_version").asText())
-                .isEqualTo("0.2.0");
+        String version = nodes.get(0).get("overview").path("product_version").asText();
+        assertThat(version).isIn(RELEASES);
         List<String> quorum = declareRing("quorum", "quorum", nodes);
         List<String> classic = declareRing("classic", "classic", nodes);
         declareRing("changing", "classic", nodes);
@@ -61,7 +62,9 @@ class RollingUpgradeIT {
             node.use(null).start().awaitReady();
         }
         awaitService(nodes.get(0), loads);
-        assertRouterIsProtected(nodes.get(0), router);
+        if (version.equals("0.2.0")) {
+            assertRouterIsProtected(nodes.get(0), router);
+        }
         router.stop();
         router.use(null).startAsRouter(nodes.get(0)).awaitReady();
         awaitService(router, loads);
@@ -74,7 +77,7 @@ class RollingUpgradeIT {
     }
 
     /**
-     * Asserts that declaring an elastic queue is refused while the old router, which could not read one, is still
+     * Asserts that declaring an elastic queue is refused while a router of 0.2.0, which could not read one, is still
      * running.
      */
     private static void assertRouterIsProtected(NodeProcess node, NodeProcess router) {

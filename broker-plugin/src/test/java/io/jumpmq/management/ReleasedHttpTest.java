@@ -15,6 +15,7 @@ import io.jumpmq.management.node.Control;
 import io.jumpmq.release.Endpoint;
 import io.jumpmq.release.KeyedWorkload;
 import io.jumpmq.release.ReleasedList;
+import io.jumpmq.release.TransferWorkload;
 import io.jumpmq.release.Workload;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
@@ -72,6 +73,8 @@ class ReleasedHttpTest {
                     .allMatch(queue ->
                             queue.has("idle_since") || queue.path("consumers").asInt() > 0));
         }
+        // These queues come last, because a waiting transfer keeps them from becoming idle.
+        TransferWorkload.fill(List.of(Endpoint.of(single)));
     }
 
     private static void fill(List<JumpMq> nodes) throws Exception {
@@ -142,7 +145,7 @@ class ReleasedHttpTest {
 
     private static ReleasedList responses(JumpMq node, String script, ReleasedList responses) throws Exception {
         Endpoint api = Endpoint.of(node);
-        JsonNode channel = api.get("consumers").path(0).path("channel_details");
+        JsonNode channel = api.get("consumers/shop").path(0).path("channel_details");
         String name = api.get("overview").path("node").asText();
         for (String request : script(script)) {
             String[] parts = (request + " ").split(" ", 3);

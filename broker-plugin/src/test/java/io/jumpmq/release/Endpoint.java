@@ -17,8 +17,10 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * A node on this machine, of this build or of a release. Needs no test library, so that {@link Recorder} can use it.
+ *
+ * @param httpLogin the user and the password of HTTP requests, separated by a colon
  */
-public record Endpoint(int amqpPort, int httpPort) {
+public record Endpoint(int amqpPort, int httpPort, String httpLogin) {
     static final ObjectMapper JSON = new ObjectMapper();
 
     private static final HttpClient HTTP =
@@ -26,8 +28,18 @@ public record Endpoint(int amqpPort, int httpPort) {
 
     public record Response(int status, JsonNode body) {}
 
+    /** A node that gets its HTTP requests from the user guest. */
+    public Endpoint(int amqpPort, int httpPort) {
+        this(amqpPort, httpPort, "guest:guest");
+    }
+
     public static Endpoint of(JumpMq node) {
         return new Endpoint(node.port(), node.managementPort());
+    }
+
+    /** The same node, for the HTTP requests of another user. */
+    Endpoint as(String user, String password) {
+        return new Endpoint(amqpPort, httpPort, user + ":" + password);
     }
 
     /** Connects as the user that {@link Workload} creates. */
@@ -46,10 +58,10 @@ public record Endpoint(int amqpPort, int httpPort) {
         return factory.newConnection();
     }
 
-    /** Sends a request to a path below {@code /api} as guest. Single quotes in the body stand for double quotes. */
+    /** Sends a request to a path below {@code /api}. Single quotes in the body stand for double quotes. */
     public Response send(String method, String path, String body) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + "/api/" + path))
-                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8)))
+                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString(httpLogin.getBytes(UTF_8)))
                 .header("Content-Type", "application/json")
                 .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
                 .build();

@@ -1,5 +1,6 @@
 package io.jumpmq.release;
 
+import static io.jumpmq.release.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -17,9 +18,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Makes a broker store the state of its per-key features, and reads that state back as clients would, to test upgrades.
@@ -39,9 +37,6 @@ public final class KeyedWorkload {
      * possible.
      */
     private static final long TEN_YEARS = Duration.ofDays(3_650).toMillis();
-
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     private interface Step {
         void run(KeyedWorkload workload) throws Exception;
@@ -272,18 +267,5 @@ public final class KeyedWorkload {
 
     private String queuePath(String queue) {
         return "queues/" + VHOST + "/" + name(queue);
-    }
-
-    /**
-     * Polls until a condition holds. The {@link Recorder} runs without test libraries, and so cannot use Awaitility.
-     */
-    private static void await(String what, Callable<Boolean> condition) throws Exception {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        while (!condition.call()) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new TimeoutException("not within " + TIMEOUT + ": " + what);
-            }
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-        }
     }
 }

@@ -49,6 +49,7 @@ public final class Recorder {
         Connection holding = Workload.fill(nodes);
         KeyedWorkload.fill(nodes);
         KeyedWorkload.balance(nodes);
+        TransferWorkload.fill(nodes);
         Workload.delayMessages(holding.createChannel());
         CountDownLatch closed = new CountDownLatch(1);
         holding.addShutdownListener(cause -> closed.countDown());
@@ -61,6 +62,7 @@ public final class Recorder {
         contents.set("catalog", Contents.catalog(nodes.get(0), nodes.size() > 1));
         contents.set("messages", Contents.takeMessages(nodes.get(0)));
         contents.set("keyed", KeyedWorkload.observe(nodes.get(0)));
+        contents.set("transfers", TransferWorkload.observe(nodes.get(0)));
         Endpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
     }
 
