@@ -98,6 +98,29 @@ class FailStopDiskTest {
     }
 
     @Test
+    void noFlushSucceedsAfterTheFlushOfANewFileHasFailed() throws IOException {
+        Disk.File file = create("log");
+        linux.plan(Call.CREATE, 0, Fault.LATE_ERROR, false);
+        assertThatThrownBy(() -> create("next")).isInstanceOf(FlushFailedException.class);
+
+        assertThatThrownBy(file::flush).isInstanceOf(FlushFailedException.class);
+    }
+
+    @Test
+    void noFlushSucceedsAfterTheFlushOfARecycledFileHasFailed() throws IOException {
+        Disk recycling = new FailStopDisk(new ForwardingDisk(linux) {
+            @Override
+            public void recycle(String name, String next) throws IOException {
+                throw new FlushFailedException("cannot flush " + next, new IOException());
+            }
+        });
+        Disk.File file = recycling.create("log", 8, ByteBuffer.allocate(0));
+        assertThatThrownBy(() -> recycling.recycle("old", "next")).isInstanceOf(FlushFailedException.class);
+
+        assertThatThrownBy(file::flush).hasMessage("cannot flush next");
+    }
+
+    @Test
     void creatingAFileCanBeRetriedAfterTheDiskWasFull() throws IOException {
         linux.room(0);
         assertThatThrownBy(() -> create("log")).isInstanceOf(NotWrittenException.class);
