@@ -8,10 +8,12 @@ import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.cli.ring.RingCommands;
 import io.jumpmq.cli.uniformity.UniformityCommand;
+import io.jumpmq.text.Secrets;
 import io.jumpmq.text.Suggestion;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import picocli.AutoComplete;
@@ -112,7 +114,7 @@ public final class JumpMqCommand {
                 .registerConverter(Long.class, JumpMqCommand::wholeNumber)
                 .registerConverter(double.class, JumpMqCommand::number)
                 .setExpandAtFiles(false)
-                .setParameterExceptionHandler((exception, args) -> explain(console, exception))
+                .setParameterExceptionHandler((exception, args) -> explain(console, exception, List.of(args)))
                 .setExecutionExceptionHandler((exception, command, parsed) -> fail(console, exception));
         more.forEach((name, command) -> commandLine.addSubcommand(name, command.get()));
         // This comes last, because picocli passes the writer only to the commands that it already has.
@@ -146,16 +148,21 @@ public final class JumpMqCommand {
         }
     }
 
-    private static int explain(Console console, ParameterException exception) {
+    private static int explain(Console console, ParameterException exception, List<String> line) {
         CommandSpec command = exception.getCommandLine().getCommandSpec();
-        console.complain(problem(exception, command) + " (see '" + command.qualifiedName() + " --help')");
+        console.complain(problem(exception, command, line) + " (see '" + command.qualifiedName() + " --help')");
         return command.exitCodeOnInvalidInput();
     }
 
-    private static String problem(ParameterException exception, CommandSpec command) {
+    private static String problem(ParameterException exception, CommandSpec command, List<String> line) {
         if (exception instanceof UnmatchedArgumentException unmatched) {
             String word = unmatched.getUnmatched().get(0);
-            if (unmatched.isUnknownOption()) {
+            List<String> words = unmatched.getUnmatched();
+            int last = line.lastIndexOf(unmatched.isUnknownOption() ? word : words.get(words.size() - 1));
+            if (line.stream().limit(Math.max(0, last)).anyMatch(JumpMqCommand::precedesSecret)) {
+                return "an unexpected argument follows a password or another secret: quote a value with spaces, and"
+                        + " write -- before one that begins with a dash";
+            } else if (unmatched.isUnknownOption()) {
                 String option = word.split("=", 2)[0];
                 return "unknown option '" + option + "'"
                         + Suggestion.of(option, command.optionsMap().keySet());
@@ -165,7 +172,16 @@ public final class JumpMqCommand {
         } else if (exception.getArgSpec() == null && exception.getValue() != null) {
             return unknownCommand(exception.getValue(), command); // The unknown word is the argument of 'help'.
         }
-        return String.valueOf(exception.getMessage()).lines().findFirst().orElse("invalid usage");
+        String message = String.valueOf(exception.getMessage());
+        for (String argument : line) {
+            message = message.replace(argument, Secrets.hidden(argument));
+        }
+        return message.lines().findFirst().orElse("invalid usage");
+    }
+
+    /** Whether the arguments after this one may be the words of a secret. */
+    private static boolean precedesSecret(String argument) {
+        return Secrets.isNamedIn(argument) || argument.equals("add_user") || argument.equals("authenticate_user");
     }
 
     private static String unknownCommand(String word, CommandSpec command) {

@@ -1,5 +1,6 @@
 package io.jumpmq.config;
 
+import io.jumpmq.text.Secrets;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -104,15 +105,19 @@ final class ConfFile {
                     + " beside the configuration file as advanced.config");
             return;
         }
-        lines.forEach(line -> read(file + ":" + line.number(), line, then));
+        String previous = "";
+        for (TextFile.Line line : lines) {
+            read(file + ":" + line.number(), line, previous, then);
+            previous = line.text();
+        }
     }
 
-    private void read(String where, TextFile.Line line, Consumer<Entry> then) {
+    private void read(String where, TextFile.Line line, String previous, Consumer<Entry> then) {
         String text = unpadded(line.text());
         if (text.isEmpty() || text.startsWith("#")) {
             return;
         } else if (text.indexOf('=') <= 0) {
-            problems.error(where + ": " + shown(text) + " is not of the form key = value");
+            problems.error(where + ": " + shown(text, previous) + " is not of the form key = value");
             return;
         }
         String[] keyAndRest = line.text().split("=", 2);
@@ -122,8 +127,8 @@ final class ConfFile {
             problems.error(where + ": column " + line.strayColumn() + " is not UTF-8: save the file as UTF-8");
             return;
         }
-        warnIfDeceptive(where + ": the value of " + key, written);
-        String value = filled(where + ": " + key, written);
+        warnIfDeceptive(where + ": the value of " + Secrets.hidden(key), written);
+        String value = filled(where + ": " + Secrets.hidden(key), written);
         if (value != null) {
             then.accept(new Entry(where, key, value));
         }
@@ -149,12 +154,13 @@ final class ConfFile {
         return PADDING.matcher(text).replaceAll("");
     }
 
-    /** Quotes a malformed line for its error message, unless the line may hold a secret. */
-    private static String shown(String line) {
-        if (line.contains("pass") || line.contains("secret")) {
+    /** Quotes a malformed line for its error message, unless it may hold a secret or continue the previous line's. */
+    private static String shown(String line, String previous) {
+        if (Secrets.isNamedIn(line) || Secrets.isNamedIn(previous)) {
             return "this line";
         }
-        return "'" + TextFile.visible(line.length() <= MAX_SHOWN ? line : line.substring(0, MAX_SHOWN) + "…") + "'";
+        String text = Secrets.withoutCredentials(line);
+        return "'" + TextFile.visible(text.length() <= MAX_SHOWN ? text : text.substring(0, MAX_SHOWN) + "…") + "'";
     }
 
     /** Removes a trailing comment and single quotes from a value. Double quotes stay. */

@@ -74,7 +74,7 @@ final class ErlangParameter {
         for (Map.Entry<String, String> rule : RENAMED) {
             key = key.replaceFirst("^" + rule.getKey() + "\\b", rule.getValue());
         }
-        if (!value.isList()) {
+        if (!value.isList() || Options.isPassword(key)) {
             single(key, value);
         } else if (key.equals("listeners.tcp") || key.equals("listeners.ssl")) {
             listeners(key, value.items());

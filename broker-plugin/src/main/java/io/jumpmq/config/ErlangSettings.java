@@ -1,5 +1,6 @@
 package io.jumpmq.config;
 
+import io.jumpmq.text.Secrets;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +17,9 @@ import java.util.stream.Collectors;
  * Reads RabbitMQ's configuration in Erlang terms: advanced.config, and the arguments of the Erlang VM. A parameter
  * applies if it has an equivalent setting. Any other parameter is reported by name, without its value, and stops the
  * start if it restricts access.
+ *
+ * <p>Erlang splits an unquoted password at its spaces, so its words become further parameters and flags. Between a secret
+ * and the next known flag, messages therefore quote only the names of known settings.
  */
 final class ErlangSettings {
     private static final Pattern DOCUMENT = Pattern.compile("(?:\\s++|%.*+)*+\\[(?:\\s++|%.*+)*+(\\{|]\\s*\\.)");
@@ -46,8 +50,13 @@ final class ErlangSettings {
             "-sname", "set nodename",
             "-args_file", "move that file's arguments into the variable");
 
+    private static final String UNQUOTED = "a word after a password or another secret";
+
     private final Settings.Builder settings;
     private final Problems problems;
+
+    /** Whether the next argument of the variable that is being read may be a part of a secret. */
+    private boolean followsSecret;
 
     ErlangSettings(Settings.Builder settings, Problems problems) {
         this.settings = settings;
@@ -102,6 +111,7 @@ final class ErlangSettings {
 
     /** Applies a variable's arguments. Those with parameters look like {@code -APPLICATION NAME VALUE NAME VALUE}. */
     void applyArguments(String variable, String arguments) {
+        followsSecret = false;
         Matcher argument = ARGUMENT.matcher(arguments);
         while (argument.find()) {
             String flag = argument.group(1);
@@ -110,6 +120,7 @@ final class ErlangSettings {
             } else {
                 problems.warning(variable + ": the text before the first flag is ignored; remove any quotes around it");
             }
+            followsSecret |= Secrets.isNamedIn(argument.group());
         }
     }
 
@@ -117,6 +128,7 @@ final class ErlangSettings {
         String name = flag.substring(1);
         if (RABBITMQ_APPLICATION.matcher(name).matches()
                 || OTHER_APPLICATION.matcher(name).matches()) {
+            followsSecret = false;
             applyParameters(variable, name, new TermReader(rest));
         } else if (flag.equals("-config")) {
             for (String file : rest.split("\\s+", -1)) {
@@ -125,32 +137,55 @@ final class ErlangSettings {
         } else if (UNSUPPORTED_FLAGS.containsKey(flag)) {
             problems.missed(variable + ": " + flag, UNSUPPORTED_FLAGS.get(flag));
         } else {
-            problems.ignored(variable + ": " + TextFile.visible(flag));
+            problems.ignored(variable + ": " + (followsSecret ? UNQUOTED : TextFile.visible(Secrets.hidden(flag))));
         }
     }
 
     private void applyParameters(String variable, String application, TermReader reader) {
-        String name = "";
+        String lastQuotable = "";
         try {
             while (reader.hasNext()) {
-                String word = Objects.requireNonNullElse(reader.next().text(), "");
-                if (!reader.hasNext() && !name.isEmpty()) {
-                    // The word may be the rest of a password that contains a space, so the error does not quote it.
+                String name = Objects.requireNonNullElse(reader.next().text(), "");
+                if (!reader.hasNext() && !lastQuotable.isEmpty()) {
                     throw new IllegalArgumentException("expected a value for the parameter that follows this one");
                 }
-                name = word;
-                offer(variable, application, name, reader.argument(), parameter -> apply(variable, parameter));
+                boolean isQuotable = !followsSecret;
+                lastQuotable = isQuotable ? name : lastQuotable;
+                followsSecret |= Secrets.isNamedIn(name);
+                Term value = reader.argument();
+                ErlangParameter parameter = new ErlangParameter(application, name, value);
+                if (isQuotable || matters(parameter)) {
+                    lastQuotable = name;
+                    offer(variable, application, name, value, offered -> apply(variable, offered));
+                } else {
+                    parameter
+                            .values()
+                            .forEach((key, term) ->
+                                    settings.register(variable, key, Objects.requireNonNullElse(term.text(), "")));
+                    problems.missed(
+                            variable + ": " + UNQUOTED,
+                            "JumpMQ has no such setting; if it is a part of the secret, put that in double quotes");
+                }
             }
         } catch (IllegalArgumentException e) {
-            problems.error(variable + ": -" + application + " " + TextFile.visible(name) + ": " + e.getMessage());
+            problems.error(variable + ": -" + application + " " + TextFile.visible(Secrets.hidden(lastQuotable)) + ": "
+                    + e.getMessage());
         }
+    }
+
+    /** Whether a parameter changes one of JumpMQ's settings, or may restrict access. */
+    private static boolean matters(ErlangParameter parameter) {
+        return !parameter.replaced().isEmpty()
+                || parameter.values().keySet().stream()
+                        .anyMatch(key -> Options.ofKey(key) != null
+                                || RESTRICTION.matcher(key).matches());
     }
 
     private void offer(String where, String application, String name, Term value, Consumer<ErlangParameter> then) {
         if (RABBITMQ_APPLICATION.matcher(application).matches()) {
             then.accept(new ErlangParameter(application, name, value));
         } else {
-            problems.ignored(where + ": " + TextFile.visible(application + "." + name));
+            problems.ignored(where + ": " + TextFile.visible(Secrets.hidden(application + "." + name)));
         }
     }
 
@@ -191,7 +226,7 @@ final class ErlangSettings {
     }
 
     private void skip(String where, String key, Term value, String why) {
-        String setting = where + ": " + TextFile.visible(key);
+        String setting = where + ": " + TextFile.visible(Secrets.hidden(key));
         if (restricts(key, value)) {
             problems.error(setting + " restricts access, so it cannot be ignored: " + why);
         } else {

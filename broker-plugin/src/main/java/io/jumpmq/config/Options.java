@@ -462,6 +462,10 @@ public final class Options {
             ListenerAliases.TLS.tuning().password(),
             ClusterOptions.TLS.password());
 
+    static boolean isPassword(String key) {
+        return PASSWORDS.stream().anyMatch(option -> option.key().equals(key));
+    }
+
     private Options() {}
 
     /** The options that configure the log file. */

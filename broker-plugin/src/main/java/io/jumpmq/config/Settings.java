@@ -1,5 +1,6 @@
 package io.jumpmq.config;
 
+import io.jumpmq.text.Secrets;
 import io.jumpmq.text.TextFile;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -80,21 +81,28 @@ public final class Settings {
          * @param where the value's source, for error messages
          */
         public Builder set(String where, String key, String text) {
-            entries.put(key, new ConfFile.Entry(where, key, text));
+            register(where, key, text);
             Option<?> option = Options.ofKey(key);
             if (option != null) {
                 put(where, option, key, text);
                 return this;
             }
             RabbitMqKeys.Verdict verdict = RabbitMqKeys.verdict(key, text);
+            // If the equals sign after a password's key is missing, the key includes the password up to its own.
+            String shown = Secrets.hidden(key);
             switch (verdict.kind()) {
-                case IGNORED -> problems.ignored(where + ": " + key);
-                case MISSED -> problems.missed(where + ": " + key, verdict.why());
+                case IGNORED -> problems.ignored(where + ": " + shown);
+                case MISSED -> problems.missed(where + ": " + shown, verdict.why());
                 case UNKNOWN ->
-                    problems.error(where + ": unknown setting " + TextFile.visible(key) + nearest(key)
+                    problems.error(where + ": unknown setting " + TextFile.visible(shown) + nearest(key)
                             + "; 'jumpmq config' lists all settings");
             }
             return this;
+        }
+
+        /** Records a value for the check of {@link AccessRestrictions}, without applying or reporting it. */
+        void register(String where, String key, String text) {
+            entries.put(key, new ConfFile.Entry(where, key, text));
         }
 
         /** Removes the values that earlier sources gave to this key and to its subkeys. */
@@ -118,7 +126,7 @@ public final class Settings {
                             where + ": " + key + " = " + text + " is above the maximum: " + value + " applies");
                 }
             } catch (IllegalArgumentException e) {
-                String shown = Options.PASSWORDS.contains(option) ? "" : " = " + TextFile.visible(text);
+                String shown = Options.PASSWORDS.contains(option) ? "" : " = " + TextFile.visible(Secrets.hidden(text));
                 String problem = (where.equals(key) ? key : where + ": " + key) + shown + ": " + e.getMessage();
                 // RabbitMQ starts with an invalid value for loopback_users, so here too it causes only a warning.
                 if (option.equals(Options.LOOPBACK_USERS)) {
@@ -235,7 +243,7 @@ public final class Settings {
                             option.key(),
                             Options.PASSWORDS.contains(option)
                                     ? "********"
-                                    : option.kind().print(value)));
+                                    : Secrets.withoutCredentials(option.kind().print(value))));
         }
     }
 

@@ -130,6 +130,64 @@ class ErlangSettingsTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "-rabbit default_pass top xyzzy",
+                "-rabbit default_pass top xyzzy xyzzy",
+                "-rabbit default_pass top xyzzy xyzzy xyzzy xyzzy",
+                "-rabbit default_pass top xyzzy Xyzzy",
+                "-rabbit default_pass top -xyzzy +xyzzy",
+                "-rabbit default_pass -xyzzy",
+                "-rabbit default_pass 'top -xyzzy'",
+                "-rabbit default_pass [xyzzy,{xyzzy,1}]",
+                "-rabbit heartbeat 5 anonymous_login_pass top xyzzy xyzzy",
+                "-rabbitmq_auth_backend_ldap dn_lookup_password top xyzzy xyzzy",
+                "-rabbitmq_management oauth_client_secret top xyzzy xyzzy",
+                "-ssl_dist_opt server_password top -xyzzy",
+                "-setcookie top -xyzzy",
+                "-setcookie=xyzzy",
+                "-default_pass=xyzzy",
+                "default_pass top -xyzzy"
+            })
+    void noWordOfAnUnquotedSecretIsShown(String arguments) {
+        assertThat(messages(arguments(arguments))).doesNotContain("yzzy");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "default_pass xyzzy",
+                "DEFAULT_PASS xyzzy",
+                "default_pass: xyzzy==",
+                "ssl_options.password xyzzy=1",
+                "default_pass = top\nxyzzy",
+                "heartbeat = 5 default_pass = xyzzy",
+                "heartbeat = amqp://user:xyzzy@host",
+                "shovel amqp://user:xyzzy@host",
+                "auth_oauth2.jwks_uri = https://user:xyzzy@host/keys"
+            })
+    void noSecretInAMistypedConfFileIsShown(String conf) throws IOException {
+        assertThat(messages(files(conf, "", Map.of()))).doesNotContain("yzzy");
+    }
+
+    private static String messages(Settings settings) {
+        return List.of(
+                        settings.errors(),
+                        settings.warnings(),
+                        settings.ignored(),
+                        settings.notes(),
+                        settings.described())
+                .toString();
+    }
+
+    @Test
+    void settingsAfterAPasswordApplyAndAreReportedByName() {
+        Settings settings = arguments("-rabbit default_pass top heartbeat 7 channel_max no -kernel inet_backlog 1");
+        assertThat(settings.described()).containsEntry("heartbeat", "7");
+        assertThat(messages(settings)).contains("channel_max: not supported", "kernel.inet_backlog");
+    }
+
     @Test
     void advancedConfigOverridesConfFilesAndArgumentsOverrideBoth() throws IOException {
         Settings settings = files(
