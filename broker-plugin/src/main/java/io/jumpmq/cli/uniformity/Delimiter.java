@@ -1,9 +1,13 @@
 package io.jumpmq.cli.uniformity;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What separates the columns of a table. */
@@ -12,10 +16,19 @@ enum Delimiter {
     semicolon(';'),
     comma(','),
     pipe('|'),
-    /** Two columns, as {@code uniq -c} and awk print them: a number before or after a text that may contain spaces. */
+    /**
+     * Columns that are aligned with two or more spaces. Or else two columns, as {@code uniq -c} and awk print them: a
+     * number before or after a text that may contain spaces.
+     */
     space(' ');
 
     private static final Pattern NUMBER_FIRST = Pattern.compile(" *+(\\d++) (.*)", Pattern.DOTALL);
+    private static final Pattern UNIQ = Pattern.compile(" ++\\d++ [^ ].*", Pattern.DOTALL);
+    private static final Pattern NUMBER_LAST = Pattern.compile(".* \\d++", Pattern.DOTALL);
+    private static final Pattern GAP = Pattern.compile(" {2,}+");
+
+    /** The UTF-8 bytes of the vertical line between the cells of a box. */
+    private static final String BOX_LINE = new String("│".getBytes(UTF_8), ISO_8859_1);
 
     private final char character;
 
@@ -24,19 +37,36 @@ enum Delimiter {
     }
 
     /**
-     * The cells of a row, unquoted as in RFC 4180; null if the row ends inside quotes. {@link #space} treats quotes as
-     * ordinary characters, and returns at most two cells.
+     * The cells of a row, unquoted as in RFC 4180; null if the row ends inside quotes. In aligned columns, quotes are
+     * ordinary characters, and the padding is no part of a cell.
      */
     @Nullable List<String> split(String row) {
         if (this == space) {
-            Matcher matcher = NUMBER_FIRST.matcher(row);
-            int last = row.lastIndexOf(' ');
-            return matcher.matches()
-                    ? List.of(matcher.group(1), matcher.group(2))
-                    : last < 0
-                            ? List.of(row)
-                            : List.of(row.substring(0, last).stripTrailing(), row.substring(last + 1));
+            return splitAtSpaces(row);
         }
+        String piped = this == pipe ? row.replace(BOX_LINE, "|") : "";
+        return piped.contains(" | ")
+                ? Stream.of(piped.split("\\|", -1)).map(String::trim).toList()
+                : splitUnquoting(row);
+    }
+
+    private static List<String> splitAtSpaces(String row) {
+        String text = row.trim();
+        List<String> aligned = List.of(GAP.split(text, -1));
+        if (aligned.size() > 1
+                && !UNIQ.matcher(row).matches()
+                && (aligned.stream().anyMatch(TableShape::isNumber)
+                        || !NUMBER_LAST.matcher(text).matches())) {
+            return aligned;
+        }
+        Matcher matcher = NUMBER_FIRST.matcher(row);
+        int last = text.lastIndexOf(' ');
+        return matcher.matches()
+                ? List.of(matcher.group(1), matcher.group(2))
+                : last < 0 ? List.of(text) : List.of(text.substring(0, last).trim(), text.substring(last + 1));
+    }
+
+    private @Nullable List<String> splitUnquoting(String row) {
         List<String> cells = new ArrayList<>();
         StringBuilder cell = new StringBuilder();
         boolean isQuoted = false;

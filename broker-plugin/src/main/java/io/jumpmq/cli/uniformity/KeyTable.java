@@ -50,6 +50,9 @@ final class KeyTable {
             return;
         }
         boolean continues = !row.isEmpty();
+        if (!continues && layout.shape.width() > 1 && TableShape.isDecoration(text)) {
+            return;
+        }
         rowLine = continues ? rowLine : line;
         row.append(text);
         List<String> cells = continues && text.indexOf('"') < 0

@@ -16,7 +16,9 @@ import picocli.CommandLine.Option;
  */
 final class TableOptions {
     private static final Pattern QUOTED = Pattern.compile("\".*\"", Pattern.DOTALL);
-    private static final Pattern COUNTED = Pattern.compile(" *+\\d++ .*", Pattern.DOTALL);
+
+    /** A line of {@code uniq -c}. In two aligned columns of numbers, either may have the counts. */
+    private static final Pattern COUNTED = Pattern.compile(" *+\\d++ (?! ++\\d++ *+$).*", Pattern.DOTALL);
 
     @Option(
             names = "--column",

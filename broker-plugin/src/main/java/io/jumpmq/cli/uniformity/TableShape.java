@@ -26,23 +26,40 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
             Pattern.compile("(?i)(.*[ _])?count( ?\\(.*\\))?|cnt|n|messages|msgs|frequency|occurrences");
     private static final Pattern NUMBER = Pattern.compile("\\s*[-+]?\\d[\\d.,' ]*([eE]\\+?\\d+)?\\s*");
 
+    /** A horizontal line, or the number of rows, as database clients print them around a table. */
+    private static final Pattern DECORATION = Pattern.compile("(?=.*[-=─]{3})[-=+|: \\u2500-\\u257F]++"
+            + "|\\(\\d++ rows?( affected)?\\) *|\\d++ rows? (in set|selected).*");
+
+    static boolean isDecoration(String line) {
+        return DECORATION.matcher(KeyTable.shown(line)).matches();
+    }
+
+    static boolean isNumber(String cell) {
+        return NUMBER.matcher(cell).matches();
+    }
+
     /**
      * Splits the lines by the delimiter that gives most of them the same number of cells, or else treats them as one
      * column.
      */
     static TableShape of(List<String> lines) {
-        long filled = lines.stream().filter(line -> !line.isBlank()).count();
+        long filled = lines.stream()
+                .filter(line -> !line.isBlank() && !isDecoration(line))
+                .count();
         return Stream.of(Delimiter.values())
                 .map(delimiter -> of(lines, delimiter))
                 .filter(shape -> shape.width() > 1 && 2L * shape.rows.size() > filled)
-                .filter(shape -> shape.delimiter != Delimiter.space || shape.mayHaveCounts())
+                .filter(shape ->
+                        shape.delimiter != Delimiter.space || shape.mayHaveCounts() || shape.hasCountsBelowTitle())
                 .findFirst()
                 .orElseGet(() -> of(lines, Delimiter.comma));
     }
 
     static TableShape of(List<String> lines, Delimiter delimiter) {
         List<List<String>> all = lines.stream()
-                .map(line -> Objects.requireNonNullElse(delimiter.split(line), List.<String>of()))
+                .map(line -> isDecoration(line)
+                        ? List.<String>of()
+                        : Objects.requireNonNullElse(delimiter.split(line), List.<String>of()))
                 .toList();
         Map<Integer, Long> widths =
                 all.stream().filter(row -> filled(row) > 0).collect(groupingBy(List::size, TreeMap::new, counting()));
@@ -81,7 +98,7 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
     boolean hasHeader() {
         List<String> titles = titles();
         IntPredicate isAboveNumbers = column -> !titles.get(column).isEmpty() && numericShare(column) == 1;
-        return titles.stream().noneMatch(NUMBER.asMatchPredicate())
+        return titles.stream().noneMatch(TableShape::isNumber)
                 && (!keyColumns().isEmpty()
                         || !countColumns().isEmpty()
                         || columns(isAboveNumbers).findAny().isPresent());
@@ -114,11 +131,15 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
                                 == rows.size()));
     }
 
+    private boolean hasCountsBelowTitle() {
+        return countColumns().stream().anyMatch(column -> numericShare(column) > 0.5);
+    }
+
     /** The share of a column's cells below the first row that are numbers. */
     private double numericShare(int column) {
         return rows.stream()
                 .skip(1)
-                .mapToInt(row -> NUMBER.matcher(row.get(column)).matches() ? 1 : 0)
+                .mapToInt(row -> isNumber(row.get(column)) ? 1 : 0)
                 .average()
                 .orElse(0);
     }

@@ -39,6 +39,14 @@ class KeyTablesTest {
             a b 90~süd 10                                           ! --count-column 2
             id,Kunde,Anzahl~1,a b,90~2,süd,10                       ! --column kunde --count-column Anzahl
             key,count,note~a b,90,"x~""y"", z"~süd,10,~idle,0,      ! ``
+            `tenant  count(*)~------  --------~a b     90      ~süd     10      ` ! ``
+            `n   tenant~90  a b   ~10  süd   `                      ! ``
+            `key  count  region~a b     90  eu~süd     10  us`      ! ``
+            `key  count~a b  50   ~süd  10   ~a b  40   `           ! ``
+            `a b  90 ~süd  10 `                                     ! --count-column 2
+            ` key | count ~-----+-------~ a b |    90~ süd |    10~(2 rows)` ! ``
+            `+-----+---+~| key | n |~+-----+---+~| a b | 90 |~| süd | 10 |~+-----+---+~2 rows in set (0.01 sec)` ! ``
+            `┌─────┬────┐~│ key │ n  │~├─────┼────┤~│ a b │ 90 │~│ süd │ 10 │~└─────┴────┘` ! ``
             """)
     void aTableOfCountsGivesTheSameResultAsAListOfItsMessages(String table, String options) {
         CommandLineRun run = byMessage(table, options);
@@ -64,6 +72,9 @@ class KeyTablesTest {
     @CsvSource(delimiter = '!', quoteCharacter = '`', textBlock = """
             a,90~b,10                    ! --count-column N
             90 a~10 b                    ! --count-column N
+            `a    90   ~b    10   `      ! --count-column N
+            ` 7    90~12    10`          ! --count-column N
+            `key  count~a    1 000~b    1`! line 2 has the count '1 000'
             A,B~x,y~a,9~b,1~c,1          ! --count-column N
             customer,orders~a,90~b,10    ! --count-column with one of 1 ('customer'), 2 ('orders')
             id,customer,count~1,a,9~2,b,1! --column with one of
