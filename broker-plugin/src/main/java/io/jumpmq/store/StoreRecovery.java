@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.SiteIds;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.store.catalog.CatalogRecovery;
+import io.jumpmq.store.catalog.LeavingMark;
 import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.DamagedException;
 import io.jumpmq.store.format.Manifest;
@@ -34,6 +35,10 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
             throws IOException {
         RaftRecovery.Found consensus = RaftRecovery.read(disks.consensus(), damage.in(StoreDisks.CONSENSUS));
         CatalogRecovery.Found catalog = CatalogRecovery.read(disks.catalog(), damage.in(StoreDisks.CATALOG));
+        if (new LeavingMark(disks.catalog()).isSet()) {
+            damage.in(StoreDisks.CATALOG)
+                    .found(LeavingMark.NAME, 0, "a repair was interrupted while it made this node standalone");
+        }
         SegmentRecovery messages =
                 SegmentRecovery.read(disks.messages(), supply, segmentBytes, damage.in(StoreDisks.MESSAGES));
         try {

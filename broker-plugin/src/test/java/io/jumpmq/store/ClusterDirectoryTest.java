@@ -20,6 +20,7 @@ import io.jumpmq.store.catalog.CatalogRecovery;
 import io.jumpmq.store.catalog.IncarnationFile;
 import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.DamagedException;
+import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegmentsTest;
@@ -36,9 +37,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * The data directory of a cluster member. Its parts must match, and a node that has lost its Raft vote must get a new
@@ -241,31 +245,79 @@ class ClusterDirectoryTest {
         store.abandon();
     }
 
-    @Test
-    void aFollowerKeepsItsReplicaIfItsRepairIsInterruptedAndRunAgain() throws IOException {
-        StoreDisks found = follower(7);
-        NodeId before = IncarnationFile.read(found.catalog()).node();
-        found.consensus().delete(Segment.name(1));
-        boolean isInterrupted = true;
-        for (int calls = 0; isInterrupted; calls++) {
-            StoreDisks disks = found.map((name, disk) -> ((SimulatedDisk) disk).kill());
-            SimulatedDisk catalog = (SimulatedDisk) disks.catalog();
-            catalog.failAfter(calls);
-            try {
-                repair(disks);
-                isInterrupted = false;
-            } catch (IOException e) {
-                assertThat(e).hasMessageContaining("simulated");
+    /** What a follower has lost. Only after the loss of messages does it stay in its cluster. */
+    enum Loss {
+        RAFT_DIRECTORY,
+        RAFT_SEGMENT,
+        RAFT_DIRECTORY_AND_MESSAGE,
+        CATALOG_MANIFEST,
+        IDENTITY,
+        MESSAGE
+    }
+
+    private static void inflict(Loss loss, StoreDisks disks) throws IOException {
+        if (loss == Loss.RAFT_DIRECTORY || loss == Loss.RAFT_DIRECTORY_AND_MESSAGE) {
+            for (String name : disks.consensus().list()) {
+                disks.consensus().delete(name);
             }
-            catalog.heal();
-            repair(disks);
-            assertThat(IncarnationFile.read(catalog).node()).isNotEqualTo(before);
-            assertThat(CatalogRecovery.read(catalog, DamageHandler.REFUSED).plain())
-                    .as("interrupted after %d calls", calls)
-                    .contains(
-                            queue("here", 1, Incarnation.UNKNOWN),
-                            new Change.QueuePlaced("/", "there", new QueueSite(Incarnation.UNKNOWN, 7), null));
         }
+        switch (loss) {
+            case RAFT_DIRECTORY -> {}
+            case RAFT_SEGMENT -> disks.consensus().delete(Segment.name(1));
+            case CATALOG_MANIFEST -> disks.catalog().delete(Manifest.NAME);
+            case IDENTITY -> disks.catalog().delete(IncarnationFile.NAME);
+            case MESSAGE, RAFT_DIRECTORY_AND_MESSAGE ->
+                ((SimulatedDisk) disks.messages()).damage("<0>".getBytes(UTF_8));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRepairThatIsInterruptedAtAnyStepHasTheSameResultWhenItIsRunAgain(Loss loss) throws IOException {
+        StoreDisks found = follower(7, 7);
+        NodeId before = IncarnationFile.read(found.catalog()).node();
+        inflict(loss, found);
+        StoreDisks inOneGo = killed(found);
+        List<Finding> told = repair(inOneGo);
+        Finding advice = told.get(told.size() - 1);
+        for (String directory : List.of(StoreDisks.CATALOG, StoreDisks.MESSAGES, StoreDisks.CONSENSUS)) {
+            boolean isInterrupted = true;
+            for (int calls = 0; isInterrupted; calls++) {
+                StoreDisks disks = killed(found);
+                ((SimulatedDisk) disks.of(directory)).failAfter(calls);
+                try {
+                    repair(disks);
+                    isInterrupted = false;
+                } catch (IOException e) {
+                    assertThat(e).hasMessageContaining("simulated");
+                }
+                SplittableRandom random = new SplittableRandom(calls);
+                StoreDisks withoutPower = disks.map((name, disk) -> ((SimulatedDisk) disk).crash(random));
+                for (StoreDisks left : List.of(killed(disks), withoutPower)) {
+                    String step = directory + " failed after " + calls + " calls";
+                    List<Finding> toldAgain = repair(left);
+                    if (!toldAgain.isEmpty()) {
+                        assertThat(toldAgain).as(step).contains(advice);
+                    }
+                    assertThat(check(left)).as(step).isEmpty();
+                    assertThat(IncarnationFile.read(left.catalog()).node().equals(before))
+                            .as("%s: the node keeps its identity", step)
+                            .isEqualTo(loss == Loss.MESSAGE);
+                    assertThat(catalog(left)).as(step).containsExactlyInAnyOrderElementsOf(catalog(inOneGo));
+                    assertThat(live(left)).as(step).isEqualTo(live(inOneGo)).containsKey(7L);
+                }
+            }
+        }
+    }
+
+    private static StoreDisks killed(StoreDisks disks) {
+        return disks.map((name, disk) -> ((SimulatedDisk) disk).kill());
+    }
+
+    private static List<String> catalog(StoreDisks disks) throws IOException {
+        return CatalogRecovery.read(disks.catalog(), DamageHandler.REFUSED).plain().stream()
+                .map(Change::toString)
+                .toList();
     }
 
     @Test

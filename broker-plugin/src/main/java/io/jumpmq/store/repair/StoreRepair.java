@@ -12,6 +12,7 @@ import io.jumpmq.store.StoreRecovery;
 import io.jumpmq.store.catalog.CatalogJournal;
 import io.jumpmq.store.catalog.CatalogRecovery.Recorded;
 import io.jumpmq.store.catalog.IncarnationFile;
+import io.jumpmq.store.catalog.LeavingMark;
 import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.format.Manifest;
@@ -64,7 +65,9 @@ final class StoreRepair {
         List<Finding> segments = findings.stream()
                 .filter(finding -> finding.file().startsWith(MESSAGES_PREFIX))
                 .toList();
-        boolean isMember = found.catalog().isShared() || !found.consensus().isNew();
+        boolean isLeaving = new LeavingMark(disks.catalog()).isSet();
+        boolean isMember =
+                isLeaving || found.catalog().isShared() || !found.consensus().isNew();
         if (isMember && segments.size() == findings.size() && !hasLostDeclarations()) {
             // Set the LostDataMark first, because nothing else shows that data was lost once the segments are repaired.
             LostDataMark.set(disks.catalog());
@@ -75,6 +78,9 @@ final class StoreRepair {
                     0,
                     "start the node as usual: its replicas of quorum queues will catch up from the other nodes",
                     Effect.HARMLESS));
+        }
+        if (isMember && !isLeaving) {
+            LeavingMark.set(disks.catalog(), adviceAfterLeaving());
         }
         messages(segments);
         return isMember
@@ -228,16 +234,19 @@ final class StoreRepair {
                 disks.consensus().delete(name);
             }
         }
+        told.add(new Finding(
+                "catalog/" + IncarnationFile.NAME, 0, LeavingMark.advice(disks.catalog()), Effect.HARMLESS));
+        new LeavingMark(disks.catalog()).clear();
+        return told;
+    }
+
+    private String adviceAfterLeaving() {
+        NodeId before = before();
         boolean hasDiverged = found.catalog().plain().stream().anyMatch(Change.Diverged.class::isInstance);
         String onlyHere = hasDiverged ? "all its queues, which the cluster may lack" : "its classic queues";
-        told.add(new Finding(
-                "catalog/" + IncarnationFile.NAME,
-                0,
-                "this is now a new standalone node; remove the old node" + (before == null ? "" : " " + before)
-                        + " with 'jumpmq cluster forget'. To rejoin, save the messages of " + onlyHere + ", then run"
-                        + " 'jumpmq cluster join HOST:PORT --discard'; quorum queues get new replicas by themselves",
-                Effect.HARMLESS));
-        return told;
+        return "this is now a new standalone node; remove the old node" + (before == null ? "" : " " + before)
+                + " with 'jumpmq cluster forget'. To rejoin, save the messages of " + onlyHere + ", then run"
+                + " 'jumpmq cluster join HOST:PORT --discard'; quorum queues get new replicas by themselves";
     }
 
     /** The node's identity before the repair; null if it is unknown. */

@@ -1,0 +1,35 @@
+package io.jumpmq.store.catalog;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.MarkFile;
+import java.io.IOException;
+
+/**
+ * A marker file that says that a store repair has begun to turn a cluster member into a standalone node. That repair
+ * erases the other signs of the membership. While the mark is set, the node does not start, and a repair finishes the
+ * conversion.
+ */
+public final class LeavingMark extends MarkFile {
+    public static final String NAME = "leaving";
+
+    /** Reads the mark in a catalog's directory. */
+    public LeavingMark(Disk disk) throws IOException {
+        super(disk, NAME);
+    }
+
+    /**
+     * Sets the mark durably.
+     *
+     * @param advice one line for the operator, from facts that the repair is about to erase
+     */
+    public static void set(Disk disk, String advice) throws IOException {
+        disk.replace(NAME, content(advice + "\nThe repair of this directory is not finished."));
+    }
+
+    /** The advice of a mark that is set. */
+    public static String advice(Disk disk) throws IOException {
+        return US_ASCII.decode(disk.read(NAME)).toString().lines().findFirst().orElse("");
+    }
+}
