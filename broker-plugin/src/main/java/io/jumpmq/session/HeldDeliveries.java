@@ -1,5 +1,6 @@
 package io.jumpmq.session;
 
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.dedup.Exemption;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,11 +105,20 @@ public final class HeldDeliveries {
      * it shares with an unsettled delivery.
      */
     public Message exemptIfCopy(Message message, Publisher publisher, QueuePort[] queues) {
-        if (newest == null) {
-            return message;
-        }
+        return newest == null ? message : exemptIfCopy(message, publisher.idSources(queues));
+    }
+
+    /**
+     * As {@link #exemptIfCopy(Message, Publisher, QueuePort[])}, for a message that waits for a commit or for the end of
+     * an alarm. By then it may have a route to any queue of the virtual host, and the delivery may be settled.
+     */
+    public Message exemptIfCopy(Message message, VirtualHost vhost) {
+        return newest == null ? message : exemptIfCopy(message, vhost.idSources());
+    }
+
+    private Message exemptIfCopy(Message message, Set<IdSource> sources) {
         List<IdSource> shared = List.of();
-        for (IdSource source : publisher.idSources(queues)) {
+        for (IdSource source : sources) {
             MessageId id = MessageId.of(message.header(), source);
             if (id != null && ids.computeIfAbsent(source, this::index).containsKey(id)) {
                 shared = shared.isEmpty() ? new ArrayList<>() : shared;

@@ -7,15 +7,21 @@ import static io.jumpmq.conformance.BrokerUnderTest.reply;
 import static io.jumpmq.conformance.BrokerUnderTest.replyTo;
 import static io.jumpmq.conformance.BrokerUnderTest.take;
 import static io.jumpmq.conformance.BrokerUnderTest.unique;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.GetResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A transaction's publishes and settlements take effect when it commits. */
 class TransactionTest {
@@ -260,6 +266,56 @@ class TransactionTest {
                 .isEqualTo("channel 406 PRECONDITION_FAILED - partial tx completion");
         assertThat(broker.drain(full)).containsExactly("1");
         assertThat(broker.drain(queue)).containsExactly("3");
+    }
+
+    @Test
+    @JumpMqOnly("RabbitMQ does not promise this")
+    void aCommitThatFailsRequeuesItsDeliveriesWithoutCountingAnAttempt() throws Exception {
+        String full = broker.queue(Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+        String input = broker.queue(Map.of("x-elastic", true, "x-delivery-limit", 1));
+        Channel producer = transactional();
+        publish(producer, input, "in");
+        producer.txCommit();
+        for (int attempt = 0; attempt < 3; attempt++) {
+            Channel channel = transactional();
+            GetResponse got = await().until(() -> channel.basicGet(input, false), Objects::nonNull);
+            publish(channel, full, "out");
+            channel.basicAck(got.getEnvelope().getDeliveryTag(), false);
+            assertThat(reply(channel, Channel::txCommit)).endsWith("partial tx completion");
+        }
+        await().until(() -> producer.messageCount(input) == 1);
+    }
+
+    @ParameterizedTest(name = "the window exists at the publish: {0}")
+    @ValueSource(booleans = {true, false})
+    @JumpMqOnly("RabbitMQ has no deduplication window")
+    void aRetryIsNoDuplicateInTheQueueThatItsKeyHasAtTheCommit(boolean hasWindowAtPublish) throws Exception {
+        Map<String, Object> window = Map.of("x-deduplication-window", 600_000);
+        AMQP.BasicProperties id =
+                new AMQP.BasicProperties.Builder().messageId("17").build();
+        String ring = broker.exchange("x-consistent-hash");
+        String plain = broker.bound(ring, "1");
+        Channel other = broker.channel();
+        String early = hasWindowAtPublish ? broker.queue(window) : null;
+        other.basicPublish("", plain, id, new byte[1]);
+        Channel channel = transactional();
+        GetResponse got = await().until(() -> channel.basicGet(plain, false), Objects::nonNull);
+        channel.basicPublish(ring, "key", id, "retry".getBytes(UTF_8));
+        channel.basicAck(got.getEnvelope().getDeliveryTag(), false);
+        channel.basicQos(0); // A round trip, so that the broker has routed the message.
+
+        String target = early == null ? broker.queue(window) : early;
+        try (Connection second = broker.connect()) { // It holds no delivery, so its message leaves an id.
+            Channel first = second.createChannel();
+            first.confirmSelect();
+            first.basicPublish("", target, id, "first".getBytes(UTF_8));
+            first.waitForConfirmsOrDie();
+        }
+        other.queueBind(target, ring, "1");
+        other.queueUnbind(plain, ring, "1");
+        channel.txCommit();
+
+        assertThat(broker.drain(target)).containsExactly("first", "retry");
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
+import io.jumpmq.session.HeldDeliveries;
 import io.jumpmq.session.PublishGate;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.MessageProperties;
@@ -102,11 +103,13 @@ final class ChannelPublishing {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "immediate=true");
         }
         QueuePort[] queues = publisher.route(to.exchange, message);
-        message = connection.ackBarrier().deliveries().exemptIfCopy(message, publisher, queues);
+        HeldDeliveries held = connection.ackBarrier().deliveries();
         if (connection.gate().blocks(queues)) {
-            connection.gate().park(new ParkedMessage(to, message, queues), 0);
+            connection.gate().park(new ParkedMessage(to, held.exemptIfCopy(message, connection.vhost()), queues), 0);
+        } else if (channel.mode() instanceof TransactionMode) {
+            publish(to, held.exemptIfCopy(message, connection.vhost()), queues);
         } else {
-            publish(to, message, queues);
+            publish(to, held.exemptIfCopy(message, publisher, queues), queues);
         }
     }
 
@@ -268,7 +271,9 @@ final class ChannelPublishing {
         commit.sent();
         if (queues.length > 0) {
             Publisher.countRouted(counters, exchange, queues.length);
-            publisher.send(message, queues, 0, 0, commit);
+            // The route may lead to a queue that has begun to deduplicate since the publish.
+            Message sent = connection.ackBarrier().deliveries().exemptIfCopy(message, publisher, queues);
+            publisher.send(sent, queues, 0, 0, commit);
         } else if (ReplyAddresses.isReply(exchange, message)) {
             reply(exchange, message, mandatory, commit::answered);
         } else {

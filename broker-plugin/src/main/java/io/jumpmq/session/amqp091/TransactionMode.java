@@ -69,9 +69,9 @@ final class TransactionMode implements ChannelMode {
     /**
      * Commits in three steps: it publishes the messages, applies the settlements once every queue has answered, and
      * sends commit-ok once replicated queues have made the settlements safe. A crash therefore cannot lose both a
-     * consumed message and the result published for it. A refusal by one queue does not undo the rest. If a message
-     * misses a queue that is unreachable or was deleted, nothing is settled. In both cases the channel is closed with
-     * an error.
+     * consumed message and the result published for it. If a queue does not take a message, for any
+     * reason, nothing is settled, and the channel is closed with an error. That requeues its deliveries, without counting
+     * a failed attempt. The messages that other queues have taken stay there.
      *
      * @throws AmqpException if an exchange cannot route one of the messages; the transaction is then unchanged
      */
@@ -133,16 +133,12 @@ final class TransactionMode implements ChannelMode {
         private int open = 1;
 
         private final List<Settle> settled;
-        private boolean failed;
+
+        /** Whether a message or settlement may not have reached its queue, or the queue has refused the message. */
+        private boolean hasFailed;
 
         /** The time limit of this commit, which starts when the channel closes. */
         private Timer timeout = Timer.NONE;
-
-        /**
-         * Whether a message or settlement may not have reached its queue, for example because the queue is unreachable
-         * or was deleted.
-         */
-        private boolean isLost;
 
         private Commit(List<Settle> settled) {
             this.settled = settled;
@@ -162,12 +158,11 @@ final class TransactionMode implements ChannelMode {
         /** Records the outcome of one of the transaction's messages. */
         void note(PublishOutcome outcome) {
             connection.onPublished(outcome);
-            failed |= outcome != PublishOutcome.ACCEPTED;
-            isLost |= outcome != PublishOutcome.ACCEPTED && outcome != PublishOutcome.REFUSED;
+            hasFailed |= outcome != PublishOutcome.ACCEPTED;
         }
 
         private void giveUp() {
-            isLost = true;
+            hasFailed = true;
             settleAll();
         }
 
@@ -178,25 +173,24 @@ final class TransactionMode implements ChannelMode {
         }
 
         private void settle(Settle one) {
-            if (isLost && channel.isOpen()) {
+            if (hasFailed && channel.isOpen()) {
                 // Mark the delivery as unacknowledged again, so that closing the channel requeues it in order with the
                 // others.
                 settling.putBack(one.tag, one.unacked);
                 return;
             }
             Unacked held = one.unacked;
-            if (!isLost
+            if (!hasFailed
                     && one.how.isFinal()
                     && !held.isTakenBack()
                     && held.port().watchSettlement(channel.loop(), held.delivery(), this::onSafe)) {
                 open++;
             }
-            settling.settleNow(one.tag, held, isLost ? Settlement.RELEASE : one.how);
+            settling.settleNow(one.tag, held, hasFailed ? Settlement.RELEASE : one.how);
         }
 
         private void onSafe(boolean isSafe) {
-            failed |= !isSafe;
-            isLost |= !isSafe;
+            hasFailed |= !isSafe;
             answered();
         }
 
@@ -208,13 +202,11 @@ final class TransactionMode implements ChannelMode {
             if (--open == 0) {
                 pending = null;
                 timeout.cancel();
-                if (failed) {
+                if (hasFailed) {
                     channel.fail(
                             new AmqpException(ReplyCode.PRECONDITION_FAILED, "partial tx completion"),
                             Method.TxCommit.ID,
-                            isLost
-                                    ? Departure.interrupted(connection.context())
-                                    : Departure.failed(connection.context()));
+                            Departure.interrupted(connection.context()));
                 } else {
                     channel.send(new Method.TxCommitOk());
                 }

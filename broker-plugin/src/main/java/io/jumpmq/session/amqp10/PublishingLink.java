@@ -18,6 +18,7 @@ import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
 import io.jumpmq.session.Departure;
+import io.jumpmq.session.HeldDeliveries;
 import io.jumpmq.session.PublishGate;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.AmqpException;
@@ -204,11 +205,12 @@ final class PublishingLink implements LinkMachine {
                 new Message(where.exchange.name(), encoded(key), shared(published.header()), published.body());
         requireTopics(where, message);
         QueuePort[] queues = publisher.route(where.exchange, message);
-        message = session.connection().ackBarrier().deliveries().exemptIfCopy(message, publisher, queues);
+        HeldDeliveries held = session.connection().ackBarrier().deliveries();
         if (gate.blocks(queues)) {
-            gate.park(new ParkedMessage(delivery, message, where, queues), MAX_PARKED_BYTES);
+            Message parked = held.exemptIfCopy(message, session.connection().vhost());
+            gate.park(new ParkedMessage(delivery, parked, where, queues), MAX_PARKED_BYTES);
         } else {
-            send(delivery, message, where, queues);
+            send(delivery, held.exemptIfCopy(message, publisher, queues), where, queues);
         }
     }
 

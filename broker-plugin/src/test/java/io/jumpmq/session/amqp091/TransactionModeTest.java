@@ -107,8 +107,8 @@ class TransactionModeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"UNREACHABLE, false", "UNKNOWN, false", "UNKNOWN, true"})
-    void theOriginalIsRequeuedIfItsReplacementMayBeLost(PublishOutcome outcome, boolean hangsUp) {
+    @CsvSource({"UNREACHABLE, false", "UNKNOWN, false", "UNKNOWN, true", "REFUSED, false", "REFUSED, true"})
+    void theOriginalIsRequeuedIfTheCommitFails(PublishOutcome outcome, boolean hangsUp) {
         if (hangsUp) {
             client.hangUp();
         }
