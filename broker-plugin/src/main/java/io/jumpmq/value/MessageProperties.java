@@ -50,4 +50,23 @@ public record MessageProperties(
                 appId,
                 clusterId);
     }
+
+    /** Returns a copy with the delivery mode of a persistent message. */
+    public MessageProperties persistent() {
+        return new MessageProperties(
+                contentType,
+                contentEncoding,
+                headers,
+                2,
+                priority,
+                correlationId,
+                replyTo,
+                expiration,
+                messageId,
+                timestamp,
+                type,
+                userId,
+                appId,
+                clusterId);
+    }
 }

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.message;
 
 import io.jumpmq.plugin.PublishedMessage;
+import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.PlainValues;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -126,6 +127,21 @@ public final class Message implements PublishedMessage {
     /** Converts the message for a client of another protocol. It returns this message if the format is its own. */
     public Message in(MessageFormat format) {
         return header.format() == format ? this : format.message(exchange, routingKey, header.properties(), payload());
+    }
+
+    /** As {@link #in}, for a message that is published again; see {@link #republishedProperties}. */
+    public Message republishedIn(MessageFormat format) {
+        return header.format() == format
+                ? this
+                : format.message(exchange, routingKey, republishedProperties(), payload());
+    }
+
+    /**
+     * The properties with which the message is published again. They keep it persistent, which those for consumers do
+     * not if an AMQP 1.0 publisher omitted the field {@code durable}.
+     */
+    public MessageProperties republishedProperties() {
+        return header.persistent() ? header.properties().persistent() : header.properties();
     }
 
     public MessageHeader header() {

@@ -78,7 +78,7 @@ final class Rewriter implements Function<Delivery, Message> {
         boolean hasBlindCopies =
                 message.header().mayHaveCopies() && message.header().header("BCC") instanceof List;
         return changesProperties || hasBlindCopies
-                ? format.message(to, key, properties(message.header().properties()), message.payload())
+                ? format.message(to, key, properties(message.republishedProperties()), message.payload())
                 : new Message(to, key, message.header(), message.body());
     }
 
