@@ -172,7 +172,7 @@ public final class Authenticator {
     /** Attempts the login unless this user and address are throttled. */
     private Outcome guarded(String name, Peer peer, Supplier<Outcome> login) {
         InetAddress address = peer.address();
-        if (!guard.admits(address, name)) {
+        if (!guard.admits(peer.origin(), name)) {
             return new Outcome(
                     null,
                     "too many failed logins as user '" + name + "' from " + address.getHostAddress()
@@ -185,7 +185,7 @@ public final class Authenticator {
     /** Counts a failed login. A login has failed only when all backends have refused it. */
     private Outcome counted(String name, Peer peer, Outcome outcome) {
         if (outcome.user == null && !outcome.throttled) {
-            guard.failed(peer.address(), name);
+            guard.failed(peer.origin(), name);
         }
         return outcome;
     }

@@ -1,6 +1,5 @@
 package io.jumpmq.security;
 
-import java.net.InetAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -27,7 +26,7 @@ public final class LoginGuard {
         }
     };
 
-    private record Login(InetAddress address, String user) {}
+    private record Login(Object origin, String user) {}
 
     private record Failures(long sinceMillis, int count) {}
 
@@ -40,9 +39,9 @@ public final class LoginGuard {
         this.nowMillis = nowMillis;
     }
 
-    /** Whether this user may attempt a login from this address. */
-    synchronized boolean admits(InetAddress address, String user) {
-        Login login = new Login(address, user);
+    /** Whether this user may attempt a login from this {@linkplain Peer#origin origin}. */
+    public synchronized boolean admits(Object origin, String user) {
+        Login login = new Login(origin, user);
         Failures known = failures.get(login);
         if (known != null && nowMillis.getAsLong() - known.sinceMillis > WINDOW_MILLIS) {
             failures.remove(login);
@@ -52,9 +51,9 @@ public final class LoginGuard {
     }
 
     /** Records a failed login. */
-    synchronized void failed(InetAddress address, String user) {
+    public synchronized void failed(Object origin, String user) {
         failures.merge(
-                new Login(address, user),
+                new Login(origin, user),
                 new Failures(nowMillis.getAsLong(), 1),
                 (known, first) -> new Failures(known.sinceMillis, known.count + 1));
     }

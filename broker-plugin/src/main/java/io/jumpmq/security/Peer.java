@@ -14,6 +14,11 @@ public interface Peer {
         return address().isLoopbackAddress();
     }
 
+    /** What the client's failed logins count for: normally its address. */
+    default Object origin() {
+        return address();
+    }
+
     /** Whether the client uses TLS. */
     boolean isSecured();
 
@@ -22,7 +27,21 @@ public interface Peer {
 
     /** A client without TLS, or one whose certificate is not used. */
     static Peer at(InetAddress address) {
+        return of(address, address);
+    }
+
+    /** A part of this broker that logs in. Its failed logins count for {@code origin}, and not for this machine. */
+    static Peer internal(Object origin) {
+        return of(InetAddress.getLoopbackAddress(), origin);
+    }
+
+    private static Peer of(InetAddress address, Object origin) {
         return new Peer() {
+            @Override
+            public Object origin() {
+                return origin;
+            }
+
             @Override
             public InetAddress address() {
                 return address;

@@ -216,6 +216,57 @@ class ShovelTest {
         site.awaitStatus("reason", "the login was refused");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theKeyDestMandatoryDecidesWhetherAnUnroutableMessageWaits(boolean connects) throws Exception {
+        String keys = "'src-queue': 'a', 'dest-exchange': 'amq.direct', 'dest-exchange-key': 'k'";
+        site.publish("", "a", 0, 5);
+        declare(connects, keys + ", 'dest-mandatory': false, 'src-delete-after': 2");
+        awaitDeletion();
+        site.awaitReady("a", 3);
+
+        declare(connects, keys + ", 'dest-mandatory': true, 'ack-mode': 'on-publish'");
+        site.awaitStatus("reason", "no queue takes it");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = "")
+    void anAdministratorsShovelIsUnrestrictedAndOutlivesTheAccount(String recorded) throws Exception {
+        site.api.put("users/setup", "{\"password\": \"secret\", \"tags\": \"administrator\"}");
+        String body =
+                "{" + recorded + "'value': {'src-uri': '" + broker.uri() + "', 'dest-uri': 'amqp://', " + A_TO_B + "}}";
+        site.api.as("setup", "secret").put(PARAMETER, body.replace('\'', '"')).expect(201);
+        publishAsGuest();
+        site.awaitStatus("forwarded", "1");
+
+        site.api.delete("users/setup").expect(204);
+        assertThat(site.api.get(PARAMETER).json().has("declared_by")).isFalse();
+        site.publish("", "a", 1, 2);
+        assertThat(site.next("b").getProps().getUserId()).isEqualTo("guest");
+        assertThat(site.takeUpTo("b", 1)).contains(1);
+    }
+
+    private void publishAsGuest() throws Exception {
+        site.channel.basicPublish(
+                "", "a", new AMQP.BasicProperties.Builder().userId("guest").build(), new byte[] {'0'});
+    }
+
+    @Test
+    void aRestrictedUserPassesOnAForeignUserIdOnlyWithUnchangedProperties() throws Exception {
+        site.api.put("users/ann", "{\"password\": \"secret\", \"tags\": \"policymaker\"}");
+        broker.setPermissions("/", "ann", ".*", ".*", ".*");
+        Api ann = site.api.as("ann", "secret");
+        publishAsGuest();
+        ShovelSite.declare(ann, "amqp://", "amqp://", A_TO_B + ", 'dest-publish-properties': {'type': 'delete'}");
+        site.awaitStatus("reason", "needs the tag impersonator");
+        ShovelSite.declare(ann, "amqp://", "amqp://ann:secret@", A_TO_B);
+        site.awaitStatus("reason", "needs the tag impersonator");
+        site.awaitReady("b", 0);
+
+        ShovelSite.declare(ann, "amqp://", "amqp://", A_TO_B);
+        assertThat(site.next("b").getProps().getUserId()).isEqualTo("guest");
+    }
+
     @Test
     void deletingAVirtualHostStopsItsShovel() throws Exception {
         site.api.put("vhosts/other", "{}").expect(201);

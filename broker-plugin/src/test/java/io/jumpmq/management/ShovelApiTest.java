@@ -2,6 +2,7 @@ package io.jumpmq.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -10,6 +11,7 @@ import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.security.LoginGuard;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -18,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** Declaring, listing and exporting shovels. Their URIs lead only to the test's own broker. */
@@ -132,6 +136,8 @@ class ShovelApiTest {
         Api user = user("policymaker,monitoring");
         admin.put("parameters/shovel/other/s", body("amqp://")).expect(201);
         assertThat(user.get("shovels/other").json()).hasSize(1);
+        assertThat(user.get("shovels/vhost/other/s").expect(200).json().has("value"))
+                .isFalse();
         assertThat(user.get("shovels/%2F").json()).isEmpty();
         assertThat(user.get("parameters").json()).isEmpty();
         user.get("parameters/shovel/other/s").expect(404);
@@ -220,6 +226,115 @@ class ShovelApiTest {
         }
         admin.post("definitions/other", admin.get("definitions/%2F").text()).expect(204);
         assertThat(admin.get("parameters/shovel/other/s").json().path("value")).isEqualTo(parameter.path("value"));
+    }
+
+    /** A definition with apostrophes for quotation marks. Both ends are local unless the keys say otherwise. */
+    private static String definition(String keys) {
+        String uris = (keys.contains("src-uri") ? "" : "'src-uri': 'amqp://', ")
+                + (keys.contains("dest-uri") ? "" : "'dest-uri': 'amqp://', ");
+        return ("{'component': 'shovel', 'vhost': '/', 'name': 's', 'value': {" + uris + keys + "}}")
+                .replace('\'', '"');
+    }
+
+    private JsonNode importing(String origin, String keys) {
+        String file = "{" + origin.replace('\'', '"') + "\"parameters\": [" + definition(keys) + "]}";
+        return admin.post("definitions?report=true", file).expect(200).json();
+    }
+
+    @Test
+    void refusedLoginsOfShovelsLockOutNeitherTheUserNorOtherShovels() {
+        Api owner = user("management");
+        for (int i = 0; i <= LoginGuard.MAX_FAILURES; i++) {
+            admin.put(SHOVEL + i, body("amqp://management:old@")).expect(201);
+        }
+        await().until(() -> admin.get("shovels").json().findValues("reason").size() > LoginGuard.MAX_FAILURES);
+        owner.get("whoami").expect(200);
+        admin.put(SHOVEL, body("amqp://management:" + SECRET + "@")).expect(201);
+        await().until(() -> admin.get(STATUS).json().path("state").asText().equals("running"));
+    }
+
+    @Test
+    void wrongPasswordsInDeclarationsCountForTheDeclarer() {
+        Api owner = user("management");
+        Api policymaker = user("policymaker");
+        for (int i = 0; i < LoginGuard.MAX_FAILURES; i++) {
+            policymaker.put(SHOVEL, body("amqp://management:old@")).expect(i == 0 ? 201 : 204);
+        }
+        policymaker.put(SHOVEL, body("amqp://management:" + SECRET + "@")).expect(429);
+        owner.get("whoami").expect(200);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        'dest-queue-args': {'x-message-ttl': '1000'}                        | dest-queue-args: invalid arg 'x-message-ttl'
+        'dest-queue-args': {'x-queue-type': 'quorum', 'x-max-priority': 3}  | dest-queue-args: invalid arg 'x-max-priority'
+        'src-queue-args': {'x-deduplication-window': 'long'}                | src-queue-args: invalid arg 'x-deduplication-window'
+        'src-uri': 'REMOTE', 'src-queue-args': {'x-max-length': -1}         | src-queue-args: invalid arg 'x-max-length'
+        'src-consumer-args': {'x-priority': 'high'}                         | src-consumer-args: invalid arg 'x-priority'
+        """)
+    void invalidArgumentsAreRefusedUnlessJumpMqHasExportedThem(String arguments, String reason) {
+        String keys = "'src-queue': 'a', 'dest-queue': 'b', " + arguments.replace("REMOTE", uriWithPassword());
+        assertThat(admin.put(SHOVEL, definition(keys)).expect(400).text()).contains(reason);
+        assertThat(importing("", keys).path("skipped").toString()).contains(reason);
+        assertThat(importing("'product_name': 'JumpMQ', ", keys)
+                        .path("warnings")
+                        .toString())
+                .contains(reason);
+        admin.get(SHOVEL).expect(200);
+    }
+
+    @Test
+    void anotherBrokerMayHaveOtherQueueTypes() {
+        String stream = "'dest-queue-args': {'x-queue-type': 'stream', 'x-max-age': '1D'}";
+        String keys = "'src-queue': 'a', 'dest-queue': 'b', " + stream;
+        admin.put(SHOVEL, definition(keys)).expect(400);
+        admin.put(SHOVEL, definition(keys + ", 'dest-uri': '" + uriWithPassword() + "'"))
+                .expect(201);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        'rabbit_version': '4.2.5',                           | 'dest-exchange': 'e'                         | true
+        'rabbit_version': '4.2.5',                           | 'dest-queue': 'b'                            | false
+        'rabbit_version': '4.2.5',                           | 'dest-exchange': 'e', 'ack-mode': 'no-ack'   | false
+        'rabbit_version': '4.2.5',                           | 'dest-exchange': 'e', 'dest-mandatory': true | false
+        'rabbit_version': '4.2.5', 'product_name': 'JumpMQ', | 'dest-exchange': 'e'                         | false
+        'users': [],                                         | 'dest-exchange': 'e'                         | false
+        """)
+    void onlyRabbitMqsExportMakesAShovelDiscardUnroutableMessages(String origin, String keys, boolean isSet) {
+        JsonNode report = importing(origin, "'src-queue': 'a', " + keys);
+        assertThat(report.path("warnings").toString().contains("dest-mandatory is set to false"))
+                .isEqualTo(isSet);
+        assertThat(admin.get(SHOVEL)
+                        .json()
+                        .at("/value/dest-mandatory")
+                        .toString()
+                        .equals("false"))
+                .isEqualTo(isSet);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        'src-queue': 'a'                                                                           | true
+        'src-queue': 'a', 'src-delete-after': 5                                                    | false
+        'src-queue': 'a', 'dest-queue': 'b'                                                        | false
+        'src-queue': 'a', 'dest-exchange': '', 'dest-exchange-key': 'a'                            | true
+        'src-queue': 'a', 'dest-exchange': 'amq.fanout'                                            | true
+        'src-queue': 'a', 'dest-exchange': 'amq.fanout', 'dest-exchange-key': 'a.b'                | true
+        'src-queue': 'a', 'dest-exchange': 'amq.fanout', 'dest-exchange-key': 'b.b'                | false
+        'src-queue': 'a', 'dest-exchange': 'amq.fanout', 'dest-uri': 'amqp:///other'               | false
+        'src-exchange': 'amq.topic', 'src-exchange-key': 'k', 'dest-exchange': 'amq.fanout'        | true
+        'src-exchange': 'amq.topic', 'src-exchange-key': 'k', 'dest-exchange-key': 'other'         | false
+        'src-exchange': 'amq.topic', 'src-exchange-key': 'k', 'dest-exchange': 'amq.direct'        | false
+        """)
+    void aShovelThatFeedsItsOwnSourceGetsAWarning(String keys, boolean warns) {
+        String warning = "leads back to its source";
+        admin.put("queues/%2F/a", "{}").expect(201);
+        admin.post("bindings/%2F/e/amq.fanout/e/amq.topic", "{}").expect(201);
+        admin.post("bindings/%2F/e/amq.topic/q/a", "{\"routing_key\": \"a.*\"}").expect(201);
+        admin.put(SHOVEL, definition(keys)).expect(201);
+        assertThat(importing("", keys).path("warnings").toString().contains(warning))
+                .isEqualTo(warns);
     }
 
     @Test

@@ -51,12 +51,13 @@ final class ShovelKeys {
         End from = end("src");
         End to = end("dest");
         Source source = source(from);
+        AckMode ackMode = ackMode();
         Target target = new Target(
                 to,
+                get(ShovelSettings.MANDATORY) == null ? ackMode == AckMode.ON_CONFIRM : flag(ShovelSettings.MANDATORY),
                 new ShovelKeys(table("dest-publish-properties")).properties(),
                 flag("dest-add-forward-headers"),
                 flag("dest-add-timestamp-header"));
-        AckMode ackMode = ackMode();
         Long delay = number("reconnect-delay", MAX_DELAY_SECONDS);
         requireNoOthers("shovel key");
         if (from.queue() == null && from.exchange() == null) {

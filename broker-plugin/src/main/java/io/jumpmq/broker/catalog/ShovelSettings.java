@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param reconnectDelaySeconds the wait after a failure; with 0, a failed shovel stays stopped until it is restarted
  */
 public record ShovelSettings(Source source, Target target, AckMode ackMode, int reconnectDelaySeconds) {
+    /** The key that says whether an unroutable message makes the shovel wait, or is discarded. */
+    public static final String MANDATORY = "dest-mandatory";
+
     /** When a message is acknowledged at the source. */
     public enum AckMode {
         ON_CONFIRM,
@@ -64,10 +67,15 @@ public record ShovelSettings(Source source, Target target, AckMode ackMode, int 
      * Where messages go. If the destination is not a queue, a message keeps its exchange and its routing key unless
      * {@code end} names others.
      *
+     * @param isMandatory whether an unroutable message makes the shovel wait; by default only with {@code on-confirm}
      * @param properties those that are not null replace the message's own
      */
     public record Target(
-            End end, MessageProperties properties, boolean addsForwardHeaders, boolean addsTimestampHeader) {}
+            End end,
+            boolean isMandatory,
+            MessageProperties properties,
+            boolean addsForwardHeaders,
+            boolean addsTimestampHeader) {}
 
     /**
      * Parses the value of a runtime parameter.
@@ -96,11 +104,11 @@ public record ShovelSettings(Source source, Target target, AckMode ackMode, int 
     }
 
     /**
-     * Whether the shovel discards a message that is routed to no queue. It does so only if the ack mode is not {@code
-     * on-confirm} and the destination is not a queue; a missing destination queue makes the shovel fail.
+     * Whether the shovel discards a message that is routed to no queue. It never does if the destination is a queue:
+     * a missing destination queue makes the shovel fail, and declare it again.
      */
     public boolean mayDiscard() {
-        return ackMode != AckMode.ON_CONFIRM && target.end().queue() == null;
+        return !target.isMandatory() && target.end().queue() == null;
     }
 
     /** The URIs of both ends. */

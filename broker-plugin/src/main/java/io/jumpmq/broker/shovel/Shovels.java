@@ -57,6 +57,7 @@ public final class Shovels implements ShovelWorkers {
     private final Broker broker;
     private final Wiring wiring;
     private final Loop loop;
+    private final BufferKeeper buffers;
     private final Map<Key, Worker> workers = new ConcurrentHashMap<>();
 
     /**
@@ -79,6 +80,7 @@ public final class Shovels implements ShovelWorkers {
         this.broker = broker;
         this.wiring = wiring;
         this.loop = broker.commands().loop();
+        this.buffers = new BufferKeeper(broker, wiring.authenticator(), shovel -> workers.get(new Key(shovel)));
     }
 
     /** Creates and attaches a broker's shovel manager. It starts no worker before {@link #startAfter}. */
@@ -142,6 +144,7 @@ public final class Shovels implements ShovelWorkers {
     }
 
     private void follow(Change change) {
+        buffers.follow(change);
         if (change instanceof Change.ShovelSet set) {
             stop(new Key(set.shovel()));
             reviewSoon();
@@ -153,7 +156,8 @@ public final class Shovels implements ShovelWorkers {
             stopReplaced();
             reviewSoon();
         }
-        if (change instanceof Change.UserDeleted
+        if (change instanceof Change.UserPut
+                || change instanceof Change.UserDeleted
                 || change instanceof Change.PermissionSet
                 || change instanceof Change.PermissionCleared
                 || change instanceof Change.TopicPermissionSet
@@ -235,6 +239,7 @@ public final class Shovels implements ShovelWorkers {
         nextLoop = (nextLoop + 1) % broker.loops().size();
         Worker worker = new Worker(broker, wiring, this::open, broker.loops().get(nextLoop), shovel, loop.wallMillis());
         workers.put(new Key(shovel), worker);
+        buffers.restore(shovel);
         loop.send(worker.loop(), worker::start, takesOver);
     }
 

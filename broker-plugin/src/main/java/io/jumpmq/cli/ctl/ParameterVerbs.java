@@ -53,8 +53,7 @@ final class ParameterVerbs {
         } catch (CtlException quotingTheValue) {
             throw CtlException.usage("the value must be a valid JSON object");
         }
-        // A shovel normally acts with the permissions of the user in declared_by. Leave that empty, so that the shovel
-        // is not limited by the permissions of the user who runs this command, as with rabbitmqctl.
+        // A node of release 0.3.0 limits a shovel to an administrator's permissions, unless declared_by is empty.
         ctl.client().put(path(ctl, arguments.get(0), arguments.get(1)), Map.of("value", value, "declared_by", ""));
     }
 

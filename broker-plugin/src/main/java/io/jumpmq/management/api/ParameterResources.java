@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /parameters}: shovels, and the limits and operator policies that also have paths of their own. */
 final class ParameterResources {
+    private final ShovelParameters shovels = new ShovelParameters();
+
     void addTo(Routes routes) {
         String one = "/parameters/{component}/{vhost}/{name}";
         routes.get("/parameters", call -> list(call, call.visibleVhosts(), parameter -> true))
@@ -81,12 +83,14 @@ final class ParameterResources {
         fields.require("value");
         boolean isNew = RuntimeParameters.of(vhost).stream()
                 .noneMatch(is(call, "component").and(is(call, "name")));
-        Command command = isShovel(call)
-                ? ShovelParameters.command(call, vhost.name(), fields)
-                : RuntimeParameters.command(
-                        call.at("component"), vhost.name(), call.at("name"), fields.object("value"));
-        call.carryOut(command);
-        ReplicationLog.carriedOut(call, command);
+        if (isShovel(call)) {
+            shovels.declare(call, vhost.name(), fields);
+        } else {
+            Command command = RuntimeParameters.command(
+                    call.at("component"), vhost.name(), call.at("name"), fields.object("value"));
+            call.carryOut(command);
+            ReplicationLog.carriedOut(call, command);
+        }
         return Answer.put(isNew);
     }
 

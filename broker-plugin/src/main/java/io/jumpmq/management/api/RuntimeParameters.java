@@ -38,7 +38,8 @@ public final class RuntimeParameters {
             all.add(document(OPERATOR_POLICY, vhost, policy.name(), document));
         });
         for (Shovel shovel : vhost.shovels()) {
-            Map<String, @Nullable Object> document = document(SHOVEL, vhost, shovel.name(), Json.of(shovel.value()));
+            Map<String, @Nullable Object> document =
+                    document(SHOVEL, vhost, shovel.name(), Json.of(shovel.definition()));
             if (!shovel.user().isEmpty()) {
                 document.put(DECLARED_BY, shovel.user());
             }

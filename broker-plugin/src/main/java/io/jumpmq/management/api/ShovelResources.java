@@ -74,22 +74,24 @@ final class ShovelResources {
 
     /**
      * Responds with one shovel's status. RabbitMQ responds with the runtime parameter here, so the document has that
-     * parameter's fields too.
+     * parameter's fields too, and its value if the user may manage the shovel.
      */
     private Answer show(Call call) {
         Shovel shovel = selected(call).get(0);
-        ShovelSettings settings = shovel.settings();
-        Map<String, @Nullable Object> value = Json.of(shovel.value());
-        value.put(
-                "src-uri",
-                withoutPasswords(value.get("src-uri"), settings.source().end()));
-        value.put(
-                "dest-uri",
-                withoutPasswords(value.get("dest-uri"), settings.target().end()));
         Map<String, @Nullable Object> document =
                 documents(call, List.of(shovel)).get(0);
         document.put("component", RuntimeParameters.SHOVEL);
-        document.put("value", value);
+        if (ShovelParameters.mayManage(call, shovel.vhost())) {
+            ShovelSettings settings = shovel.settings();
+            Map<String, @Nullable Object> value = Json.of(shovel.definition());
+            value.put(
+                    "src-uri",
+                    withoutPasswords(value.get("src-uri"), settings.source().end()));
+            value.put(
+                    "dest-uri",
+                    withoutPasswords(value.get("dest-uri"), settings.target().end()));
+            document.put("value", value);
+        }
         return Listing.of(call, document);
     }
 

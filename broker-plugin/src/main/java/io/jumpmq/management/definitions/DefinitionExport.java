@@ -26,8 +26,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Exports definitions as a JSON document, including the rings. */
@@ -108,25 +111,30 @@ final class DefinitionExport {
         List<Map<String, @Nullable Object>> exchanges = new ArrayList<>();
         List<Map<String, @Nullable Object>> bindings = new ArrayList<>();
         List<Map<String, @Nullable Object>> rings = new ArrayList<>();
+        Set<QueueRecord> buffers = catalog.shovels().stream()
+                .flatMap(shovel -> shovel.buffers(catalog).stream())
+                .collect(Collectors.toSet());
+        // A shovel declares its buffer, and an exclusive queue ends with its connection.
+        Predicate<QueueRecord> isOmitted = queue -> queue.isExclusive() || buffers.contains(queue);
         for (VirtualHost vhost : vhosts) {
             parameters.addAll(RuntimeParameters.of(vhost));
             vhost.policies().stream()
                     .filter(policy -> !policy.operator())
                     .forEach(policy -> policies.add(Documents.policy(vhost.name(), policy)));
             sorted(vhost.queues(), QueueRecord::name).stream()
-                    .filter(queue -> !queue.isExclusive() && !queue.isHolding())
+                    .filter(queue -> !isOmitted.test(queue) && !queue.isHolding())
                     .forEach(queue -> queues.add(queue(queue)));
             for (ExchangeRecord exchange : sorted(vhost.exchanges(), ExchangeRecord::name)) {
                 if (!exchange.name().isEmpty() && !exchange.name().startsWith("amq.")) {
                     exchanges.add(EncodedArguments.addTo(Documents.exchange(exchange), exchange.arguments()));
                 }
                 if (exchange.router() instanceof ConsistentHashRouter router) {
-                    ring(exchange, router.state()).ifPresent(rings::add);
+                    ring(exchange, router.state(), isOmitted).ifPresent(rings::add);
                 }
             }
             catalog.bindings(vhost).stream()
                     .filter(binding -> binding.kind() == DestinationKind.EXCHANGE
-                            || !vhost.requireQueue(binding.destination()).isExclusive())
+                            || !isOmitted.test(vhost.requireQueue(binding.destination())))
                     .forEach(binding -> bindings.add(
                             EncodedArguments.addTo(BindingResources.definition(binding), binding.arguments())));
         }
@@ -147,12 +155,13 @@ final class DefinitionExport {
     }
 
     /**
-     * A ring's definition. It is omitted if the ring is empty, or has an exclusive queue: such a queue is not exported,
-     * so an import could not restore the ring.
+     * A ring's definition. It is omitted if the ring is empty, or has a queue that is not exported, since an import
+     * could then not restore the ring.
      */
-    private static Optional<Map<String, @Nullable Object>> ring(ExchangeRecord exchange, RingState<RingMember> state) {
+    private static Optional<Map<String, @Nullable Object>> ring(
+            ExchangeRecord exchange, RingState<RingMember> state, Predicate<QueueRecord> isOmitted) {
         for (RingMember member : state.weights().keySet()) {
-            if (member.destination() instanceof QueueRecord queue && queue.isExclusive()) {
+            if (member.destination() instanceof QueueRecord queue && isOmitted.test(queue)) {
                 return Optional.empty();
             }
         }

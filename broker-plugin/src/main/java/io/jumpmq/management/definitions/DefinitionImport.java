@@ -18,6 +18,8 @@ import io.jumpmq.broker.catalog.QueueOption;
 import io.jumpmq.broker.catalog.RingSettings;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.ShovelArguments;
+import io.jumpmq.broker.catalog.ShovelSettings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
@@ -30,6 +32,8 @@ import io.jumpmq.management.api.MissingReplicas;
 import io.jumpmq.management.api.PolicyResources;
 import io.jumpmq.management.api.RingDocuments;
 import io.jumpmq.management.api.RuntimeParameters;
+import io.jumpmq.management.api.ShovelBacklog;
+import io.jumpmq.management.api.ShovelCycle;
 import io.jumpmq.management.api.ShovelParameters;
 import io.jumpmq.management.api.TopicPermissionResources;
 import io.jumpmq.management.api.UserLimitResources;
@@ -62,6 +66,11 @@ final class DefinitionImport {
     private static final String QUEUE_TYPE = "x-queue-type";
     private static final String NO_STREAMS = "streams are not supported";
     private static final String NO_FEDERATION = "federation is not supported";
+    private static final String DISCARDS = ShovelSettings.MANDATORY
+            + " is set to false, so that the shovel discards unroutable messages, as in RabbitMQ; set it to true to"
+            + " make the shovel wait for a route";
+    private static final String WAITS = "an unroutable message makes the shovel wait, unlike in RabbitMQ: set "
+            + ShovelSettings.MANDATORY + " to false when all nodes are upgraded";
 
     /** Top-level objects of RabbitMQ's exports that only describe the exported virtual host. */
     private static final Set<String> DESCRIPTIONS = Set.of("metadata", "limits");
@@ -90,7 +99,13 @@ final class DefinitionImport {
     /** The shovels that exist already or that the file adds, each as a list of its virtual host and name. */
     private final Set<List<String>> shovels = new HashSet<>();
 
+    /** The file's shovels with the elements that define them. */
+    private final Map<Element, Shovel> declaredShovels = new LinkedHashMap<>();
+
+    private ExportedBuffers buffers = ExportedBuffers.NONE;
     private boolean isJumpMqExport;
+    private boolean isRabbitMqExport;
+    private String importer = "";
 
     /**
      * Prepares an import.
@@ -114,6 +129,9 @@ final class DefinitionImport {
     ImportReport load(Fields document, String user) {
         isJumpMqExport = DefinitionExport.PRODUCT.equals(
                 document.node().path("product_name").textValue());
+        isRabbitMqExport = !isJumpMqExport && (document.has("rabbit_version") || document.has("rabbitmq_version"));
+        buffers = isJumpMqExport ? ExportedBuffers.in(document) : ExportedBuffers.NONE;
+        importer = user;
         for (DefinitionSection section : DefinitionSection.values()) {
             int index = 0;
             for (Fields fields : document.objects(section.key())) {
@@ -123,6 +141,8 @@ final class DefinitionImport {
         document.node().properties().forEach(section -> skipIfUnknown(section.getKey(), section.getValue()));
         commands.carryOut(node.broker().commands(), user);
         policies.forEach(this::warnOfConflicts);
+        declaredShovels.forEach(
+                (element, shovel) -> ShovelCycle.warning(node, shovel).ifPresent(element::warn));
         report.log();
         return report;
     }
@@ -384,14 +404,35 @@ final class DefinitionImport {
         }
         try {
             String user = fields.text(RuntimeParameters.DECLARED_BY, "");
-            Shovel shovel = new Shovel(vhost, element.name, user, ShovelParameters.value(fields));
+            Shovel given = new Shovel(vhost, element.name, user, ShovelParameters.value(fields));
+            boolean wouldWait = isRabbitMqExport && given.waitsByDefault();
+            boolean discards = wouldWait && catalog.cluster().allKnow(Shovel.LASTING_BUFFERS);
+            Shovel shovel = discards ? given.discarding() : given;
             List<String> key = List.of(vhost, shovel.name());
             shovel.requireAcceptable(catalog.cluster(), shovels.size() - (shovels.contains(key) ? 1 : 0));
             ChangeCodec.require(new Change.ShovelSet(shovel));
+            checkArguments(element, shovel);
+            ShovelBacklog.dropUnusedBuffers(node.broker(), shovel, importer);
             shovels.add(key);
+            declaredShovels.put(element, shovel);
             element.add(new Command.SetShovel(shovel));
+            if (wouldWait) {
+                element.warn(discards ? DISCARDS : WAITS);
+            }
         } catch (HttpError | AmqpException e) {
             element.skip(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Refuses a shovel's invalid arguments. In JumpMQ's own export it only warns: release 0.3.0 stored them unchecked. */
+    private void checkArguments(Element element, Shovel shovel) {
+        try {
+            ShovelArguments.requireValid(shovel, node.broker().catalog());
+        } catch (AmqpException e) {
+            if (!isJumpMqExport) {
+                throw e;
+            }
+            element.warn(String.valueOf(e.getMessage()));
         }
     }
 
@@ -416,6 +457,13 @@ final class DefinitionImport {
     /** Adds a queue with the type that the file gives it. The virtual host's default queue type does not apply. */
     private void addQueue(Element element, Fields fields) {
         String name = element.objectName("name");
+        if (buffers.contains(name)) {
+            skipped.add(List.of(element.vhost(), "queue", name));
+            if (!buffers.hasShovel(name)) {
+                element.skip("it is the buffer of a shovel that the file does not have");
+            }
+            return;
+        }
         FieldTable arguments = element.arguments();
         String type = fields.text("type", "");
         if (type.equals("stream") || "stream".equals(arguments.text(QUEUE_TYPE))) {
@@ -510,6 +558,9 @@ final class DefinitionImport {
         }
         String source = element.objectName("source");
         String destination = element.objectName("destination");
+        if (type.equals("queue") && buffers.contains(destination) && buffers.hasShovel(destination)) {
+            return; // The shovel binds its buffer.
+        }
         if (skipped.contains(List.of(element.vhost(), "exchange", source))) {
             element.skip("its source was skipped");
         } else if (skipped.contains(List.of(element.vhost(), type, destination))) {

@@ -22,6 +22,7 @@ const OTHER_KEYS = {
     "src-predeclared": ["boolean", "Declares nothing at the source."],
     "dest-queue-args": ["JSON", "Arguments for declaring a missing destination queue."],
     "dest-predeclared": ["boolean", "Declares nothing at the destination."],
+    "dest-mandatory": ["boolean", "Whether an unroutable message makes the shovel wait; false discards it. Default: true with on-confirm."],
     "dest-publish-properties": ["JSON", 'Properties to replace, such as {"delivery_mode": 2}.'],
     "dest-add-forward-headers": ["boolean", "Adds the header x-shovelled."],
     "dest-add-timestamp-header": ["boolean", "Adds the header x-shovelled-timestamp."],

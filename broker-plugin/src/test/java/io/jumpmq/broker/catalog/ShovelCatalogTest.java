@@ -4,6 +4,7 @@ import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.broker.catalog.decision.ShovelBindings;
 import io.jumpmq.broker.catalog.log.CatalogDifference;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
@@ -64,6 +65,52 @@ class ShovelCatalogTest {
         assertThatThrownBy(() -> node.run(new Command.SetShovel(shovel("a", "q"))))
                 .hasMessageContaining("limit of 1000 shovels");
         assertThat(node.run(new Command.SetShovel(shovel("s0", "other")))).hasSize(1);
+    }
+
+    private static Shovel fromExchange(String key) {
+        return new Shovel(
+                V,
+                "a",
+                "",
+                FieldTable.of(Map.of(
+                        "src-uri",
+                        "amqp:///" + V.replace("/", "%2F"),
+                        "dest-uri",
+                        "amqp://",
+                        "src-exchange",
+                        "amq.topic",
+                        "src-exchange-key",
+                        key)));
+    }
+
+    @Test
+    void aClusterWithANodeOfCatalogVersion6DecidesAsThatNodeDoes() {
+        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+                .forEach(node.catalog::apply);
+        Command admitOlder = new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "0.3.0"), 6);
+        Command discarding = new Command.SetShovel(shovel("a", "q").discarding());
+        node.run(discarding);
+        assertThatThrownBy(() -> node.run(admitOlder)).hasMessageContaining("upgrade the node");
+
+        Shovel first = fromExchange("first");
+        List<Change> changes = node.run(new Command.SetShovel(first));
+        node.run(admitOlder);
+        assertThatThrownBy(() -> node.run(discarding)).hasMessageContainingAll("dest-mandatory", "finish the upgrade");
+        assertThat(ShovelBindings.following(node.catalog, changes, () -> node.catalog, TestIds.NODE))
+                .isEmpty();
+        node.run(ShovelBuffer.of(first, node.catalog)
+                .get(0)
+                .declaration(node.catalog.cluster(), TestIds.NODE.operator()));
+        assertThat(node.run(new Command.SetShovel(fromExchange("second"))))
+                .containsExactly(
+                        new Change.ShovelSet(fromExchange("second")), new Change.QueueDeleted(V, first.bufferName()));
+    }
+
+    @Test
+    void aBufferHasTheNameThatRelease030GaveIt() {
+        Shovel shovel = new Shovel("/", "s", "", fromExchange("#").value());
+        assertThat(shovel.bufferName()).isEqualTo("shovel-68dfc7e0-bdb7-31d1-bc84-f35d17aecf8e");
+        assertThat(ShovelBuffer.isName(shovel.bufferName())).isTrue();
     }
 
     @Test

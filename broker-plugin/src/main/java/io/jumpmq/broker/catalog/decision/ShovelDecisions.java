@@ -20,14 +20,10 @@ record ShovelDecisions(Catalog catalog) {
     List<Change> set(Shovel shovel) {
         Shovel existing = catalog.requireVhost(shovel.vhost()).shovel(shovel.name());
         shovel.requireAcceptable(catalog.cluster(), catalog.shovels().size() - (existing == null ? 0 : 1));
-        if (shovel.equals(existing)) {
-            return List.of();
-        }
-        List<QueueRecord> kept = shovel.buffers(catalog);
-        Stream<QueueRecord> replaced = Stream.ofNullable(existing)
-                .flatMap(old -> old.buffers(catalog).stream())
-                .filter(queue -> !kept.contains(queue));
-        return deleting(Stream.of(new Change.ShovelSet(shovel)), replaced);
+        Shovel stored = shovel.asStored(catalog);
+        return stored.equals(existing)
+                ? List.of()
+                : deleting(Stream.of(new Change.ShovelSet(stored)), shovel.droppedBuffers(catalog).stream());
     }
 
     List<Change> delete(VirtualHost vhost, String name) {

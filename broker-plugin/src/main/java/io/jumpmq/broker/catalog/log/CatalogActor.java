@@ -11,6 +11,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.broker.catalog.decision.OlderRouters;
+import io.jumpmq.broker.catalog.decision.ShovelBindings;
 import io.jumpmq.broker.catalog.log.AwaitArgument.Scope;
 import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.catalog.replica.QueueSite;
@@ -31,6 +32,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -454,9 +456,13 @@ public final class CatalogActor implements CatalogLog.Machine {
             throw new RefusedCommandException(0, new AmqpException(ReplyCode.INTERNAL_ERROR, "INTERNAL_ERROR"));
         }
         List<Command> commands = batch.commands();
-        List<Change> changes = commands.size() == 1 ? decide(catalog, commands, 0) : rehearse(commands);
+        List<Change> decided = commands.size() == 1 ? decide(catalog, commands, 0) : rehearse(commands);
+        List<Change> following = ShovelBindings.following(catalog, decided, () -> copyWith(decided), node);
+        List<Change> changes = following.isEmpty()
+                ? decided
+                : Stream.concat(decided.stream(), following.stream()).toList();
         List<Change> noted = Rings.noted(changes, catalog, batch.atMillis(), batch.user());
-        boolean durable = batch.awaited() && (commands.size() > 1 || isAnyDurable(changes));
+        boolean durable = batch.awaited() && (commands.size() > 1 || !following.isEmpty() || isAnyDurable(changes));
         return new CatalogLog.Decision(changes, noted, durable);
     }
 
@@ -483,8 +489,7 @@ public final class CatalogActor implements CatalogLog.Machine {
      * refused.
      */
     private List<Change> rehearse(List<Command> commands) {
-        Catalog copy = new Catalog(types, CatalogObserver.NONE);
-        copy.applyAll(catalog.snapshot(), loop::noteProgress);
+        Catalog copy = copyWith(List.of());
         List<Change> all = new ArrayList<>();
         for (int i = 0; i < commands.size(); i++) {
             List<Change> changes = decide(copy, commands, i);
@@ -492,6 +497,14 @@ public final class CatalogActor implements CatalogLog.Machine {
             all.addAll(changes);
         }
         return all;
+    }
+
+    /** Returns a copy of the catalog, with these changes applied. */
+    private Catalog copyWith(List<Change> changes) {
+        Catalog copy = new Catalog(types, CatalogObserver.NONE);
+        copy.applyAll(catalog.snapshot(), loop::noteProgress);
+        copy.applyAll(changes, loop::noteProgress);
+        return copy;
     }
 
     @Override
