@@ -1,5 +1,7 @@
 package io.jumpmq.broker.shovel;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.ExchangeTarget;
@@ -23,6 +25,7 @@ import io.jumpmq.security.Authenticator;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +34,12 @@ import org.jspecify.annotations.Nullable;
  * would have.
  */
 final class LocalEndpoint implements Endpoint {
+    /**
+     * How long a worker that takes over waits for the source to drop the previous worker's consumer. That takes a few
+     * seconds, unless the source has to fail over too.
+     */
+    private static final long TAKEOVER_WAIT_MILLIS = 30_000;
+
     private final Broker broker;
     private final Request request;
     private final Loop loop;
@@ -97,9 +106,20 @@ final class LocalEndpoint implements Endpoint {
             return;
         }
         QueueRecord queue = vhost.requireQueue(queueName);
-        if (request.isSource()) {
-            source = consumer(queue.requireAccess(broker.operator()));
+        if (!request.isSource()) {
+            owner.opened(0);
+            return;
         }
+        source = consumer(queue.requireAccess(broker.operator()));
+        source.open(
+                request.isTakeover() ? TAKEOVER_WAIT_MILLIS : 0,
+                () -> subscribed(queue),
+                problem -> owner.lost(String.valueOf(problem.getMessage())));
+    }
+
+    /** Counts the source's messages if necessary. Those that a previous worker held are back in the queue by now. */
+    private void subscribed(QueueRecord queue) {
+        String exchange = request.end().exchange();
         if (request.needsBacklog() || (exchange != null && vhost.exchange(exchange) == null)) {
             queue.port().stat(loop, step(stat -> counted(stat.orThrow(queue).ready())));
         } else {
@@ -120,15 +140,16 @@ final class LocalEndpoint implements Endpoint {
         ShovelSettings.Source settings = request.settings().source();
         FieldTable arguments = settings.consumerArguments();
         broker.consuming(queue, arguments, false);
+        String identity = request.shovel().vhost() + "\0" + request.shovel().name();
         return new ConsumingSource(
                 loop,
                 queue,
                 new Subscription(
-                        "shovel",
+                        Subscription.SHOVEL_TAG_PREFIX + UUID.nameUUIDFromBytes(identity.getBytes(UTF_8)),
                         /* noAck= */ false,
                         /* exclusive= */ false,
                         settings.prefetch(),
-                        /* needsCredit= */ false,
+                        /* needsCredit= */ true,
                         ConsumerPriority.of(arguments, queue),
                         ConsumerMember.of(arguments::get, queue)));
     }
@@ -196,5 +217,8 @@ final class LocalEndpoint implements Endpoint {
     public void close() {
         isClosed = true;
         tokenExpiry.cancel();
+        if (source != null) {
+            source.close();
+        }
     }
 }

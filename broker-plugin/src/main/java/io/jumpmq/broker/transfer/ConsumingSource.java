@@ -2,6 +2,7 @@ package io.jumpmq.broker.transfer;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -13,14 +14,17 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Supplies a {@link Transfer} by consuming from a queue, until the transfer stops or the queue cancels the consumer.
  * Apart from the messages that the transfer has in flight, it holds at most {@link QueuePort#WINDOW_BYTES}, whatever
- * its prefetch limit is.
+ * its prefetch limit is. It is {@linkplain #open opened} first, and receives messages once the transfer starts.
  */
 public final class ConsumingSource implements Transfer.Source, Subscriber {
+    private static final long RETRY_MILLIS = 100;
+
     private final Loop loop;
     private final QueueRecord queue;
     private final QueuePort port;
@@ -29,7 +33,14 @@ public final class ConsumingSource implements Transfer.Source, Subscriber {
     /** The transfer that receives the deliveries; null before the start and after the stop. */
     private @Nullable Transfer transfer;
 
+    /** The consumer's number; 0 while there is none. */
     private long consumer;
+
+    // What open() has asked for.
+    private long giveUpMillis;
+    private Runnable onOpened = () -> {};
+    private Consumer<AmqpException> onLost = problem -> {};
+    private Timer retry = Timer.NONE;
 
     /**
      * The memory size of the deliveries received since this consumer last returned byte credit to the queue. The queue
@@ -37,6 +48,7 @@ public final class ConsumingSource implements Transfer.Source, Subscriber {
      */
     private int receivedBytes;
 
+    /** @param terms must ask for credit, so that nothing is delivered before the transfer starts */
     public ConsumingSource(Loop loop, QueueRecord queue, Subscription terms) {
         this.loop = loop;
         this.queue = queue;
@@ -44,10 +56,35 @@ public final class ConsumingSource implements Transfer.Source, Subscriber {
         this.terms = terms;
     }
 
+    /**
+     * Subscribes to the queue.
+     *
+     * @param waitMillis how long to keep trying while another consumer excludes this one
+     * @param lost receives the failure if the subscription is refused, or ends before the transfer starts
+     */
+    public void open(long waitMillis, Runnable opened, Consumer<AmqpException> lost) {
+        giveUpMillis = loop.nowMillis() + waitMillis;
+        onOpened = opened;
+        onLost = lost;
+        subscribe();
+    }
+
+    private void subscribe() {
+        consumer = port.subscribe(loop, terms, this);
+    }
+
+    /** Ends the subscription, unless the transfer has done that. */
+    public void close() {
+        if (consumer != 0) {
+            stop(List.of(), () -> {});
+        }
+        retry.cancel();
+    }
+
     @Override
     public void start(Transfer started) {
         transfer = started;
-        consumer = port.subscribe(loop, terms, this);
+        port.requireCredit(loop, consumer, false);
     }
 
     @Override
@@ -60,29 +97,35 @@ public final class ConsumingSource implements Transfer.Source, Subscriber {
 
     @Override
     public void acknowledge(Delivery delivery) {
-        if (!terms.noAck()) {
-            port.settle(loop, Settlement.ACK, delivery);
-        }
+        port.settle(loop, Settlement.ACK, delivery);
     }
 
     @Override
     public void stop(List<Delivery> kept, Runnable stopped) {
         transfer = null;
-        port.close(
-                loop,
-                List.of(consumer),
-                terms.noAck() ? List.of() : kept,
-                ConsumerExit.INTERRUPTED,
-                requeued -> stopped.run());
+        port.close(loop, List.of(consumer), kept, ConsumerExit.INTERRUPTED, requeued -> stopped.run());
+        consumer = 0;
     }
 
     @Override
     public void subscribed(ConsumeOutcome outcome) {
+        if (consumer == 0) {
+            return;
+        }
         switch (outcome) {
-            case ACCEPTED -> {}
-            case EXCLUSIVE_USE -> end(new AmqpException(ReplyCode.ACCESS_REFUSED, queue + " is in exclusive use"));
+            case ACCEPTED -> onOpened.run();
+            case EXCLUSIVE_USE -> excluded();
             case QUEUE_DELETED -> cancelled(Cancellation.QUEUE_DELETED);
             case QUEUE_UNREACHABLE -> cancelled(Cancellation.QUEUE_UNREACHABLE);
+        }
+    }
+
+    private void excluded() {
+        consumer = 0;
+        if (loop.nowMillis() < giveUpMillis) {
+            retry = loop.schedule(this::subscribe, RETRY_MILLIS);
+        } else {
+            onLost.accept(new AmqpException(ReplyCode.ACCESS_REFUSED, queue + " is in exclusive use"));
         }
     }
 
@@ -91,7 +134,7 @@ public final class ConsumingSource implements Transfer.Source, Subscriber {
         if (transfer != null) {
             receivedBytes += delivery.message().footprint();
             transfer.offer(delivery);
-        } else if (!terms.noAck()) {
+        } else {
             port.settle(loop, Settlement.RELEASE, delivery);
         }
     }
@@ -107,10 +150,12 @@ public final class ConsumingSource implements Transfer.Source, Subscriber {
     private void end(AmqpException problem) {
         if (transfer != null) {
             transfer.sourceEnded(problem);
+        } else if (consumer != 0) {
+            onLost.accept(problem);
         }
     }
 
-    // This consumer uses no link credit.
+    // This consumer gives no link credit.
 
     @Override
     public void wantsCredit() {}

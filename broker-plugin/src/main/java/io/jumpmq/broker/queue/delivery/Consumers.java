@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Subscription;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -48,10 +49,14 @@ public final class Consumers {
     }
 
     /**
-     * Whether a consumer may be added. It may not if an exclusive consumer exists, or if it asks for exclusive use and
-     * cannot have it.
+     * Whether a consumer may be added. It may not if an exclusive consumer exists, if it asks for exclusive use and
+     * cannot have it, or if it is a {@linkplain Subscription#SHOVEL_TAG_PREFIX shovel} that already has a consumer.
      */
     public boolean mayJoin(QueueConsumer consumer) {
+        if (consumer.tag().startsWith(Subscription.SHOVEL_TAG_PREFIX)
+                && all.stream().anyMatch(other -> other.tag().equals(consumer.tag()))) {
+            return false;
+        }
         return singleActive ? !consumer.exclusive() : active() == null && (!consumer.exclusive() || all.isEmpty());
     }
 

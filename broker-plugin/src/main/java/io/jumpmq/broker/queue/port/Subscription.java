@@ -20,6 +20,11 @@ public record Subscription(
         boolean needsCredit,
         int priority,
         MemberOptions member) {
+    /**
+     * A shovel's consumer tag begins with this. A queue admits one consumer with such a tag at a time, so a shovel's new
+     * worker gets nothing until the queue has taken back the older messages that the previous worker held.
+     */
+    public static final String SHOVEL_TAG_PREFIX = "amq.shovel-";
 
     /** A subscription without the options for elastic queues. */
     public Subscription(String tag, boolean noAck, boolean exclusive, int prefetch, boolean needsCredit, int priority) {
