@@ -11,30 +11,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
-import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.catalog.log.VolatileCatalogLog;
-import io.jumpmq.broker.cluster.Cluster;
-import io.jumpmq.broker.cluster.Member;
-import io.jumpmq.broker.flow.MemoryBudget;
-import io.jumpmq.broker.loop.SteadyClock;
-import io.jumpmq.broker.node.TestIds;
-import io.jumpmq.broker.runtime.MessageStore;
-import io.jumpmq.management.http.HttpThreads;
-import io.jumpmq.management.node.Availability;
-import io.jumpmq.management.node.Control;
-import io.jumpmq.management.node.Node;
-import io.jumpmq.management.node.NodeSettings;
-import io.jumpmq.plugin.ExchangeType;
-import io.jumpmq.security.Authenticator;
-import io.jumpmq.security.LoginGuard;
-import io.jumpmq.security.Mechanisms;
-import io.jumpmq.session.Connections;
-import io.jumpmq.session.amqp091.BasicFormat;
-import io.jumpmq.transport.EventLoops;
 import java.util.List;
-import java.util.Map;
-import java.util.ServiceLoader;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,44 +71,6 @@ class AuditTest {
         return all.isEmpty() ? "" : all.get(all.size() - 1);
     }
 
-    /** All routes that may change something, each as its method, a space and its path template. */
-    private static List<String> changingRequests() throws Exception {
-        MemoryBudget memory = new MemoryBudget(1 << 20, 1 << 20, () -> {});
-        EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), failure -> {});
-        try (HttpThreads threads = new HttpThreads()) {
-            Broker broker = new Broker(
-                    TestIds.NODE,
-                    loops.loops(),
-                    loops.catalogLoop(),
-                    ServiceLoader.load(ExchangeType.class),
-                    memory,
-                    new VolatileCatalogLog(),
-                    MessageStore.VOLATILE);
-            Node node = new Node(
-                    "n",
-                    "v",
-                    Cluster.alone(new Member(TestIds.NODE.node(), "n", "", -1, "v"), TestIds.NODE),
-                    SteadyClock.ofMachine(),
-                    broker,
-                    new Connections(),
-                    new Availability(),
-                    memory,
-                    null,
-                    new NodeSettings("", 1, 1, "3.10.8"),
-                    BasicFormat.INSTANCE,
-                    List.of(),
-                    List::of);
-            Authenticator authenticator =
-                    new Authenticator(name -> null, Set.of(), Mechanisms.DEFAULT, new LoginGuard(() -> 0));
-            try (ManagementServer server =
-                    new ManagementServer(threads, node, authenticator, new NoControl(), "", Cors.NONE)) {
-                return server.routes().changing();
-            }
-        } finally {
-            loops.close();
-        }
-    }
-
     @Test
     void anActionOnAKeyIsLoggedWithTheKey() {
         api.put("queues/%2F/q", "{\"durable\":true,\"arguments\":{\"x-elastic\":true}}")
@@ -142,7 +81,7 @@ class AuditTest {
 
     @Test
     void everyChangingRequestLeavesOneLine() throws Exception {
-        List<String> requests = changingRequests();
+        List<String> requests = ChangingRoutes.all();
         assertThat(requests)
                 .hasSizeGreaterThan(30)
                 .contains("PUT /api/users/{user}", "DELETE /api/queues/{vhost}/{name}/contents")
@@ -288,38 +227,5 @@ class AuditTest {
                 .contains("jumpmq.server Stopping the node")
                 .last()
                 .isEqualTo("jumpmq.server The node has stopped");
-    }
-
-    /** A stub: the test only lists the routes, and calls none of them. */
-    private static final class NoControl implements Control {
-        @Override
-        public Map<String, String> settings() {
-            return Map.of();
-        }
-
-        @Override
-        public Set<String> chosen() {
-            return Set.of();
-        }
-
-        @Override
-        public List<String> recentLog() {
-            return List.of();
-        }
-
-        @Override
-        public void set(String key, String value) {}
-
-        @Override
-        public void rotateLogs() {}
-
-        @Override
-        public void stop() {}
-
-        @Override
-        public void start() {}
-
-        @Override
-        public void joinCluster(String contact, boolean discard) {}
     }
 }

@@ -262,6 +262,9 @@ final class ConnectionResources {
 
     private Answer close(Call call) {
         ConnectionInfo connection = one(call);
+        if (!connection.user().equals(call.user().name())) {
+            call.requireAdministrator();
+        }
         shutDown(other -> other.id().equals(connection.id()), call);
         return Answer.done();
     }

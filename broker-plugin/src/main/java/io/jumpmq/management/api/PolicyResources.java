@@ -60,8 +60,9 @@ public final class PolicyResources {
     private static void require(Call call, boolean operator) {
         if (operator) {
             call.requireAdministrator();
-        } else {
+        } else if (!call.isAdministrator()) {
             call.requirePolicymaker();
+            call.vhost(); // The tag monitoring lets a user view every virtual host, but not change it.
         }
     }
 
