@@ -163,6 +163,48 @@ public final class FieldTable {
     }
 
     /**
+     * Returns a table in which every value of the type L, at any depth, has the type l instead; this table if there is
+     * none. Both are signed 64-bit integers. py-amqp writes L, which RabbitMQ's Java client cannot read.
+     */
+    public FieldTable withStandardTypes() {
+        if (!containsOctet('L')) {
+            return this;
+        }
+        byte[] standard = bytes.clone();
+        standardize(Unpooled.wrappedBuffer(standard), true);
+        return Arrays.equals(standard, bytes) ? this : new FieldTable(standard, null);
+    }
+
+    private boolean containsOctet(char wanted) {
+        for (byte octet : bytes) {
+            if (octet == wanted) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Replaces the type L in place, in the entries of a table or, without names, in the elements of an array. */
+    private static void standardize(ByteBuf values, boolean haveNames) {
+        while (values.isReadable()) {
+            if (haveNames) {
+                values.skipBytes(values.readUnsignedByte());
+            }
+            byte type = values.getByte(values.readerIndex());
+            if (type == 'L') {
+                values.setByte(values.readerIndex(), 'l');
+            }
+            if (type == 'F' || type == 'A') {
+                standardize(values.readSlice(values.skipBytes(1).readInt()), type == 'F');
+            } else if (type == 'S' || type == 'x') {
+                values.skipBytes(values.skipBytes(1).readInt());
+            } else {
+                readValue(values, 1);
+            }
+        }
+    }
+
+    /**
      * An array element with its original encoding, which is reused when the element is put into another table.
      *
      * @param octets the encoded type and value

@@ -173,6 +173,35 @@ class MessageTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "quorum"})
+    void theHeaderTypeLIsDeliveredAsTheTypeThatAllClientsRead(String type) throws Exception {
+        String queue = broker.newQueueName();
+        broker.channel().queueDeclare(queue, true, false, false, Map.of("x-queue-type", type));
+        Octets number = new Octets().u8('L').u64(1L << 40);
+        Octets headers = new Octets().shortText("sent").raw(number.toBytes());
+        headers.shortText("list").u8('A').table(number);
+        try (RawAmqp raw = RawAmqp.openChannel()) {
+            raw.sendPublish(1, queue);
+            raw.sendFrame(
+                    RawAmqp.HEADER,
+                    1,
+                    new Octets()
+                            .u16(60)
+                            .u16(0)
+                            .u64(0)
+                            .u16(0x2000)
+                            .table(headers)
+                            .toBytes());
+            assertThat(BrokerUnderTest.await()
+                            .until(() -> broker.channel().basicGet(queue, true), Objects::nonNull)
+                            .getProps()
+                            .getHeaders())
+                    .containsEntry("sent", 1L << 40)
+                    .containsEntry("list", List.of(1L << 40));
+        }
+    }
+
     @Test
     void manyHeadersArriveUnchanged() throws Exception {
         Map<String, Object> headers = new HashMap<>();

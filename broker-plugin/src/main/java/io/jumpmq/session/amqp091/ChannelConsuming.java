@@ -358,12 +358,7 @@ final class ChannelConsuming {
         }
         Message ours = message.in(BasicFormat.INSTANCE);
         writer.deliver(
-                consumer.tag(),
-                settling.skip(),
-                false,
-                NO_EXCHANGE,
-                ours,
-                ours.header().encoded());
+                consumer.tag(), settling.skip(), false, NO_EXCHANGE, ours, ContentWriter.propertiesOfReply(ours));
     }
 
     private void onWritten() {

@@ -85,7 +85,7 @@ final class ContentWriter {
 
     /**
      * The properties to deliver: the published ones without BCC and internal headers, plus the delivery count if the
-     * queue counts deliveries.
+     * queue counts deliveries. The headers have only {@linkplain FieldTable#withStandardTypes standard types}.
      */
     static byte[] propertiesOf(Message message, Delivery delivery, QueueRecord queue) {
         MessageHeader header = message.header();
@@ -111,8 +111,20 @@ final class ContentWriter {
             }
         }
         return changes.isEmpty()
-                ? header.encoded()
-                : EncodedProperties.withHeaders(header.encoded(), headers.with(changes));
+                ? withStandardTypes(header, headers)
+                : EncodedProperties.withHeaders(
+                        header.encoded(), headers.with(changes).withStandardTypes());
+    }
+
+    /** The properties of a direct reply, which passes no queue. */
+    static byte[] propertiesOfReply(Message message) {
+        return withStandardTypes(message.header(), message.header().headers());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Equal tables may differ in their types.
+    private static byte[] withStandardTypes(MessageHeader header, FieldTable headers) {
+        FieldTable standard = headers.withStandardTypes();
+        return standard == headers ? header.encoded() : EncodedProperties.withHeaders(header.encoded(), standard);
     }
 
     private void content(byte[] properties, byte[] body) {
