@@ -9,8 +9,10 @@ import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.transport.shovel.RemoteEndpoint;
+import io.jumpmq.transport.shovel.ShovelMemory;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,14 +23,15 @@ final class ShovelWiring {
     private ShovelWiring() {}
 
     static Shovels attach(JumpMq.Builder settings, Node node, Authenticator authenticator) {
-        Endpoint.Connector remote = (request, owner) -> connect(settings, node, request, owner);
+        ShovelMemory memory = new ShovelMemory(node.memory());
+        Endpoint.Connector remote = (request, owner) -> connect(settings, node, memory, request, owner);
         return Shovels.attach(
                 node.broker(),
                 new Shovels.Wiring(authenticator, remote, BasicFormat.INSTANCE, node::clusterName, ShovelWiring::log));
     }
 
     private static Endpoint connect(
-            JumpMq.Builder settings, Node node, Endpoint.Request request, Endpoint.Owner owner) {
+            JumpMq.Builder settings, Node node, ShovelMemory memory, Endpoint.Request request, Endpoint.Owner owner) {
         if (!settings.shovelsConnect) {
             throw new AmqpException(
                     ReplyCode.NOT_ALLOWED,
@@ -43,12 +46,17 @@ final class ShovelWiring {
         long maxBytes = Math.min(
                 settings.connections.maxMessageBytes(),
                 node.memory().connections().maxBytes());
-        return RemoteEndpoint.open(request, owner, BasicFormat.INSTANCE, Math.toIntExact(maxBytes));
+        return RemoteEndpoint.open(
+                request, owner, new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, Math.toIntExact(maxBytes), memory));
     }
 
     private static void log(Shovel shovel, Status status) {
         if (status.reason().isEmpty()) {
-            LOG.info("{} is running", shovel);
+            String ignored = shovel.settings().uris().stream()
+                    .flatMap(uri -> uri.ignored().stream())
+                    .distinct()
+                    .collect(Collectors.joining(", "));
+            LOG.info("{} is running{}", shovel, ignored.isEmpty() ? "" : "; it ignores the URI parameters " + ignored);
         } else {
             int delay = shovel.settings().reconnectDelaySeconds();
             String next = delay == 0 ? "it stays stopped until it is restarted" : "retrying every " + delay + " s";

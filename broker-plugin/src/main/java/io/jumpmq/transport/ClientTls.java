@@ -30,21 +30,27 @@ public final class ClientTls {
     }
 
     /**
-     * Creates a context with the default chain depth. It presents a client certificate if both {@code certificate} and
-     * {@code key} name a PEM file.
+     * Creates a context that presents a client certificate if both {@code certificate} and {@code key} name a PEM file.
+     *
+     * @param keyPassword empty if the key is not encrypted
      */
     public static SSLContext context(
-            boolean verifies, @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key)
+            boolean verifies,
+            @Nullable Path authorities,
+            int depth,
+            @Nullable Path certificate,
+            @Nullable Path key,
+            String keyPassword)
             throws FileSystemException {
         PrivateKeyEntry identity = null;
         if (certificate != null && key != null) {
             Tls.Chain chain =
                     new Tls.Chain(certificate, PemFile.read(certificate).certificates());
             identity = new PrivateKeyEntry(
-                    PemFile.read(key).privateKey("", chain),
+                    PemFile.read(key).privateKey(keyPassword, chain),
                     chain.certificates().toArray(X509Certificate[]::new));
         }
-        return context(verifies, authorities, TlsSettings.DEFAULT_DEPTH, identity);
+        return context(verifies, authorities, depth, identity);
     }
 
     private static SSLContext context(

@@ -27,7 +27,7 @@ public record TlsSettings(
         int depth,
         boolean partialChain) {
     /** The default limit of intermediate certificates, as in RabbitMQ. */
-    static final int DEFAULT_DEPTH = 10;
+    public static final int DEFAULT_DEPTH = 10;
 
     /**
      * Creates settings with {@code partialChain} on: a listed CA is trusted even if its root CA is not listed, as is

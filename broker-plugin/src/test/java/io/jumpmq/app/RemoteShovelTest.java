@@ -120,7 +120,8 @@ class RemoteShovelTest {
         limitMemory(third, "0");
         ShovelSite.declare(here.api, uri(other.port()), uri(third.port()), A_TO_B);
         here.awaitStatus("state", "blocked");
-        here.awaitStatus("pending", "8");
+        here.awaitStatus("pending", "1");
+        there.awaitReady("a", 29);
 
         limitMemory(third, "0.4");
         destination.awaitReady("b", 30);
@@ -173,8 +174,12 @@ class RemoteShovelTest {
     void tlsVerifiesTheCertificateAndTheHostNameByDefault() throws Exception {
         Openssl openssl = new Openssl(folder);
         openssl.selfSigned("ca");
-        openssl.signed("server", "ca");
+        openssl.run("req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=server -keyout server.key"
+                + " -out server.crt -CA ca.crt -CAkey ca.key"
+                + " -addext subjectAltName=DNS:localhost,DNS:rabbit_1,DNS:*.mq.example");
         openssl.signed("client", "ca");
+        openssl.run("pkcs8 -topk8 -in client.key -out encrypted.key -passout pass:" + SECRET);
+        Path withKey = openssl.concatenate("client.pem", "client.crt", "encrypted.key");
         Tls tls = Tls.load(openssl.file("server.crt"), openssl.file("server.key"), openssl.file("ca.crt"), true, false);
         JumpMq other = start(builder()
                 .user("CN=client", "unused")
@@ -190,6 +195,10 @@ class RemoteShovelTest {
                         "TLS failed",
                         byAddress + trust,
                         "No subject alternative names",
+                        byName + trust + "&server_name_indication=rabbit_2",
+                        "no DNS name that matches rabbit_2",
+                        byAddress + "?server_name_indication=rabbit_1",
+                        "TLS failed: ",
                         byName + trust + "x",
                         "no such file")
                 .forEach((uri, reason) -> {
@@ -199,6 +208,9 @@ class RemoteShovelTest {
         for (String uri : List.of(
                 byName + trust,
                 byAddress + trust + "&server_name_indication=localhost",
+                byAddress + trust + "&server_name_indication=rabbit_1&depth=0&customize_hostname_check=https",
+                byAddress + trust + "&server_name_indication=rabbit_2.mq.example",
+                byName + trust + "&auth_mechanism=external&certfile=" + withKey + "&password=" + SECRET,
                 byAddress + "?verify=verify_none",
                 byName.replace(SECRET, "wrong") + trust + "&auth_mechanism=external&certfile="
                         + openssl.file("client.crt") + "&keyfile=" + openssl.file("client.key"))) {

@@ -1,6 +1,7 @@
 package io.jumpmq.app;
 
 import static io.jumpmq.app.ShovelSite.numbers;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -95,6 +96,39 @@ class ShovelsWithRabbitMq {
                 assertThat((pulls ? jumpMq : rabbit).takeUpTo("b", MESSAGES - 1))
                         .containsExactlyElementsOf(numbers(0, MESSAGES));
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"quorum", "without a delivery limit", "single active consumer", "auto-delete"})
+    void largeMessagesBehindSmallOnesKeepTheirOrderWhenTheyExceedTheMemory(String kind) throws Exception {
+        Map<String, Object> arguments = switch (kind) {
+            case "quorum" -> Map.of("x-queue-type", "quorum", "x-delivery-limit", 1);
+            case "without a delivery limit" -> Map.of("x-queue-type", "quorum", "x-delivery-limit", -1);
+            case "single active consumer" -> Map.of("x-queue-type", "quorum", "x-single-active-consumer", true);
+            default -> Map.of();
+        };
+        try (JumpMq broker = JumpMq.builder()
+                        .host("127.0.0.1")
+                        .port(0)
+                        .management(0)
+                        .connectionMemory(2 << 20)
+                        .start();
+                ShovelSite jumpMq = new ShovelSite(broker.uri(), Api.of(broker));
+                ShovelSite rabbit = new ShovelSite(rabbitUri, Api.asGuest())) {
+            rabbit.channel.queueDeclare("a", true, false, kind.equals("auto-delete"), arguments);
+            rabbit.publish("", "a", 0, 100);
+            for (int i = 100; i < 110; i++) {
+                rabbit.channel.basicPublish("", "a", null, ("0".repeat(400_000) + i).getBytes(UTF_8));
+            }
+            rabbit.publish("", "a", 110, 150);
+            jumpMq.queue("b", Map.of("x-max-length", 100, "x-overflow", "reject-publish"));
+            ShovelSite.declare(
+                    jumpMq.api, rabbitUri, "amqp://", "'src-queue': 'a', 'dest-queue': 'b', 'src-prefetch-count': 20");
+            rabbit.awaitReady("a", 30);
+            jumpMq.awaitStatus("pending", "3");
+
+            assertThat(jumpMq.take("b", 150)).isEqualTo(numbers(0, 150));
         }
     }
 

@@ -64,7 +64,7 @@ public interface Endpoint {
      */
     String cluster();
 
-    /** Whether a resource alarm blocks publishing to this endpoint. */
+    /** Whether a resource alarm blocks publishing to this destination, or this source waits for memory. */
     boolean hasAlarm();
 
     /** Creates the transfer's source. It is called at most once, on an open source endpoint. */

@@ -370,7 +370,8 @@ final class Worker implements Transfer.Listener {
             return State.TERMINATED;
         } else if (!outlet.isAttached()) {
             return status.state();
-        } else if (target.endpoint().hasAlarm()) {
+        } else if (target.endpoint().hasAlarm()
+                || (source.isOpen && source.endpoint().hasAlarm())) {
             return State.BLOCKED;
         }
         return outlet.isBlocked() || stalledAt >= 0 ? State.FLOW : State.RUNNING;

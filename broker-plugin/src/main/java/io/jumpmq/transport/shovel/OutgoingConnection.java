@@ -1,15 +1,11 @@
 package io.jumpmq.transport.shovel;
 
-import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import com.rabbitmq.client.DefaultSaslConfig;
 import com.rabbitmq.client.impl.ForgivingExceptionHandler;
-import com.rabbitmq.client.impl.Frame;
 import com.rabbitmq.client.impl.FrameHandlerFactory;
-import com.rabbitmq.client.impl.SocketFrameHandler;
 import io.jumpmq.broker.catalog.ShovelUri;
-import io.jumpmq.transport.ClientTls;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.io.IOException;
@@ -17,20 +13,16 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
-import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import javax.net.ssl.SNIHostName;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,12 +31,10 @@ import org.jspecify.annotations.Nullable;
  * because only closing that interrupts every blocked call.
  */
 final class OutgoingConnection {
-    /** The class id, weight and body size, which precede the properties in a header frame. */
-    private static final int HEADER_PREFIX_BYTES = 12;
-
     private static final int CLOSE_MILLIS = 1_000;
     private static final int DEFAULT_TIMEOUT_MILLIS = 30_000;
-    private static final int DEFAULT_HEARTBEAT_SECONDS = 10;
+    static final int DEFAULT_HEARTBEAT_SECONDS = 10;
+    private static final int MAX_HEARTBEAT_SECONDS = 65_535;
     private static final ThreadFactory THREADS = new DefaultThreadFactory("jumpmq-shovel", true);
 
     /** A call to the client library that the writer thread makes. */
@@ -63,8 +53,8 @@ final class OutgoingConnection {
     /** The client library's connection. Only the writer thread uses it. */
     private @Nullable Connection connection;
 
-    /** The payload of the latest header frame. Only the reader thread uses it. */
-    private byte[] lastHeader = {};
+    /** The receivers of deliveries, by channel number. */
+    private final Map<Integer, Frames.Receiver> receivers = new ConcurrentHashMap<>();
 
     // This object's lock guards these two fields.
     private @Nullable Socket socket;
@@ -104,17 +94,16 @@ final class OutgoingConnection {
         ConnectionFactory factory = new ConnectionFactory() {
             @Override
             protected synchronized FrameHandlerFactory createFrameHandlerFactory() {
-                return (address, connectionName) -> new Frames(uri.isTls() ? secure(connect()) : connect());
+                return (address, connectionName) -> new Frames(
+                        uri.isTls() ? OutgoingTls.secure(connect(), uri) : connect(), maxBodyBytes, receivers::get);
             }
         };
         factory.setHost("0.0.0.0"); // A placeholder that needs no DNS lookup; the socket comes from connect().
         factory.setVirtualHost(uri.vhost());
         factory.setUsername(Objects.requireNonNullElse(uri.user(), ConnectionFactory.DEFAULT_USER));
         factory.setPassword(Objects.requireNonNullElse(uri.password(), ConnectionFactory.DEFAULT_PASS));
-        if ("external".equalsIgnoreCase(uri.options().get("auth_mechanism"))) {
-            factory.setSaslConfig(DefaultSaslConfig.EXTERNAL);
-        }
-        factory.setRequestedHeartbeat(number("heartbeat", DEFAULT_HEARTBEAT_SECONDS));
+        factory.setSaslConfig(new Logins(uri.mechanisms()));
+        factory.setRequestedHeartbeat(Math.min(number("heartbeat", DEFAULT_HEARTBEAT_SECONDS), MAX_HEARTBEAT_SECONDS));
         factory.setRequestedChannelMax(Math.min(number("channel_max", 0), ConnectionFactory.DEFAULT_CHANNEL_MAX));
         factory.setRequestedFrameMax(number("frame_max", 0));
         factory.setMaxInboundMessageBodySize(maxBodyBytes + 1); // The client's limit is exclusive.
@@ -132,6 +121,16 @@ final class OutgoingConnection {
         });
         connection = factory.newConnection(name);
         return connection;
+    }
+
+    /** Opens a channel. Only the writer may call it, after {@link #open}. */
+    Channel openChannel() throws IOException {
+        return Objects.requireNonNull(connection).createChannel();
+    }
+
+    /** Passes the deliveries on a channel to this receiver. */
+    void receive(int channel, Frames.Receiver receiver) {
+        receivers.put(channel, receiver);
     }
 
     private int number(String option, int otherwise) {
@@ -166,38 +165,6 @@ final class OutgoingConnection {
         return socket;
     }
 
-    private Socket secure(Socket plain) throws IOException {
-        boolean verifies = !"verify_none".equals(uri.options().get("verify"));
-        String givenName = uri.options().get("server_name_indication");
-        boolean isNameless = "disable".equals(givenName);
-        String name = givenName == null || isNameless ? uri.host() : givenName;
-        SSLSocket secured =
-                (SSLSocket) ClientTls.context(verifies, file("cacertfile"), file("certfile"), file("keyfile"))
-                        .getSocketFactory()
-                        .createSocket(plain, name, uri.port(), true);
-        SSLParameters parameters = secured.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm(verifies && !isNameless ? "HTTPS" : null);
-        if (givenName != null) {
-            parameters.setServerNames(isNameless ? List.of() : List.of(new SNIHostName(name)));
-        }
-        secured.setSSLParameters(parameters);
-        secured.startHandshake();
-        return secured;
-    }
-
-    private @Nullable Path file(String option) {
-        String name = uri.options().get(option);
-        return name == null ? null : Path.of(name);
-    }
-
-    /**
-     * The encoded properties of the message that the reader is delivering. The client's decoded form loses their types
-     * and order.
-     */
-    byte[] lastProperties() {
-        return Arrays.copyOfRange(lastHeader, HEADER_PREFIX_BYTES, lastHeader.length);
-    }
-
     /**
      * Closes the connection after the queued calls have run, or closes the socket if that takes too long. The result
      * never completes exceptionally.
@@ -228,21 +195,5 @@ final class OutgoingConnection {
             onFailure.accept(e);
         }
         return null;
-    }
-
-    /** Keeps the payload of each header frame before the client library decodes it. */
-    private final class Frames extends SocketFrameHandler {
-        Frames(Socket connected) throws IOException {
-            super(connected, null, maxBodyBytes);
-        }
-
-        @Override
-        public @Nullable Frame readFrame() throws IOException {
-            Frame frame = super.readFrame();
-            if (frame != null && frame.getType() == AMQP.FRAME_HEADER) {
-                lastHeader = frame.getPayload();
-            }
-            return frame;
-        }
     }
 }

@@ -5,6 +5,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.jumpmq.broker.catalog.ShovelSettings;
+import io.jumpmq.broker.catalog.ShovelUri;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
@@ -29,42 +30,56 @@ import org.jspecify.annotations.Nullable;
  * the shovel's worker; all blocking calls run on the threads of its {@link OutgoingConnection}.
  */
 public final class RemoteEndpoint implements Endpoint {
+    /** A broker drops a silent client after two heartbeats, and RabbitMQ may notice that one heartbeat late. */
+    private static final int SILENT_HEARTBEATS = 3;
+
+    private static final long POLL_MILLIS = 250;
+
     private final Request request;
     private final Owner owner;
-    private final MessageFormat format;
+    private final Wiring wiring;
     private final OutgoingConnection connection;
-    private final Timer deadline;
+
+    /** The timeout for connecting, and then the wait for the previous worker's consumer. */
+    private Timer timer;
 
     /** The open channel and its details; null until the endpoint has connected. */
     private @Nullable Opened opened;
+
+    /** Counts the messages that the source or the target holds; null if it counts none. */
+    private ShovelMemory.@Nullable Account memory;
 
     private boolean hasAlarm;
     private boolean isLost;
 
     /**
-     * The result of connecting.
-     *
-     * @param queue the queue's name; empty if the destination is not a queue
-     */
-    private record Opened(Channel channel, String queue, long backlog, String cluster) {}
-
-    private RemoteEndpoint(Request request, Owner owner, MessageFormat format, int maxBodyBytes) {
-        this.request = request;
-        this.owner = owner;
-        this.format = format;
-        this.connection = new OutgoingConnection(request.uri(), maxBodyBytes, failure -> lost(explain(failure)));
-        int millis = connection.timeoutMillis();
-        this.deadline = request.loop().schedule(() -> lost("no answer within " + millis + " ms"), millis);
-    }
-
-    /**
-     * Starts to connect.
+     * What the endpoints of a node share.
      *
      * @param format the message format of AMQP 0-9-1
      * @param maxBodyBytes the size of the largest message that a source may deliver
      */
-    public static Endpoint open(Request request, Owner owner, MessageFormat format, int maxBodyBytes) {
-        RemoteEndpoint endpoint = new RemoteEndpoint(request, owner, format, maxBodyBytes);
+    public record Wiring(MessageFormat format, int maxBodyBytes, ShovelMemory memory) {}
+
+    /**
+     * The result of connecting.
+     *
+     * @param channel the channel of a destination; a source opens its own
+     * @param queue the queue's name; empty if the destination is not a queue
+     */
+    private record Opened(@Nullable Channel channel, String queue, String cluster) {}
+
+    private RemoteEndpoint(Request request, Owner owner, Wiring wiring) {
+        this.request = request;
+        this.owner = owner;
+        this.wiring = wiring;
+        this.connection = new OutgoingConnection(request.uri(), wiring.maxBodyBytes, failure -> lost(explain(failure)));
+        int millis = connection.timeoutMillis();
+        this.timer = request.loop().schedule(() -> lost("no answer within " + millis + " ms"), millis);
+    }
+
+    /** Starts to connect. */
+    public static Endpoint open(Request request, Owner owner, Wiring wiring) {
+        RemoteEndpoint endpoint = new RemoteEndpoint(request, owner, wiring);
         endpoint.connection.execute(endpoint::connect);
         return endpoint;
     }
@@ -72,68 +87,95 @@ public final class RemoteEndpoint implements Endpoint {
     /** Connects, declares the queue if necessary, and opens the channel. Runs on the connection's writer thread. */
     private void connect() throws IOException, TimeoutException {
         Connection client = connection.open("Shovel " + request.shovel().name());
-        client.addBlockedListener(reason -> onLoop(() -> setAlarm(true)), () -> onLoop(() -> setAlarm(false)));
-        AMQP.Queue.DeclareOk queue = declare(client);
-        Channel channel = client.createChannel();
-        channel.addShutdownListener(signal -> {
-            if (!signal.isInitiatedByApplication()) {
-                lost(explain(signal));
-            }
-        });
-        if (request.isSource()) {
-            channel.basicQos(request.settings().source().prefetch());
-        } else {
+        AMQP.Queue.DeclareOk queue = declare();
+        Channel channel = null;
+        if (!request.isSource()) {
+            client.addBlockedListener(reason -> onLoop(() -> setAlarm(true)), () -> onLoop(() -> setAlarm(false)));
+            channel = openChannel();
             channel.confirmSelect();
         }
         Map<String, Object> server = client.getServerProperties();
         Opened result = new Opened(
                 channel,
                 queue == null ? Objects.requireNonNullElse(request.end().queue(), "") : queue.getQueue(),
-                queue == null ? 0 : queue.getMessageCount(),
                 String.valueOf(server.get("product")).equals("JumpMQ")
                         ? String.valueOf(server.get("cluster_name"))
                         : "");
-        onLoop(() -> {
-            deadline.cancel();
+        int heartbeatSeconds =
+                client.getHeartbeat() > 0 ? client.getHeartbeat() : OutgoingConnection.DEFAULT_HEARTBEAT_SECONDS;
+        long waitMillis = request.isSource() && request.isTakeover() ? SILENT_HEARTBEATS * 1000L * heartbeatSeconds : 0;
+        onLoop(() -> openWhenUnused(result, queue, request.loop().nowMillis() + waitMillis));
+    }
+
+    /**
+     * Reports the endpoint as open once its queue has no consumer, or the time has come. After a takeover, a consumer
+     * may be that of the previous worker on a stalled node. Its messages are older than the ready ones, and the queue's
+     * length omits them, until the other broker drops that connection.
+     */
+    private void openWhenUnused(Opened result, AMQP.Queue.@Nullable DeclareOk queue, long latestMillis) {
+        timer.cancel();
+        if (queue == null || queue.getConsumerCount() == 0 || request.loop().nowMillis() >= latestMillis) {
             opened = result;
-            owner.opened(result.backlog);
+            owner.opened(queue == null ? 0 : queue.getMessageCount());
+            return;
+        }
+        OutgoingConnection.Call lookUp = () -> {
+            AMQP.Queue.DeclareOk current = declare();
+            onLoop(() -> openWhenUnused(result, current, latestMillis));
+        };
+        timer = request.loop().schedule(() -> connection.execute(lookUp), POLL_MILLIS);
+    }
+
+    /** Opens a channel whose failure is the endpoint's. Only the writer thread may call it. */
+    Channel openChannel() throws IOException {
+        Channel channel = connection.openChannel();
+        channel.addShutdownListener(signal -> {
+            if (!signal.isInitiatedByApplication()) {
+                lost(explain(signal));
+            }
         });
+        return channel;
     }
 
     /**
      * Looks up this endpoint's queue, and declares it if it is missing. If the endpoint is a source and names an
-     * exchange, it declares a temporary queue and binds it to that exchange. Returns null without asking the broker if
-     * the endpoint is a destination exchange, or a predeclared queue whose message count is not needed.
+     * exchange, it binds a temporary queue to that exchange. Returns null if the endpoint is a destination exchange, or
+     * a predeclared queue that the user may not look up and whose message count is not needed.
      */
-    private AMQP.Queue.@Nullable DeclareOk declare(Connection client) throws IOException, TimeoutException {
+    private AMQP.Queue.@Nullable DeclareOk declare() throws IOException, TimeoutException {
         ShovelSettings.End end = request.end();
         String name = end.queue();
-        if (name == null ? !request.isSource() : end.isPredeclared() && !request.needsBacklog()) {
-            return null;
-        } else if (name != null) {
-            try (Channel channel = client.createChannel()) {
-                return channel.queueDeclarePassive(name);
-            } catch (IOException e) {
-                if (end.isPredeclared() || !isNotFound(e)) {
-                    throw e;
-                }
+        if (name == null) {
+            return request.isSource() ? bindTemporaryQueue() : null;
+        }
+        try (Channel channel = connection.openChannel()) {
+            return channel.queueDeclarePassive(name);
+        } catch (IOException e) {
+            if (end.isPredeclared() && !request.needsBacklog() && isRefusal(e, AMQP.ACCESS_REFUSED)) {
+                return null;
+            } else if (end.isPredeclared() || !isRefusal(e, AMQP.NOT_FOUND)) {
+                throw e;
             }
         }
-        Map<String, @Nullable Object> arguments = PlainValues.of(end.queueArguments());
-        try (Channel channel = client.createChannel()) {
-            if (name != null) {
-                return channel.queueDeclare(name, /* durable= */ true, false, false, arguments);
-            }
-            AMQP.Queue.DeclareOk temporary = channel.queueDeclare("", false, /* exclusive= */ true, false, arguments);
+        try (Channel channel = connection.openChannel()) {
+            return channel.queueDeclare(name, /* durable= */ true, false, false, PlainValues.of(end.queueArguments()));
+        }
+    }
+
+    /** As in RabbitMQ, {@code src-queue-args} do not apply: an exclusive queue cannot be a quorum queue, for one. */
+    private AMQP.Queue.DeclareOk bindTemporaryQueue() throws IOException, TimeoutException {
+        ShovelSettings.End end = request.end();
+        try (Channel channel = connection.openChannel()) {
+            AMQP.Queue.DeclareOk temporary = channel.queueDeclare("", false, /* exclusive= */ true, false, Map.of());
             channel.queueBind(temporary.getQueue(), end.exchange(), Objects.requireNonNullElse(end.exchangeKey(), ""));
             return temporary;
         }
     }
 
-    private static boolean isNotFound(IOException failure) {
+    private static boolean isRefusal(IOException failure, int replyCode) {
         return failure.getCause() instanceof ShutdownSignalException signal
                 && signal.getReason() instanceof AMQP.Channel.Close close
-                && close.getReplyCode() == AMQP.NOT_FOUND;
+                && close.getReplyCode() == replyCode;
     }
 
     private static String explain(Throwable failure) {
@@ -155,7 +197,8 @@ public final class RemoteEndpoint implements Endpoint {
                 : Objects.requireNonNullElse(failure.getMessage(), failure.toString());
     }
 
-    private void setAlarm(boolean isBlocked) {
+    /** Records whether the other broker blocks the destination, or the source waits for memory. */
+    void setAlarm(boolean isBlocked) {
         hasAlarm = isBlocked;
         owner.alarmChanged();
     }
@@ -180,6 +223,14 @@ public final class RemoteEndpoint implements Endpoint {
         });
     }
 
+    /** Stops the shovel, because its source has a message that it can never receive. */
+    void halt(String reason) {
+        onLoop(() -> {
+            isLost = true;
+            owner.halted(reason);
+        });
+    }
+
     @Override
     public String cluster() {
         return Objects.requireNonNull(opened).cluster;
@@ -192,17 +243,23 @@ public final class RemoteEndpoint implements Endpoint {
 
     @Override
     public Transfer.Source source() {
-        Opened end = Objects.requireNonNull(opened);
-        return new RemoteSource(this, request, connection, end.channel, end.queue, format);
+        ShovelMemory.Account account = wiring.memory.open(request.shovel());
+        memory = account;
+        return new RemoteSource(this, request, connection, Objects.requireNonNull(opened).queue, account, wiring);
     }
 
     @Override
     public Transfer.Target target(boolean isCopy, Function<Delivery, Message> prepare) {
-        Function<Delivery, Message> converted = prepare.andThen(message -> message.in(format));
+        Function<Delivery, Message> converted = prepare.andThen(message -> message.in(wiring.format));
+        // A source with a connection counts each message until this target has answered it.
+        if (request.settings().source().end().uris().stream().anyMatch(ShovelUri::isLocal)) {
+            memory = wiring.memory.open(request.shovel());
+        }
         return new RemoteTarget(
                 this,
                 connection,
-                Objects.requireNonNull(opened).channel,
+                Objects.requireNonNull(Objects.requireNonNull(opened).channel),
+                memory,
                 !request.settings().mayDiscard(),
                 isCopy ? converted.andThen(Exemption::grant) : converted);
     }
@@ -210,7 +267,10 @@ public final class RemoteEndpoint implements Endpoint {
     @Override
     public void close() {
         isLost = true;
-        deadline.cancel();
+        timer.cancel();
+        if (memory != null) {
+            memory.close();
+        }
         var unused = connection.close();
     }
 }

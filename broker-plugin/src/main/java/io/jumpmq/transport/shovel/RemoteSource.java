@@ -1,120 +1,312 @@
 package io.jumpmq.transport.shovel;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Envelope;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.shovel.Endpoint;
 import io.jumpmq.broker.transfer.Transfer;
+import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.PlainValues;
-import java.io.InterruptedIOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A shovel's source that consumes from a queue of another broker. The delivery tag serves as each message's position.
+ *
+ * <p>Whenever the connection or the consumer ends, the other broker may count a failure for every unacknowledged
+ * message. So this source never stops reading, which would make that broker close the connection, and it takes only as
+ * many messages as the destination has shown that it accepts:
+ *
+ * <ul>
+ * <li>The {@link Prefetch} grows after the destination has accepted a whole prefetch of messages, and the transfer
+ *     asks for more. The source withholds its acknowledgements briefly to reach that state.
+ * <li>A prefetch cannot bound the bytes of messages that are larger than earlier ones. If the memory is used up, the
+ *     source skips all further deliveries, finishes those before them, and waits for memory. It then has the skipped
+ *     ones requeued, and starts again with one message.
+ * <li>At a message that it can never receive, it also skips the rest and finishes those before. It then halts the
+ *     shovel.
+ * </ul>
  */
 final class RemoteSource implements Transfer.Source {
-    /**
-     * The reader thread pauses while the unacknowledged messages take this much memory, because the prefetch limits
-     * only their number.
-     */
-    private static final int MAX_HELD_BYTES = 2 * Transfer.WINDOW_BYTES;
+    /** How long acknowledgements are withheld for the prefetch to fill, in addition to two round trips. */
+    private static final long FILL_MILLIS = 50;
+
+    /** How long they are then withheld for the destination to accept those messages. */
+    private static final long DRAIN_MILLIS = 500;
+
+    /** After withholding them in vain, the source waits this many times as long before it does so again. */
+    private static final int BACKOFF_FACTOR = 20;
+
+    /** How long memory stays reserved for a requeued message, which another consumer may have taken. */
+    private static final long RESERVATION_MILLIS = 10_000;
+
+    /** Room for the headers that a broker adds when it delivers a message again. */
+    private static final int REDELIVERY_BYTES = 256;
 
     private final RemoteEndpoint endpoint;
-    private final Endpoint.Request request;
+    private final Loop loop;
     private final OutgoingConnection connection;
-    private final Channel channel;
-    private final String queue;
-    private final MessageFormat format;
+    private final SourceChannel channel;
+    private final ShovelMemory.Account memory;
+    private final RemoteEndpoint.Wiring wiring;
+    private final Prefetch prefetch;
 
-    /** The memory of the unacknowledged messages. Guarded by this object's lock. */
-    private long heldBytes;
+    /** When each message that the transfer holds was delivered, by ascending delivery tag. */
+    private final Map<Long, Long> held = new LinkedHashMap<>();
 
-    private volatile boolean isStopped;
+    /** The delivery tags of the accepted messages whose acknowledgements are not sent yet. */
+    private final List<Long> accepted = new ArrayList<>();
+
+    /** Null before the start and after the stop. */
+    private @Nullable Transfer transfer;
+
+    /** What to do about the first skipped delivery, once the messages before it are acknowledged. */
+    private @Nullable Runnable afterHeld;
+
+    private long lastTag;
+
+    /** The deliveries up to this tag went to earlier consumers on the channel. */
+    private long replacedAtTag;
+
+    /** How many deliveries count against the present consumer's prefetch. */
+    private int unacknowledged;
+
+    private boolean isRequested;
+    private boolean isSettleDue;
+    private Timer withholding = Timer.NONE;
+    private long nextWithholdingMillis;
+    private Timer reservation = Timer.NONE;
 
     RemoteSource(
             RemoteEndpoint endpoint,
             Endpoint.Request request,
             OutgoingConnection connection,
-            Channel channel,
             String queue,
-            MessageFormat format) {
+            ShovelMemory.Account memory,
+            RemoteEndpoint.Wiring wiring) {
         this.endpoint = endpoint;
-        this.request = request;
+        this.loop = request.loop();
         this.connection = connection;
-        this.channel = channel;
-        this.queue = queue;
-        this.format = format;
-    }
-
-    @Override
-    public void start(Transfer transfer) {
-        Map<String, @Nullable Object> arguments =
-                PlainValues.of(request.settings().source().consumerArguments());
-        connection.execute(() -> channel.basicConsume(
+        this.channel = new SourceChannel(
+                endpoint,
+                connection,
                 queue,
-                /* autoAck= */ false,
-                arguments,
-                (tag, delivery) -> receive(transfer, delivery.getEnvelope(), delivery.getBody()),
-                tag -> endpoint.lost("queue '" + queue + "' was deleted, or is unavailable")));
-    }
-
-    /**
-     * Converts a received message, and passes it to the transfer on the loop. Runs on the reader thread; an exception
-     * makes the endpoint fail.
-     */
-    private void receive(Transfer transfer, Envelope envelope, byte[] body) throws InterruptedIOException {
-        MessageHeader header = format.header(connection.lastProperties());
-        var unused = header.properties(); // Rejects malformed properties before a queue relies on them.
-        Message message =
-                new Message(envelope.getExchange(), envelope.getRoutingKey().getBytes(UTF_8), header, body);
-        Delivery delivery = new Delivery(message, envelope.getDeliveryTag(), 1, 0, 0);
-        reserve(message.footprint());
-        endpoint.onLoop(() -> {
-            if (!isStopped) {
-                transfer.offer(delivery);
-            }
-        });
-    }
-
-    private synchronized void reserve(int bytes) throws InterruptedIOException {
-        try {
-            while (heldBytes >= MAX_HELD_BYTES && !isStopped) {
-                wait();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException();
-        }
-        heldBytes += bytes;
-    }
-
-    private synchronized void release(int bytes) {
-        heldBytes -= bytes;
-        notifyAll();
+                PlainValues.of(request.settings().source().consumerArguments()));
+        this.memory = memory;
+        this.wiring = wiring;
+        this.prefetch = new Prefetch(request.settings().source().prefetch());
     }
 
     @Override
-    public void request() {}
+    public void start(Transfer started) {
+        transfer = started;
+        long neededBytes = memory.unmetNeedBytes();
+        if (neededBytes > 0) {
+            awaitMemory(neededBytes, false);
+        } else {
+            consume(false);
+        }
+    }
+
+    private void awaitMemory(long bytes, boolean expectsRequeued) {
+        reservation.cancel();
+        endpoint.setAlarm(true);
+        memory.reserve(
+                bytes,
+                () -> endpoint.onLoop(() -> {
+                    endpoint.setAlarm(false);
+                    if (transfer != null) {
+                        reservation = loop.schedule(memory::cancelReservation, RESERVATION_MILLIS);
+                        consume(expectsRequeued);
+                    }
+                }));
+    }
+
+    /** Starts with one message on a new channel, and has the skipped deliveries requeued. */
+    private void consume(boolean expectsRequeued) {
+        Intake next = new Intake(expectsRequeued);
+        lastTag = 0;
+        started(1);
+        connection.execute(() -> channel.open(next, () -> next.isRequeuing = true));
+    }
+
+    private void started(int count) {
+        prefetch.set(count);
+        replacedAtTag = lastTag;
+        unacknowledged = 0;
+    }
+
+    private void offer(long tag, Message message) {
+        if (transfer != null) {
+            lastTag = tag;
+            unacknowledged++;
+            held.put(tag, loop.nowMillis());
+            prefetch.received(message.footprint());
+            isRequested = false;
+            transfer.offer(new Delivery(message, tag, 1, 0, 0));
+            settleSoon();
+        }
+    }
+
+    @Override
+    public void request() {
+        isRequested = true;
+    }
 
     @Override
     public void acknowledge(Delivery delivery) {
-        long tag = delivery.position();
-        connection.execute(() -> channel.basicAck(tag, false));
-        release(delivery.message().footprint());
+        prefetch.accepted(loop.nowMillis() - Objects.requireNonNull(held.remove(delivery.position())));
+        memory.release(delivery.message().footprint());
+        accepted.add(delivery.position());
+        settleSoon();
     }
 
-    /** Stops consuming by closing the connection. The other broker then requeues the unacknowledged messages. */
+    private void settleSoon() {
+        if (!isSettleDue) {
+            isSettleDue = true;
+            loop.atTurnEnd(this::settle);
+        }
+    }
+
+    /** Changes the prefetch if that is due, and acknowledges the accepted messages unless it must wait for that. */
+    private void settle() {
+        isSettleDue = false;
+        if (transfer == null) {
+            return;
+        }
+        int count = prefetch.count();
+        int wanted = afterHeld == null ? prefetch.wanted(memory.shareBytes()) : count;
+        if (accepted.isEmpty()) {
+            // Only an accepted message changes the prefetch.
+        } else if (isFull() && (wanted < count || (wanted > count && held.isEmpty() && isRequested))) {
+            connection.execute(() -> channel.setPrefetch(wanted));
+            started(wanted);
+        } else if (wanted > count && loop.nowMillis() >= nextWithholdingMillis) {
+            withhold();
+            return;
+        }
+        sendAcknowledgements();
+        Runnable due = afterHeld;
+        if (due != null && held.isEmpty()) {
+            afterHeld = null;
+            due.run();
+        }
+    }
+
+    private boolean isFull() {
+        return unacknowledged >= prefetch.count();
+    }
+
+    private void withhold() {
+        if (withholding == Timer.NONE) {
+            long sinceMillis = loop.nowMillis();
+            Runnable giveUp = () -> {
+                nextWithholdingMillis = loop.nowMillis() + BACKOFF_FACTOR * (loop.nowMillis() - sinceMillis);
+                sendAcknowledgements();
+            };
+            withholding = loop.schedule(
+                    () -> withholding = loop.schedule(giveUp, isFull() ? DRAIN_MILLIS : 0),
+                    FILL_MILLIS + 2 * channel.roundTripMillis());
+        }
+    }
+
+    private void sendAcknowledgements() {
+        withholding.cancel();
+        withholding = Timer.NONE;
+        if (accepted.isEmpty()) {
+            return;
+        }
+        long newest = Collections.max(accepted);
+        boolean multiple = held.isEmpty() || held.keySet().iterator().next() > newest;
+        List<Long> tags = multiple ? List.of(newest) : List.copyOf(accepted);
+        connection.execute(() -> channel.acknowledge(tags, multiple));
+        for (long tag : accepted) {
+            unacknowledged -= tag > replacedAtTag ? 1 : 0;
+        }
+        accepted.clear();
+    }
+
+    /**
+     * Closes the connection, so that the other broker requeues the unacknowledged messages. The consumer is cancelled
+     * first: the last acknowledgements then cause no further deliveries, and JumpMQ takes it for an orderly stop.
+     */
     @Override
     public void stop(List<Delivery> kept, Runnable stopped) {
-        isStopped = true;
-        release(0);
-        var unused = connection.close().thenRun(() -> request.loop().submit(Runnable::run, stopped));
+        transfer = null;
+        reservation.cancel();
+        connection.execute(channel::cancel);
+        sendAcknowledgements();
+        var unused = connection.close().thenRun(() -> loop.submit(Runnable::run, stopped));
+    }
+
+    /** Takes or skips the deliveries of one channel, on the reader thread. */
+    private final class Intake implements Frames.Receiver {
+        /** Whether the first message must be one that the previous channel requeues. */
+        private boolean expectsRequeued;
+
+        private volatile boolean isRequeuing;
+        private boolean isSkipping;
+
+        Intake(boolean expectsRequeued) {
+            this.expectsRequeued = expectsRequeued;
+        }
+
+        @Override
+        public boolean admits(Frames.Head head) {
+            long bytes = footprint(head);
+            if (isSkipping) {
+                // Later messages must not overtake a skipped one.
+            } else if (expectsRequeued && !(isRequeuing && head.redelivered())) {
+                // The consumer has started before the requeue, and got a newer message. The next one starts after it.
+                skipFromHere(() -> consume(false));
+            } else if (head.bodyBytes() > wiring.maxBodyBytes()) {
+                halt("the next message has " + head.bodyBytes() + " bytes, and max_message_size allows "
+                        + wiring.maxBodyBytes() + "; raise that setting or remove the message");
+            } else if (!memory.tryTake(bytes)) {
+                skipFromHere(() -> awaitMemory(bytes + REDELIVERY_BYTES, true));
+            }
+            expectsRequeued = false;
+            if (isSkipping) {
+                endpoint.onLoop(() -> prefetch.skipped(bytes));
+            }
+            return !isSkipping;
+        }
+
+        private static long footprint(Frames.Head head) {
+            return head.bodyBytes() + Message.OVERHEAD_BYTES + head.routingKey().length + head.properties().length;
+        }
+
+        @Override
+        public void received(Frames.Head head, byte[] body) {
+            MessageHeader header;
+            try {
+                header = wiring.format().header(head.properties());
+                var unused = header.properties(); // Rejects malformed properties before a queue relies on them.
+            } catch (AmqpException | IndexOutOfBoundsException e) {
+                halt("the properties of the next message cannot be read: " + e.getMessage() + "; remove the message");
+                return;
+            }
+            Message message = new Message(head.exchange(), head.routingKey(), header, body);
+            endpoint.onLoop(() -> offer(head.tag(), message));
+        }
+
+        private void halt(String reason) {
+            skipFromHere(() -> endpoint.halt(reason + ", and then restart the shovel"));
+        }
+
+        private void skipFromHere(Runnable then) {
+            isSkipping = true;
+            endpoint.onLoop(() -> {
+                afterHeld = then;
+                settleSoon();
+            });
+        }
     }
 }

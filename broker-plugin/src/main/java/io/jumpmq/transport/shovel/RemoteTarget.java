@@ -3,18 +3,25 @@ package io.jumpmq.transport.shovel;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Return;
+import com.rabbitmq.client.impl.AMQChannel;
+import com.rabbitmq.client.impl.AMQCommand;
+import com.rabbitmq.client.impl.AMQImpl;
 import com.rabbitmq.client.impl.Frame;
+import com.rabbitmq.client.impl.MethodArgumentWriter;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.transfer.Transfer;
+import io.jumpmq.value.ShortString;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A shovel's target that publishes to another broker. It reports each message's outcome when that broker confirms,
@@ -26,6 +33,7 @@ final class RemoteTarget implements Transfer.Target {
     private final RemoteEndpoint endpoint;
     private final OutgoingConnection connection;
     private final Channel channel;
+    private final ShovelMemory.@Nullable Account memory;
     private final boolean isMandatory;
     private final Function<Delivery, Message> prepare;
 
@@ -37,17 +45,20 @@ final class RemoteTarget implements Transfer.Target {
     /**
      * Creates a target on an open channel.
      *
+     * @param memory counts the unconfirmed messages; null if the source does that
      * @param prepare converts a delivery to a message in the AMQP 0-9-1 format
      */
     RemoteTarget(
             RemoteEndpoint endpoint,
             OutgoingConnection connection,
             Channel channel,
+            ShovelMemory.@Nullable Account memory,
             boolean isMandatory,
             Function<Delivery, Message> prepare) {
         this.endpoint = endpoint;
         this.connection = connection;
         this.channel = channel;
+        this.memory = memory;
         this.isMandatory = isMandatory;
         this.prepare = prepare;
     }
@@ -65,13 +76,19 @@ final class RemoteTarget implements Transfer.Target {
     @Override
     public Transfer.Sending send(Delivery delivery, Transfer.Answer answer) {
         Message message = prepare.apply(delivery);
+        int bytes = message.footprint();
+        if (memory != null && unconfirmed.isEmpty()) {
+            memory.take(bytes);
+        } else if (memory != null && !memory.tryTake(bytes)) {
+            return Transfer.Sending.BLOCKED;
+        }
         unconfirmed.put(++published, new Sent(message, answer));
-        connection.execute(() -> channel.basicPublish(
-                message.exchange(),
-                message.routingKeyText(),
-                isMandatory,
-                new Encoded(message.header().encoded()),
-                message.body()));
+        // Channel.basicPublish takes the routing key as text, which would change one that is not UTF-8.
+        connection.execute(() -> ((AMQChannel) channel)
+                .transmit(new AMQCommand(
+                        new Publish(message, isMandatory),
+                        new Encoded(message.header().encoded()),
+                        ByteBuffer.wrap(message.body()))));
         return Transfer.Sending.SENT;
     }
 
@@ -79,6 +96,11 @@ final class RemoteTarget implements Transfer.Target {
         Map<Long, Sent> range = unconfirmed.subMap(multiple ? Long.MIN_VALUE : number, true, number, true);
         List<Transfer.Answer> answers =
                 range.values().stream().map(Sent::answer).toList();
+        if (memory != null) {
+            memory.release(range.values().stream()
+                    .mapToLong(sent -> sent.message.footprint())
+                    .sum());
+        }
         range.clear();
         return answers;
     }
@@ -102,6 +124,31 @@ final class RemoteTarget implements Transfer.Target {
         return Arrays.equals(message.body(), returned.getBody())
                 && message.exchange().equals(returned.getExchange())
                 && message.routingKeyText().equals(returned.getRoutingKey());
+    }
+
+    /** A basic.publish with the bytes of its message's routing key. */
+    private static final class Publish extends AMQImpl.Basic.Publish {
+        private final byte[] routingKey;
+
+        Publish(Message message, boolean isMandatory) {
+            super(0, message.exchange(), "", isMandatory, false);
+            this.routingKey = message.routingKey();
+        }
+
+        @Override
+        public void writeArgumentsTo(MethodArgumentWriter out) throws IOException {
+            if (routingKey.length > ShortString.MAX_BYTES) {
+                throw new IOException("a routing key is longer than " + ShortString.MAX_BYTES + " bytes");
+            }
+            out.writeShort(getTicket());
+            out.writeShortstr(getExchange());
+            out.writeOctet(routingKey.length);
+            for (byte octet : routingKey) {
+                out.writeOctet(octet);
+            }
+            out.writeBit(getMandatory());
+            out.writeBit(getImmediate());
+        }
     }
 
     /** Already encoded properties, which the client library writes unchanged. */

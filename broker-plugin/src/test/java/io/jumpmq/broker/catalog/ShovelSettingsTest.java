@@ -99,14 +99,11 @@ class ShovelSettingsTest {
         `src-queue-args`: 1                                | must be an object
         `src-uri`: `http://u:secret@h`                     | is not a URI
         `src-uri`: `amqp://u:12/secret@h`                  | is not a URI
-        `src-uri`: `amqp://u:12?secret@h`                  | unsupported query parameter
+        `src-uri`: `amqp://u:12?secret@h`                  | is not a URI
         `src-uri`: `amqp://u:secret%@h`                    | write it as %25
         `src-uri`: `amqp://u:secret@h:70000`               | port from 1 to 65535
         `src-uri`: `amqps://`                              | needs a host
-        `src-uri`: `amqps://h?password=secret`             | unsupported query parameter
         `src-uri`: `amqp://h?heartbeat=secret`             | invalid value for the query parameter heartbeat
-        `src-uri`: `amqp://h?verify=verify_peer`           | must begin with amqps://
-        `src-uri`: `amqps://h?keyfile=secret`              | both certfile and keyfile
         """)
     void aBadDefinitionIsRefusedWithoutQuotingSecrets(String keys, String reason) {
         assertThatThrownBy(() -> settings(keys))

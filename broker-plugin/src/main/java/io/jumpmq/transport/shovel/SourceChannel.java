@@ -1,0 +1,118 @@
+package io.jumpmq.transport.shovel;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.DefaultConsumer;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The channel on which a {@link RemoteSource} consumes. Only the connection's writer thread may call its methods, apart
+ * from {@link #roundTripMillis}.
+ *
+ * <p>A consumer is always cancelled after its successor has started, because a queue that is auto-delete would
+ * otherwise be deleted with its messages.
+ */
+final class SourceChannel {
+    private final RemoteEndpoint endpoint;
+    private final OutgoingConnection connection;
+    private final String queue;
+    private final Map<String, @Nullable Object> arguments;
+    private @Nullable Channel channel;
+    private String consumerTag = "";
+    private volatile long roundTripMillis;
+
+    SourceChannel(
+            RemoteEndpoint endpoint,
+            OutgoingConnection connection,
+            String queue,
+            Map<String, @Nullable Object> arguments) {
+        this.endpoint = endpoint;
+        this.connection = connection;
+        this.queue = queue;
+        this.arguments = arguments;
+    }
+
+    /** How long the broker took to start the latest consumer. */
+    long roundTripMillis() {
+        return roundTripMillis;
+    }
+
+    /**
+     * Consumes with a prefetch of 1 on a new channel, and closes the previous channel. Closing requeues its deliveries
+     * at the head of the queue, whereas basic.nack may put them at the tail.
+     *
+     * @param requeuing runs just before the previous deliveries are requeued
+     */
+    void open(Frames.Receiver receiver, Runnable requeuing) throws IOException, TimeoutException {
+        Channel previous = channel;
+        String previousTag = consumerTag;
+        boolean overlaps = previous != null && previous.getConnection().getChannelMax() != 1;
+        if (previous != null && !overlaps) {
+            close(previous, previousTag, requeuing);
+        }
+        Channel opened = endpoint.openChannel();
+        channel = opened;
+        connection.receive(opened.getChannelNumber(), receiver);
+        consume(opened, 1);
+        if (previous != null && overlaps) {
+            close(previous, previousTag, requeuing);
+        }
+    }
+
+    private void close(Channel previous, String tag, Runnable requeuing) throws IOException, TimeoutException {
+        previous.basicCancel(tag);
+        requeuing.run();
+        previous.close();
+    }
+
+    /**
+     * Replaces the consumer, because RabbitMQ applies a prefetch only to new consumers. The present one must have
+     * reached its prefetch: a quorum queue's deliveries to two consumers can arrive out of order.
+     */
+    void setPrefetch(int prefetch) throws IOException {
+        Channel open = Objects.requireNonNull(channel);
+        String previousTag = consumerTag;
+        consume(open, prefetch);
+        open.basicCancel(previousTag);
+    }
+
+    private void consume(Channel on, int prefetch) throws IOException {
+        on.basicQos(prefetch);
+        long startNanos = System.nanoTime();
+        consumerTag = on.basicConsume(
+                queue,
+                /* autoAck= */ false,
+                arguments,
+                new DefaultConsumer(on) {
+                    @Override
+                    public void handleCancel(String tag) {
+                        endpoint.lost("the broker cancelled the consumer: queue '" + queue
+                                + "' was deleted or is unavailable, or its consumer timeout has passed");
+                    }
+                });
+        roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+    }
+
+    /** Acknowledges these deliveries, and with {@code multiple} all earlier ones. */
+    void acknowledge(List<Long> tags, boolean multiple) throws IOException {
+        for (long tag : tags) {
+            Objects.requireNonNull(channel).basicAck(tag, multiple);
+        }
+    }
+
+    /** Cancels the consumer without waiting for the answer, which may follow many deliveries. */
+    void cancel() throws IOException {
+        if (channel != null && channel.isOpen() && !consumerTag.isEmpty()) {
+            channel.asyncRpc(new AMQP.Basic.Cancel.Builder()
+                    .consumerTag(consumerTag)
+                    .nowait(true)
+                    .build());
+        }
+    }
+}

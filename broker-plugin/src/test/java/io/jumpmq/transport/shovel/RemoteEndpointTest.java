@@ -1,0 +1,150 @@
+package io.jumpmq.transport.shovel;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.DefaultConsumer;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.ShovelSettings;
+import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.LoopThread;
+import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.shovel.Endpoint;
+import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.value.FieldTable;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Opens a source whose queue has five messages, two of which another consumer holds. The test sets the clock. */
+class RemoteEndpointTest implements LoopThread, Endpoint.Owner {
+    private static final int HEARTBEAT_SECONDS = 7;
+
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+    private final Loop loop = new Loop(0, this);
+    private final JumpMq broker =
+            JumpMq.builder().host("127.0.0.1").port(0).threads(1).start();
+    private final CompletableFuture<Long> backlog = new CompletableFuture<>();
+    private final CompletableFuture<Endpoint> endpoint = new CompletableFuture<>();
+    private final AtomicInteger timers = new AtomicInteger();
+    private volatile long nowMillis = 1;
+    private Connection previous;
+
+    @BeforeEach
+    void start() throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        previous = factory.newConnection();
+        Channel channel = previous.createChannel();
+        channel.queueDeclare("a", true, false, false, Map.of());
+        channel.basicQos(2);
+        channel.basicConsume("a", new DefaultConsumer(channel));
+        for (int i = 0; i < 5; i++) {
+            channel.basicPublish("", "a", null, new byte[0]);
+        }
+        await().until(() -> channel.messageCount("a") == 3);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        thread.submit(() -> loop.run(endpoint.join()::close)).get();
+        previous.abort();
+        broker.close();
+        thread.shutdownNow();
+    }
+
+    private void open(boolean isTakeover) {
+        String uri = "amqp://guest:guest@127.0.0.1:" + broker.port() + "?heartbeat=" + HEARTBEAT_SECONDS;
+        Shovel shovel = new Shovel(
+                "/", "s", "", FieldTable.of(Map.of("src-uri", uri, "src-queue", "a", "dest-uri", "amqp://")));
+        ShovelSettings settings = shovel.settings();
+        Endpoint.Request request = new Endpoint.Request(
+                loop, shovel, settings, true, settings.uris().get(0), isTakeover);
+        ShovelMemory memory = new ShovelMemory(new MemoryBudget(1 << 20, 1 << 20, () -> {}));
+        RemoteEndpoint.Wiring wiring = new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, 1 << 20, memory);
+        loop.submit(endpoint -> endpoint.complete(RemoteEndpoint.open(request, this, wiring)), endpoint);
+    }
+
+    /** Waits until the endpoint has looked up the queue twice more, and checks that it has not opened. */
+    private void assertWaits() {
+        int before = timers.get();
+        await().until(() -> timers.get() > before + 2 || backlog.isDone());
+        assertThat(backlog).isNotDone();
+    }
+
+    @Test
+    void withoutATakeoverItOpensAtOnce() throws Exception {
+        open(false);
+        assertThat(backlog.get()).isEqualTo(3);
+    }
+
+    @Test
+    void afterATakeoverItWaitsForThePreviousConsumersMessages() throws Exception {
+        open(true);
+        assertWaits();
+        previous.close();
+        assertThat(backlog.get()).isEqualTo(5);
+    }
+
+    @Test
+    void aConsumerThatOutlastsThreeHeartbeatsIsNotThePreviousWorkers() throws Exception {
+        open(true);
+        assertWaits();
+        nowMillis = 3_000L * HEARTBEAT_SECONDS;
+        assertWaits();
+        nowMillis = 3_000L * HEARTBEAT_SECONDS + 1;
+        assertThat(backlog.get()).isEqualTo(3);
+    }
+
+    @Override
+    public void opened(long messages) {
+        backlog.complete(messages);
+    }
+
+    @Override
+    public void lost(String reason) {
+        failed(new AssertionError(reason));
+    }
+
+    @Override
+    public void halted(String reason) {
+        lost(reason);
+    }
+
+    @Override
+    public void alarmChanged() {}
+
+    @Override
+    public void execute(Runnable task) {
+        thread.execute(task);
+    }
+
+    @Override
+    public Timer schedule(Runnable task, long delayMillis) {
+        timers.incrementAndGet();
+        Future<?> scheduled = thread.schedule(task, delayMillis, MILLISECONDS);
+        return () -> scheduled.cancel(false);
+    }
+
+    @Override
+    public long nowMillis() {
+        return nowMillis;
+    }
+
+    @Override
+    public void failed(Throwable failure) {
+        backlog.completeExceptionally(failure);
+    }
+}
