@@ -2,6 +2,7 @@ package io.jumpmq.broker;
 
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.message.Message;
@@ -11,6 +12,7 @@ import io.jumpmq.broker.queue.dedup.MessageId;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.transfer.Pacing;
@@ -82,7 +84,27 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
         VirtualHost.Routing found = isFirst ? routing : rerouting;
         vhost.route(vhost.requireExchange(message.exchange()), message, found);
         Route route = Route.of(broker.catalog().routingVersion(), found);
-        return new QueueTarget.Routed(isCopy ? exempt(message, route) : message, route.targets());
+        Message keyed = withOwnKey(message, delivery.message());
+        return new QueueTarget.Routed(isCopy ? exempt(keyed, route) : keyed, route.targets());
+    }
+
+    /**
+     * Restores the routing key of a message that the default exchange has routed to an elastic queue, which would
+     * otherwise take its own name for the key of every message. A key that was itself only a queue's name is not
+     * restored, so that such a message stays in order with those that clients send to the new name.
+     */
+    private Message withOwnKey(Message routed, Message original) {
+        QueueRecord queue = addressedQueue(routed);
+        ElasticSettings elastic = queue == null ? null : queue.settings().elastic();
+        boolean hashesRoutingKey = elastic != null && elastic.hashHeader() == null && elastic.hashProperty() == null;
+        return hashesRoutingKey && addressedQueue(original) == null
+                ? new Message(routed.exchange(), original.routingKey(), routed.header(), routed.body())
+                : routed;
+    }
+
+    /** The queue that a message names by way of the default exchange, if any. */
+    private @Nullable QueueRecord addressedQueue(Message message) {
+        return message.exchange().equals(VirtualHost.DEFAULT_EXCHANGE) ? vhost.queue(message.routingKeyText()) : null;
     }
 
     private Message exempt(Message message, Route route) {

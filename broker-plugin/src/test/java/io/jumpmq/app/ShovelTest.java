@@ -8,6 +8,10 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.GetResponse;
+import com.rabbitmq.qpid.protonj2.client.Client;
+import com.rabbitmq.qpid.protonj2.client.Connection;
+import com.rabbitmq.qpid.protonj2.client.ConnectionOptions;
+import com.rabbitmq.qpid.protonj2.client.Message;
 import io.jumpmq.management.Api;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,6 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -265,6 +270,28 @@ class ShovelTest {
 
         ShovelSite.declare(ann, "amqp://", "amqp://", A_TO_B);
         assertThat(site.next("b").getProps().getUserId()).isEqualTo("guest");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"elastic, k", "quorum, b"})
+    void onlyAnElasticDestinationQueueGetsTheOriginalRoutingKey(String type, String key) throws Exception {
+        site.queue("b", Map.of("x-queue-type", type));
+        site.channel.queueBind("a", "amq.fanout", "");
+        site.publish("amq.fanout", "k", 0, 1);
+        declare(false, A_TO_B);
+        assertThat(site.next("b").getEnvelope().getRoutingKey()).isEqualTo(key);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false})
+    void aStoredMessageWithoutTheFieldDurableStaysPersistent(boolean connects) throws Exception {
+        ConnectionOptions login = new ConnectionOptions().user("guest").password("guest");
+        try (Client client = Client.create();
+                Connection connection = client.connect("127.0.0.1", broker.port(), login)) {
+            connection.openSender("/queues/a").send(Message.create(new byte[1])).awaitAccepted();
+        }
+        declare(connects, A_TO_B + ", 'dest-add-forward-headers': " + !connects);
+        assertThat(site.next("b").getProps().getDeliveryMode()).isEqualTo(2);
     }
 
     @Test

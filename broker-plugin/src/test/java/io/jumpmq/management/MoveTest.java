@@ -84,6 +84,24 @@ class MoveTest {
     }
 
     @Test
+    void aMoveIntoAnElasticQueueKeepsEachKeyUnlessItIsTheNameOfAQueue() throws Exception {
+        channel.queueDeclare("elastic", true, false, false, Map.of("x-queue-type", "elastic"));
+        channel.queueDeclare("second", true, false, false, Map.of("x-queue-type", "elastic"));
+        channel.basicPublish("", "from", null, new byte[0]);
+        publish("k.1", "to");
+        String how = "{\"exchange\":\"amq.default\",\"routing_key\":\"%s\",\"count\":%d}";
+        move(how.formatted("elastic", 2));
+        api.post("queues/%2f/elastic/move", how.formatted("second", 2)).expect(200);
+        move(how.formatted("second", 1));
+
+        List<String> keys = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            keys.add(channel.basicGet("second", true).getEnvelope().getRoutingKey());
+        }
+        assertThat(keys).containsExactlyInAnyOrder("second", "k.1", "to");
+    }
+
+    @Test
     void messagesAreMovedInOrderWithTheirProperties() throws Exception {
         publish("k.1", "k.2", "k.3");
         JsonNode answer = move("{\"exchange\":\"x\",\"count\":2}");
