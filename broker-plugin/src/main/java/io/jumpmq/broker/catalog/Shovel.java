@@ -143,10 +143,11 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
         }
         ShovelSettings.of(definition());
         if (!cluster.allKnow(version())) {
+            String what =
+                    hasNewerUri() ? "a parameter of the shovel's URIs" : "the shovel key " + ShovelSettings.MANDATORY;
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    "the shovel key " + ShovelSettings.MANDATORY
-                            + " is not supported by all nodes of the cluster: finish the upgrade first");
+                    what + " is not supported by all nodes of the cluster: finish the upgrade first");
         } else if (others >= MAX_COUNT) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "the limit of " + MAX_COUNT + " shovels is reached");
         }
@@ -154,7 +155,13 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
 
     /** The first catalog version that can read this shovel. */
     private int version() {
-        return value.get(ShovelSettings.MANDATORY) != null || value.get(BUFFER) != null ? LASTING_BUFFERS : VERSION;
+        return value.get(ShovelSettings.MANDATORY) != null || value.get(BUFFER) != null || hasNewerUri()
+                ? LASTING_BUFFERS
+                : VERSION;
+    }
+
+    private boolean hasNewerUri() {
+        return settings().uris().stream().anyMatch(ShovelUri::needsVersion7);
     }
 
     static void requireSupported(ClusterRecord cluster) {

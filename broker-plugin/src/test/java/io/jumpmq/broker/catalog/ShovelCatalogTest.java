@@ -114,6 +114,21 @@ class ShovelCatalogTest {
     }
 
     @Test
+    void aUriThatOlderNodesRefuseWaitsForTheirUpgrade() {
+        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+                .forEach(node.catalog::apply);
+        Command admitOlder = new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), 6);
+        FieldTable value = shovel("a", "q").value().with("dest-uri", "amqps://h.invalid?depth=2");
+        Command declare = new Command.SetShovel(new Shovel(V, "a", "u", value));
+        node.run(declare);
+        assertThatThrownBy(() -> node.run(admitOlder)).hasMessageContaining("upgrade the node");
+
+        node.run(new Command.DeleteShovel(V, "a"));
+        node.run(admitOlder);
+        assertThatThrownBy(() -> node.run(declare)).hasMessageContainingAll("URIs", "finish the upgrade");
+    }
+
+    @Test
     void shovelsAndOlderNodesCannotBeInTheSameCluster() {
         ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
