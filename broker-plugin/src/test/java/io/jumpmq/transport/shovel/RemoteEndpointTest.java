@@ -15,21 +15,29 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.shovel.Endpoint;
+import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Opens a source whose queue has five messages, two of which another consumer holds. The test sets the clock. */
-class RemoteEndpointTest implements LoopThread, Endpoint.Owner {
+class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listener {
     private static final int HEARTBEAT_SECONDS = 7;
 
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
@@ -107,6 +115,49 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner {
         nowMillis = 3_000L * HEARTBEAT_SECONDS + 1;
         assertThat(backlog.get()).isEqualTo(3);
     }
+
+    @Test
+    void aSlowDestinationMakesTheSourceReturnToOneMessage() throws Exception {
+        Channel channel = previous.createChannel();
+        for (int i = 0; i < 100; i++) {
+            channel.basicPublish("", "a", null, new byte[0]);
+        }
+        BlockingQueue<Transfer.Answer> answers = new LinkedBlockingQueue<>();
+        Transfer.Target target = (delivery, answer) -> {
+            answers.add(answer);
+            return Transfer.Sending.SENT;
+        };
+        open(false);
+        backlog.get();
+        loop.submit(opened -> new Transfer(opened.source(), target, Transfer.UNLIMITED, this).start(), endpoint.get());
+        for (int prefetch = 1; prefetch <= 4; prefetch *= 2) {
+            accept(answers, prefetch);
+        }
+
+        await().until(() -> answers.size() == 8);
+        nowMillis += Prefetch.SLOW_MILLIS + 1;
+        accept(answers, 8);
+        answers.take();
+        await().until(() -> channel.consumerCount("a") == 2);
+        assertThat(channel.messageCount("a")).isEqualTo(103 - (1 + 2 + 4 + 8 + 1));
+    }
+
+    /** Waits for this many messages, and then accepts them in one turn of the loop. */
+    private void accept(BlockingQueue<Transfer.Answer> answers, int count) throws InterruptedException {
+        List<Transfer.Answer> taken = new ArrayList<>();
+        while (taken.size() < count) {
+            taken.add(answers.take());
+        }
+        loop.submit(all -> all.forEach(Transfer.Answer::accepted), taken);
+    }
+
+    @Override
+    public void failed(PublishOutcome outcome, String reason) {
+        lost(reason);
+    }
+
+    @Override
+    public void ended(@Nullable AmqpException problem) {}
 
     @Override
     public void opened(long messages) {
