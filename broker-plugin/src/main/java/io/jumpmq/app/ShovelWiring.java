@@ -59,7 +59,8 @@ final class ShovelWiring {
             LOG.info("{} is running{}", shovel, ignored.isEmpty() ? "" : "; it ignores the URI parameters " + ignored);
         } else {
             int delay = shovel.settings().reconnectDelaySeconds();
-            String next = delay == 0 ? "it stays stopped until it is restarted" : "retrying every " + delay + " s";
+            String next =
+                    delay == 0 ? "it stays stopped until it is restarted" : "retrying after at least " + delay + " s";
             LOG.warn("{} has failed: {}; {}", shovel, status.reason(), next);
         }
     }

@@ -283,14 +283,19 @@ class ShovelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false})
+    @ValueSource(booleans = {false, true})
     void aStoredMessageWithoutTheFieldDurableStaysPersistent(boolean connects) throws Exception {
+        site.queue("b", Map.of());
         ConnectionOptions login = new ConnectionOptions().user("guest").password("guest");
         try (Client client = Client.create();
                 Connection connection = client.connect("127.0.0.1", broker.port(), login)) {
             connection.openSender("/queues/a").send(Message.create(new byte[1])).awaitAccepted();
         }
-        declare(connects, A_TO_B + ", 'dest-add-forward-headers': " + !connects);
+        ShovelSite.declare(
+                site.api,
+                "amqp://",
+                connects ? broker.uri() : "amqp://",
+                A_TO_B + ", 'dest-add-forward-headers': " + !connects);
         assertThat(site.next("b").getProps().getDeliveryMode()).isEqualTo(2);
     }
 

@@ -56,6 +56,11 @@ public interface Endpoint {
          */
         void halted(String reason);
 
+        /** As {@link #lost}, for a refused login. The shovel waits longer after each, so that it gets no user locked out. */
+        default void refused(String reason) {
+            lost(reason);
+        }
+
         void alarmChanged();
     }
 

@@ -77,7 +77,7 @@ final class LocalEndpoint implements Endpoint {
     private void admit(@Nullable LocalUser admitted) {
         if (admitted == null) {
             // The shovel's declarer sees this text, so it must not reveal whether the user in the URI exists.
-            owner.lost("the login was refused");
+            owner.refused("the login was refused");
             return;
         }
         user = admitted;

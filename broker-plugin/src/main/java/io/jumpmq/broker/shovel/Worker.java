@@ -48,6 +48,11 @@ final class Worker implements Transfer.Listener {
 
     private static final long MIN_RETRY_MILLIS = 10;
     private static final long MAX_RETRY_MILLIS = 1_000;
+    private static final long MAX_LOGIN_DELAY_MILLIS = 60_000;
+
+    /** The refused logins after which even the shortest delay has reached its maximum. */
+    private static final int MAX_REFUSALS = 6;
+
     private static final long REFRESH_MILLIS = 500;
 
     private final Broker broker;
@@ -260,7 +265,9 @@ final class Worker implements Transfer.Listener {
     }
 
     private void reconnect() {
-        after(settings.reconnectDelaySeconds() * 1000L, target::open);
+        long millis = settings.reconnectDelaySeconds() * 1000L;
+        int refusals = Math.max(source.refusals, target.refusals);
+        after(Math.max(millis, Math.min(millis << refusals, MAX_LOGIN_DELAY_MILLIS)), target::open);
     }
 
     private void end() {
@@ -384,6 +391,9 @@ final class Worker implements Transfer.Listener {
         private int uri;
         private boolean isOpen;
 
+        /** The logins that were refused since this end was last open. Each doubles the delay of a reconnect. */
+        private int refusals;
+
         Side(boolean isSource) {
             this.isSource = isSource;
         }
@@ -421,6 +431,7 @@ final class Worker implements Transfer.Listener {
         @Override
         public void opened(long backlog) {
             isOpen = true;
+            refusals = 0;
             Worker.this.opened(this, backlog);
         }
 
@@ -431,6 +442,12 @@ final class Worker implements Transfer.Listener {
             } else {
                 Worker.this.lost(this, describe(reason));
             }
+        }
+
+        @Override
+        public void refused(String reason) {
+            refusals = Math.min(refusals + 1, MAX_REFUSALS);
+            lost(reason);
         }
 
         @Override

@@ -1,6 +1,7 @@
 package io.jumpmq.transport.shovel;
 
 import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
@@ -72,7 +73,7 @@ public final class RemoteEndpoint implements Endpoint {
         this.request = request;
         this.owner = owner;
         this.wiring = wiring;
-        this.connection = new OutgoingConnection(request.uri(), wiring.maxBodyBytes, failure -> lost(explain(failure)));
+        this.connection = new OutgoingConnection(request.uri(), wiring.maxBodyBytes, this::failed);
         int millis = connection.timeoutMillis();
         this.timer = request.loop().schedule(() -> lost("no answer within " + millis + " ms"), millis);
     }
@@ -223,6 +224,18 @@ public final class RemoteEndpoint implements Endpoint {
         });
     }
 
+    /** As {@link #lost}, for a failure of the connection, which may be a refused login. */
+    private void failed(Throwable failure) {
+        if (failure instanceof AuthenticationFailureException) {
+            onLoop(() -> {
+                isLost = true;
+                owner.refused(explain(failure));
+            });
+        } else {
+            lost(explain(failure));
+        }
+    }
+
     /** Stops the shovel, because its source has a message that it can never receive. */
     void halt(String reason) {
         onLoop(() -> {
@@ -250,7 +263,7 @@ public final class RemoteEndpoint implements Endpoint {
 
     @Override
     public Transfer.Target target(boolean isCopy, Function<Delivery, Message> prepare) {
-        Function<Delivery, Message> converted = prepare.andThen(message -> message.in(wiring.format));
+        Function<Delivery, Message> converted = prepare.andThen(message -> message.republishedIn(wiring.format));
         // A source with a connection counts each message until this target has answered it.
         if (request.settings().source().end().uris().stream().anyMatch(ShovelUri::isLocal)) {
             memory = wiring.memory.open(request.shovel());
