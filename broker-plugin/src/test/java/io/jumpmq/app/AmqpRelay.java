@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Relays AMQP 0-9-1 connections to a broker on this machine, and lets a test change the frames that the broker sends. */
+/** Relays AMQP 0-9-1 connections to a broker on this machine, and lets a test change the broker's frames. */
 final class AmqpRelay implements AutoCloseable {
     static final int METHOD = 1;
     static final int HEADER = 2;

@@ -47,7 +47,6 @@ public record ShovelUri(
     private static final Pattern STRAY_PERCENT = Pattern.compile("%(?!\\p{XDigit}{2})");
     private static final String INTEGER = "\\+?\\d{1,9}";
     private static final String TEXT = "\\P{Cntrl}+";
-    private static final String MECHANISM = "auth_mechanism";
     private static final List<String> FILES = List.of("cacertfile", "certfile", "keyfile");
 
     /** The parameters of every connection, each with its values as a regular expression. */
@@ -60,7 +59,7 @@ public record ShovelUri(
             INTEGER,
             "frame_max",
             INTEGER,
-            MECHANISM,
+            "auth_mechanism",
             "(?i)(amqp_auth_mechanisms:)?(plain|amqplain|external|crdemo)");
 
     /** The further parameters of a connection with TLS. */
@@ -212,7 +211,7 @@ public record ShovelUri(
             String value = decode(key, pair[1]);
             if (!value.matches(values)) {
                 throw Policy.invalid(key + " has an invalid value for the query parameter " + name);
-            } else if (name.equals(MECHANISM)) {
+            } else if (name.equals("auth_mechanism")) {
                 mechanisms.add(value.replaceFirst(".*:", "").toLowerCase(Locale.ROOT));
             } else {
                 options.put(name, value);

@@ -80,6 +80,7 @@ final class RemoteSource implements Transfer.Source {
 
     private boolean isRequested;
     private boolean isSettleDue;
+    private boolean isWithholding;
     private Timer withholding = Timer.NONE;
     private long nextWithholdingMillis;
     private Timer reservation = Timer.NONE;
@@ -117,6 +118,7 @@ final class RemoteSource implements Transfer.Source {
 
     private void awaitMemory(long bytes, boolean expectsRequeued) {
         reservation.cancel();
+        memory.cancelReservation();
         endpoint.setAlarm(true);
         memory.reserve(
                 bytes,
@@ -182,10 +184,8 @@ final class RemoteSource implements Transfer.Source {
             return;
         }
         int count = prefetch.count();
-        int wanted = afterHeld == null ? prefetch.wanted(memory.shareBytes()) : count;
-        if (accepted.isEmpty()) {
-            // Only an accepted message changes the prefetch.
-        } else if (isFull() && (wanted < count || (wanted > count && held.isEmpty() && isRequested))) {
+        int wanted = afterHeld == null && !accepted.isEmpty() ? prefetch.wanted(memory.shareBytes()) : count;
+        if (isFull() && (wanted < count || (wanted > count && held.isEmpty() && isRequested))) {
             connection.execute(() -> channel.setPrefetch(wanted));
             started(wanted);
         } else if (wanted > count && loop.nowMillis() >= nextWithholdingMillis) {
@@ -205,7 +205,8 @@ final class RemoteSource implements Transfer.Source {
     }
 
     private void withhold() {
-        if (withholding == Timer.NONE) {
+        if (!isWithholding) {
+            isWithholding = true;
             long sinceMillis = loop.nowMillis();
             Runnable giveUp = () -> {
                 nextWithholdingMillis = loop.nowMillis() + BACKOFF_FACTOR * (loop.nowMillis() - sinceMillis);
@@ -219,7 +220,7 @@ final class RemoteSource implements Transfer.Source {
 
     private void sendAcknowledgements() {
         withholding.cancel();
-        withholding = Timer.NONE;
+        isWithholding = false;
         if (accepted.isEmpty()) {
             return;
         }
@@ -252,6 +253,8 @@ final class RemoteSource implements Transfer.Source {
         private boolean expectsRequeued;
 
         private volatile boolean isRequeuing;
+
+        /** Once set, it stays set, so that no message overtakes a skipped one. */
         private boolean isSkipping;
 
         Intake(boolean expectsRequeued) {
@@ -261,9 +264,18 @@ final class RemoteSource implements Transfer.Source {
         @Override
         public boolean admits(Frames.Head head) {
             long bytes = footprint(head);
+            if (!isSkipping) {
+                decide(head, bytes);
+            }
             if (isSkipping) {
-                // Later messages must not overtake a skipped one.
-            } else if (expectsRequeued && !(isRequeuing && head.redelivered())) {
+                endpoint.onLoop(() -> prefetch.skipped(bytes));
+            }
+            return !isSkipping;
+        }
+
+        /** Takes memory for a delivery, or starts to skip. */
+        private void decide(Frames.Head head, long bytes) {
+            if (expectsRequeued && !(isRequeuing && head.redelivered())) {
                 // The consumer has started before the requeue, and got a newer message. The next one starts after it.
                 skipFromHere(() -> consume(false));
             } else if (head.bodyBytes() > wiring.maxBodyBytes()) {
@@ -273,10 +285,6 @@ final class RemoteSource implements Transfer.Source {
                 skipFromHere(() -> awaitMemory(bytes + REDELIVERY_BYTES, true));
             }
             expectsRequeued = false;
-            if (isSkipping) {
-                endpoint.onLoop(() -> prefetch.skipped(bytes));
-            }
-            return !isSkipping;
         }
 
         private static long footprint(Frames.Head head) {
