@@ -99,7 +99,10 @@ public final class OperatorChannel {
                 return;
             }
             send(publisher, vhost, exchange, message, queues, user, () -> done.complete(false), (settled, outcome) -> {
-                if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
+                if (outcome == PublishOutcome.UNKNOWN) {
+                    done.completeExceptionally(
+                            QueueUnreachableException.ofChange("a queue behind " + exchange, "sent the message", true));
+                } else if (outcome == PublishOutcome.UNREACHABLE) {
                     done.completeExceptionally(new QueueUnreachableException("a queue behind " + exchange));
                 } else if (outcome == PublishOutcome.REFUSED) {
                     done.completeExceptionally(
@@ -183,6 +186,8 @@ public final class OperatorChannel {
         public void ended(@Nullable AmqpException problem) {
             if (problem == null) {
                 done.complete(new Move.Outcome((int) transfer.transferred(), stopped));
+            } else if (transfer.transferred() > 0) { // An error would tell the operator that nothing has moved.
+                done.complete(new Move.Outcome((int) transfer.transferred(), problem.getMessage()));
             } else {
                 done.completeExceptionally(problem);
             }
@@ -302,17 +307,9 @@ public final class OperatorChannel {
 
     /** Purges a queue through {@link QueuePort#purge}, and returns the number of messages dropped. */
     public CompletableFuture<Integer> purge(QueueRecord queue) {
-        CompletableFuture<Integer> done = new CompletableFuture<>();
-        onOwnerLoop(
-                done,
-                () -> queue.port().purge(ownerLoop, reply -> {
-                    if (reply instanceof Answered<Integer> answered) {
-                        done.complete(answered.value());
-                    } else {
-                        done.completeExceptionally(new QueueUnreachableException(queue));
-                    }
-                }));
-        return done;
+        CompletableFuture<QueueReply<Integer>> done = new CompletableFuture<>();
+        onOwnerLoop(done, () -> queue.port().purge(ownerLoop, done::complete));
+        return done.thenApply(reply -> reply.changedOrThrow(queue, "purged"));
     }
 
     /** Deletes a queue through {@link QueueDeleter}, and returns the number of ready messages that it had. */

@@ -36,7 +36,8 @@ public final class QueueDeleter {
             Broker broker, Loop from, QueueRecord queue, DeleteRequest request, Receiver<Reply> answer) {
         queue.port().delete(from, request, reply -> {
             if (!(reply instanceof QueueReply.Answered<DeleteResult> answered)) {
-                answer.receive(reply(0, queue.isDeleted() ? null : new QueueUnreachableException(queue)));
+                AmqpException unreachable = QueueUnreachableException.ofChange(queue, "deleted", reply.isInDoubt());
+                answer.receive(reply(0, queue.isDeleted() ? null : unreachable));
                 return;
             }
             DeleteResult result = answered.value();

@@ -2,6 +2,7 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.log.NoQuorumException;
+import io.jumpmq.broker.catalog.log.OutcomeUnknownException;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Cluster.Respondent;
 import io.jumpmq.broker.cluster.MemberState;
@@ -9,6 +10,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -147,6 +149,9 @@ final class ClusterAdmin implements Cluster {
         return log.onLoop(() -> requestTransfer(member)).exceptionally(failure -> {
             Throwable cause =
                     failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+            if (cause instanceof IOException) {
+                throw new OutcomeUnknownException("the catalog leader did not answer: " + cause.getMessage());
+            }
             throw cause instanceof AmqpException refusal
                     ? refusal
                     : refusal("leadership transfer failed: " + cause.getMessage());

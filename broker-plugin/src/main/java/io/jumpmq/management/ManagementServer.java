@@ -16,6 +16,7 @@ import io.jumpmq.management.http.Https;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.http.ObjectNames;
 import io.jumpmq.management.http.RequestScheduler;
+import io.jumpmq.management.http.Route;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
@@ -83,6 +84,7 @@ public final class ManagementServer implements AutoCloseable {
     private static final long SAMPLE_PATIENCE_SECONDS = 5;
 
     private static final AttachmentKey<Principal> USER = AttachmentKey.create(Principal.class);
+    private static final String OUT_OF_MEMORY = "out_of_memory";
     private static final String UI = "io/jumpmq/management/ui";
     private static final String HELP = "io/jumpmq/management/pages";
     private static final String REALM = "Basic realm=\"JumpMQ Management\"";
@@ -376,35 +378,74 @@ public final class ManagementServer implements AutoCloseable {
     /**
      * Wraps a route in a handler that checks access, receives the body and chooses the thread that runs the request.
      */
-    private HttpHandler shell(Routes.Route route) {
+    private HttpHandler shell(Route route) {
         return exchange -> {
             if (!route.changes()) {
                 Audit.forget(exchange);
             }
             Call call = call(exchange);
-            route.gate().accept(call);
-            if (route.cheap() && exchange.isRequestComplete()) {
-                answer(exchange, route, call);
+            if (route.admitsAtOnce(call)) {
+                receive(exchange, route, call);
                 return;
             }
-            HttpTransfer.of(exchange)
-                    .receive(
-                            route.maxBodyBytes(),
-                            body -> exchange.dispatch(working.executor(call.user()), (HttpHandler) unused ->
-                                    answering(exchange, () -> {
-                                        Audit.received(exchange, body);
-                                        answer(exchange, route, call.with(body));
-                                    })),
-                            failure -> send(exchange, failure));
+            onWorker(exchange, call, () -> {
+                route.admitAfterCatchingUp(call);
+                exchange.dispatch(exchange.getIoThread(), (HttpHandler)
+                        unused -> answering(exchange, () -> receive(exchange, route, call)));
+            });
         };
     }
 
-    private static void answer(HttpServerExchange exchange, Routes.Route route, Call call) {
+    private void receive(HttpServerExchange exchange, Route route, Call call) {
+        if (route.isCheap(call) && exchange.isRequestComplete()) {
+            answer(exchange, route, call);
+            return;
+        }
+        HttpTransfer.of(exchange)
+                .receive(
+                        route.maxBodyBytes(),
+                        body -> onWorker(exchange, call, () -> {
+                            Audit.received(exchange, body);
+                            answer(exchange, route, call.with(body));
+                        }),
+                        failure -> send(exchange, failure));
+    }
+
+    private void onWorker(HttpServerExchange exchange, Call call, Step step) {
+        exchange.dispatch(working.executor(call.user()), (HttpHandler) unused -> answering(exchange, step));
+    }
+
+    private static void answer(HttpServerExchange exchange, Route route, Call call) {
         try {
-            send(exchange, route.answer().apply(call));
+            respond(exchange, route, route.answer(call));
+        } catch (RuntimeException | Error e) {
+            if (hasOutgrownMemory(e)) {
+                throw route.response(HttpError.unanswered(OUT_OF_MEMORY, reportOutOfMemory(exchange)));
+            }
+            throw e;
         } finally {
             call.memory().close();
         }
+    }
+
+    /** Sends a handler's answer. If that fails, the client does not learn of a change that the handler has made. */
+    private static void respond(HttpServerExchange exchange, Route route, Answer answer) {
+        try {
+            send(exchange, answer);
+        } catch (HttpError e) {
+            // Content does its work while it is written, and undoes that after a failure.
+            boolean isDone = !(answer.document() instanceof HttpTransfer.Content);
+            throw route.response(
+                    isDone && e.status() == StatusCodes.SERVICE_UNAVAILABLE
+                            ? HttpError.unanswered(e.error(), e.reason())
+                            : e);
+        }
+    }
+
+    /** Logs that a request has run out of memory, and returns the reason for the client. */
+    private static String reportOutOfMemory(HttpServerExchange exchange) {
+        LOG.warn("{} {} ran out of memory", exchange.getRequestMethod(), exchange.getRequestPath());
+        return "out of memory while serving this request: use pagination, or give the broker a larger heap";
     }
 
     private static boolean hasOutgrownMemory(Throwable failure) {
@@ -426,13 +467,7 @@ public final class ManagementServer implements AutoCloseable {
             send(exchange, HttpError.of(e));
         } catch (Exception | Error e) {
             if (hasOutgrownMemory(e)) {
-                LOG.warn("{} {} ran out of memory", exchange.getRequestMethod(), exchange.getRequestPath());
-                send(
-                        exchange,
-                        new HttpError(
-                                503,
-                                "out_of_memory",
-                                "out of memory while serving this request: use pagination, or give the broker a larger heap"));
+                send(exchange, new HttpError(503, OUT_OF_MEMORY, reportOutOfMemory(exchange)));
                 return;
             }
             LOG.error("{} {} failed", exchange.getRequestMethod(), exchange.getRequestPath(), e);

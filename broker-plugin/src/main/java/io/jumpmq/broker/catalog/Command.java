@@ -138,15 +138,14 @@ public sealed interface Command {
         private static final long NO_ID = 0;
 
         /**
-         * Returns the command for a queue that this node's catalog lacks, perhaps only because the catalog lags behind
-         * the cluster's. The command deletes nothing, but needs a quorum. Once it is answered, this node knows every
-         * queue that was declared before it, and the caller can look up the name again.
+         * Returns a command that deletes nothing, but passes through the cluster's log like any deletion. Every release
+         * can decide it.
          */
-        public static DeleteQueue ofUnknown(String vhost, String name) {
-            return new DeleteQueue(vhost, name, NO_ID);
+        public static DeleteQueue ofNothing() {
+            return new DeleteQueue("", "", NO_ID);
         }
 
-        /** Whether {@link #ofUnknown} has created this command. */
+        /** Whether this command has no queue's id, as that of {@link #ofNothing}. */
         public boolean namesUnknownQueue() {
             return id == NO_ID;
         }

@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
             "67:no such user",
             "69:the broker is unreachable or refused the request",
             "70:already exists, or unsupported verb",
-            "75:timeout"
+            "75:timeout, or the outcome of a change is unknown"
         })
 @SuppressWarnings("UnusedVariable") // Scripts pass options that have no effect here but must be accepted.
 public abstract class VerbCommand implements Callable<Integer> {
@@ -58,6 +58,9 @@ public abstract class VerbCommand implements Callable<Integer> {
      */
     private static final Pattern NEEDS_NO_USER = Pattern.compile(
             "(check|await)_.*|ping|status|cluster_status|node_health_check|alarms|listeners|drain|revive");
+
+    /** The verbs that change metadata. Some read it first, and must not decide from a node that is behind. */
+    private static final Pattern CHANGES = Pattern.compile("(add|change|clear|delete|set|trace|update)_.*");
 
     private final Console console;
     private final String command;
@@ -161,6 +164,9 @@ public abstract class VerbCommand implements Callable<Integer> {
                 connect.preferLocalLogin();
             }
             requireNoOtherNode();
+            if (CHANGES.matcher(verb).matches()) {
+                client().beforeChange();
+            }
             task.run();
             return 0;
         } catch (CtlException e) {
@@ -169,6 +175,9 @@ public abstract class VerbCommand implements Callable<Integer> {
         } catch (ManagementException e) {
             console.printError("Error:\n"
                     + (e.isNotFound() && !hasVhost() ? "Virtual host '" + vhost + "' does not exist" : e.getMessage()));
+            if (e.isOutcomeUnknown()) {
+                return CtlException.TIMEOUT;
+            }
             boolean isInvalid = e.status() == 404
                     || INVALID_DATA.contains(e.document().path("error").asText());
             return isInvalid ? CtlException.DATA : CtlException.UNAVAILABLE;

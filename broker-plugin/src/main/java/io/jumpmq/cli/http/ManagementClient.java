@@ -46,6 +46,7 @@ public final class ManagementClient {
     private final String passwordHint;
     private final @Nullable SSLSocketFactory tls;
     private final Supplier<Optional<LocalLogin>> local;
+    private boolean isCatchUpDue;
 
     /**
      * Creates a client.
@@ -107,7 +108,20 @@ public final class ManagementClient {
      * @throws ManagementException if it does not exist, or the broker refuses the request or does not answer
      */
     public JsonNode get(String path) {
+        if (isCatchUpDue) {
+            isCatchUpDue = false;
+            return ask("GET", path, null, "X-Catch-Up", "true");
+        }
         return ask("GET", path, null);
+    }
+
+    /**
+     * Makes the node catch up with its cluster before it answers the next {@link #get}, which fails without a quorum.
+     * A command calls this if it decides from its reads what to change, or that there is nothing to change.
+     */
+    public ManagementClient beforeChange() {
+        isCatchUpDue = true;
+        return this;
     }
 
     public JsonNode put(String path, Object document) {
@@ -166,6 +180,7 @@ public final class ManagementClient {
 
     private JsonNode send(
             String root, String credentials, String method, String path, @Nullable Object body, String... header) {
+        boolean mayHaveChanged = false;
         try {
             HttpURLConnection connection =
                     (HttpURLConnection) URI.create(root + path).toURL().openConnection();
@@ -183,6 +198,10 @@ public final class ManagementClient {
             if (body != null) {
                 connection.setDoOutput(true);
                 connection.setRequestProperty("Content-Type", "application/json");
+            }
+            connection.connect();
+            mayHaveChanged = !method.equals("GET");
+            if (body != null) {
                 try (OutputStream out = connection.getOutputStream()) {
                     out.write(MAPPER.writeValueAsBytes(body));
                 }
@@ -202,7 +221,7 @@ public final class ManagementClient {
             throw ManagementException.withoutAnswer("unknown host '" + base.getHost() + "'; check --uri");
         } catch (SocketTimeoutException e) {
             throw ManagementException.withoutAnswer(
-                    "the request to " + base + " timed out; check the node and the network");
+                    "the request to " + base + " timed out; check the node and the network", mayHaveChanged);
         } catch (SSLException e) {
             throw ManagementException.withoutAnswer(distrust(e));
         } catch (JsonProcessingException e) {
@@ -211,7 +230,8 @@ public final class ManagementClient {
         } catch (IOException e) {
             boolean isPlain = base.getScheme().equals("http");
             throw ManagementException.withoutAnswer(
-                    base + ": " + e.getMessage() + (isPlain ? " (if the port uses TLS, use https://)" : ""));
+                    base + ": " + e.getMessage() + (isPlain ? " (if the port uses TLS, use https://)" : ""),
+                    mayHaveChanged);
         }
     }
 
@@ -254,6 +274,8 @@ public final class ManagementClient {
                 reason.isEmpty() || reason.equals("Not Found")
                         ? "not found: " + path.replaceFirst("^/api", "")
                         : reason;
+            case ManagementException.OUTCOME_UNKNOWN ->
+                reason.isEmpty() ? ManagementException.inDoubt("HTTP status 504 for " + path) : reason;
             default -> reason.isEmpty() ? "HTTP status " + status + " for " + path : reason;
         };
     }

@@ -24,6 +24,11 @@ final class BrokerOptions {
         return new LiveRing(client(), vhost, exchange);
     }
 
+    /** The ring as the cluster has it now, for a command that plans a change from what it reads. */
+    LiveRing ringToChange(String exchange) {
+        return new LiveRing(client().beforeChange(), vhost, exchange);
+    }
+
     LiveElasticQueue elasticQueue(String name) {
         return new LiveElasticQueue(client(), vhost, name);
     }

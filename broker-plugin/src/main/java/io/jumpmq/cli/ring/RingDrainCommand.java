@@ -87,7 +87,7 @@ final class RingDrainCommand implements Callable<Integer> {
         if (cancel && (move || delete || timeout != null)) {
             throw new UsageException("--cancel cannot be combined with --move, --delete or --timeout");
         }
-        LiveRing ring = broker.ring(RingArguments.given(exchange));
+        LiveRing ring = broker.ringToChange(RingArguments.given(exchange));
         RingState<String> before = ring.state();
         if (cancel) {
             for (String name : queues) {

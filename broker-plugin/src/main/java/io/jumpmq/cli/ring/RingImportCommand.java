@@ -40,7 +40,7 @@ final class RingImportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        LiveRing ring = broker.ring(RingArguments.given(exchange));
+        LiveRing ring = broker.ringToChange(RingArguments.given(exchange));
         RingState<String> wanted = RingFile.read(RingArguments.given(file));
         RingChange<String> change = new RingChange<>(ring.state(), wanted);
         return replacement.run(ring, change, ring.health(change), console);

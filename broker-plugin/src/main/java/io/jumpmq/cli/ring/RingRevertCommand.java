@@ -46,7 +46,7 @@ final class RingRevertCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        LiveRing ring = broker.ring(RingArguments.given(exchange));
+        LiveRing ring = broker.ringToChange(RingArguments.given(exchange));
         RingState<String> now = ring.state();
         long epoch = before == null ? now.epoch() : before;
         requireInHistory(ring, epoch);

@@ -91,7 +91,7 @@ final class RingSetCommand implements Callable<Integer> {
         if (algorithm != null) {
             throw new UsageException("an exchange's algorithm is fixed when it is declared; omit --algorithm");
         }
-        LiveRing ring = broker.ring(wanted.exchange());
+        LiveRing ring = dryRun ? broker.ring(wanted.exchange()) : broker.ringToChange(wanted.exchange());
         RingState<String> before = ring.state();
         if (ifEpoch != null && ifEpoch != before.epoch()) {
             throw new RefusedException("the ring of '" + wanted.exchange() + "' is at epoch " + before.epoch()

@@ -121,6 +121,7 @@ final class Requests {
             if (request.isInFlight && !request.isRepeatable) {
                 request.fail();
             }
+            request.isInDoubt |= request.isInFlight;
             request.isInFlight = false;
         }
     }
@@ -134,6 +135,9 @@ final class Requests {
         private final boolean isRepeatable;
         private final Receiver<QueueReply<R>> answer;
         private boolean isInFlight;
+
+        /** Whether an earlier attempt may have taken effect. */
+        private boolean isInDoubt;
 
         Request(Call<R> call, boolean isRepeatable, Receiver<QueueReply<R>> answer) {
             this.call = call;
@@ -163,8 +167,8 @@ final class Requests {
             if (reply instanceof QueueReply.Answered<R> answered) {
                 open.remove(this);
                 answer.receive(new QueueReply.Answered<>(call.accept(answered.value())));
-
             } else {
+                isInDoubt |= reply.isInDoubt();
                 if (!isRepeatable && reply instanceof QueueReply.Unreachable<R>) {
                     fail();
                 }
@@ -175,7 +179,7 @@ final class Requests {
 
         private void fail() {
             open.remove(this);
-            owner.loop.send(owner.loop, answer, new QueueReply.Unreachable<>());
+            owner.loop.send(owner.loop, answer, new QueueReply.Unreachable<>(isInDoubt || isInFlight));
         }
     }
 }

@@ -30,19 +30,19 @@ public final class ApiRoutes {
         OperatorChannel channel = new OperatorChannel(node.broker());
         new OverviewResources(node, gathering, statistics, control).addTo(routes);
         new HealthResources(node, channel).addTo(routes);
-        new ConnectionResources(node, withRouters, statistics).addTo(routes);
+        new ConnectionResources(node, withRouters, statistics).addTo(routes.withoutQuorum());
         new ExchangeResources(node, withRouters, statistics, channel, node.format()).addTo(routes);
         QueueDocuments queues = new QueueDocuments(node, withRouters, statistics, channel);
         new QueueResources(queues, channel).addTo(routes);
         LeaderRequests leaders = new LeaderRequests(node, gathering);
         new MemberResources(node, leaders).addTo(routes);
         new HomeResources(node).addTo(routes);
-        new BackupResources(node).addTo(routes);
+        new BackupResources(node).addTo(routes.withoutQuorum());
         new ReplicaResources(node, queues).addTo(routes);
         new BulkReplicaResources(node).addTo(routes);
         new PeekResources(leaders).addTo(routes);
-        new KeyResources(leaders).addTo(routes);
-        new RedriveResources(node, leaders).addTo(routes);
+        new KeyResources(leaders).addTo(routes.withoutQuorum());
+        new RedriveResources(node, leaders).addTo(routes.withoutQuorum());
         new QuorumChecks(node).addTo(routes);
         RingPauses pauses = new RingPauses(node, gathering, leaders);
         new BindingResources(node, pauses).addTo(routes);
@@ -51,19 +51,19 @@ public final class ApiRoutes {
         new UserLimitResources(node).addTo(routes);
         new PolicyResources().addTo(routes);
         new ParameterResources().addTo(routes);
-        new ShovelResources(node, gathering).addTo(routes);
+        new ShovelResources(node, gathering).addTo(routes.withoutQuorum());
         new GlobalParameterResources(node).addTo(routes);
-        new FeatureFlagResources().addTo(routes);
+        new FeatureFlagResources().addTo(routes.withoutQuorum());
         new RingResources(node, gathering, queues, pauses).addTo(routes);
         new RingDrainResources(node, gathering).addTo(routes);
-        new ControlResources(control, node).addTo(routes);
+        new ControlResources(control, node).addTo(routes.withoutQuorum());
         new NodeResources(node, gathering, control).addTo(routes);
-        new ClusterResources(node, control, queues).addTo(routes);
+        new ClusterResources(node, control, queues).addTo(routes.withoutQuorum());
         new RouterResources(node).addTo(routes);
     }
 
     /** Adds the routes that remain while the broker is stopped. */
     public static void addStopped(Routes routes, Node node, Control control) {
-        new ControlResources(control, node).addStoppedTo(routes);
+        new ControlResources(control, node).addStoppedTo(routes.withoutQuorum());
     }
 }

@@ -128,7 +128,7 @@ final class BulkReplicaResources {
                                         List.of(command.apply(queue)),
                                         call.user().name()));
             }
-            answers.forEach((queue, answer) -> report.add(row(queue, result(answer))));
+            answers.forEach((queue, answer) -> report.add(row(queue, result(answer, !report.isEmpty()))));
         }
         if (call.asks("report") || !report.stream().allMatch(row -> OK.equals(row.get("result")))) {
             call.awaitAll(); // Waits until all nodes show the changes that the report lists.
@@ -141,13 +141,17 @@ final class BulkReplicaResources {
     /**
      * Waits for the change of one queue, and returns its result for the report. A failure that is not specific to the
      * queue, such as a lost quorum, ends the whole request.
+     *
+     * @param hasBegun whether the request may have changed other queues already
      */
-    private static String result(CompletableFuture<?> answer) {
+    private static String result(CompletableFuture<?> answer, boolean hasBegun) {
         try {
             Call.await(answer);
             return OK;
         } catch (HttpError e) {
-            if (e.status() >= 500) {
+            if (e.status() == 503 && hasBegun) {
+                throw HttpError.unanswered(e.error(), "only some queues may have changed: " + e.reason());
+            } else if (e.status() >= 500) {
                 throw e;
             }
             return "error: " + e.reason();

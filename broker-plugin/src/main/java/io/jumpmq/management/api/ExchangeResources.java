@@ -65,7 +65,8 @@ final class ExchangeResources {
                                 "name"))
                 .get("/exchanges/{vhost}/{name}", gathering.counted("/exchanges/{vhost}/{name}", this::one))
                 .put("/exchanges/{vhost}/{name}", ExchangeResources::requireConfigurable, this::declare)
-                .delete("/exchanges/{vhost}/{name}", this::delete)
+                .delete("/exchanges/{vhost}/{name}", this::delete);
+        routes.withoutQuorum()
                 .postLarge("/exchanges/{vhost}/{name}/publish", ExchangeResources::requireWritable, this::publish);
     }
 

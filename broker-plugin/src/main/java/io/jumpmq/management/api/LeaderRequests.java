@@ -113,6 +113,9 @@ final class LeaderRequests {
         if (reply instanceof QueueReply.NotLeader<R>) {
             throw new LeaderChanging(queue);
         }
+        if (reply.isInDoubt()) {
+            throw HttpError.unanswered("unreachable", unreachable(queue).reason());
+        }
         return reply.orThrow(queue);
     }
 

@@ -73,7 +73,8 @@ final class QueueResources {
                         "/queues/{vhost}/{name}",
                         call -> call.require(call.vhost(), Operation.CONFIGURE, "queue", call.at("name")),
                         this::declare)
-                .delete("/queues/{vhost}/{name}", this::delete)
+                .delete("/queues/{vhost}/{name}", this::delete);
+        routes.withoutQuorum()
                 .delete("/queues/{vhost}/{name}/contents", this::purge)
                 .post(
                         "/queues/{vhost}/{name}/get",

@@ -118,7 +118,7 @@ final class RedriveBatch {
         // Wait until the removal of the redriven messages is safe. NotLeader is no error here, because a leader
         // transfer has then replicated the removal already.
         if (!(safe instanceof QueueReply.NotLeader<Long>)) {
-            safe.orThrow(source);
+            safe.changedOrThrow(source, "redriven");
         }
         Map<String, Integer> leftByReason = new TreeMap<>();
         reasonsByPosition.headMap(next).values().forEach(reason -> leftByReason.merge(reason, 1, Integer::sum));
@@ -188,7 +188,7 @@ final class RedriveBatch {
     private void account(QueueRecord target, QueueReply<Redrive.Result> reply) {
         Redrive.Result result = reply instanceof QueueReply.NotLeader<?>
                 ? new Redrive.Result(Set.of(), Set.of(), null)
-                : reply.orThrow(source);
+                : reply.changedOrThrow(source, "redriven");
         String failure = result.failure();
         for (Redrive.Letter letter : Objects.requireNonNull(lettersByTarget.get(target))) {
             long position = letter.stored().position();

@@ -156,14 +156,23 @@ final class ScatterGather {
     }
 
     private Answer anyOther(String name, Call call) {
-        for (CompletableFuture<Reply> future :
-                scatter(name, call, cluster.members(), routers()).values()) {
-            Reply reply = await(future);
-            if (reply != null && reply.status != NOT_FOUND) {
-                return reply.answer();
+        List<MemberState> members = cluster.members();
+        List<MemberState> routers = routers();
+        Map<NodeId, CompletableFuture<Reply>> replies = scatter(name, call, members, routers);
+        HttpError failure = HttpError.notFound();
+        for (MemberState member :
+                Stream.concat(members.stream(), routers.stream()).toList()) {
+            CompletableFuture<Reply> future = replies.get(member.member().id());
+            if (future != null && member.isReachable()) {
+                Reply reply = await(future);
+                if (reply == null) {
+                    failure = unanswered(member); // That node may have the object, and may have acted on it.
+                } else if (reply.status != NOT_FOUND) {
+                    return reply.answer();
+                }
             }
         }
-        throw HttpError.notFound();
+        throw failure;
     }
 
     /** Returns a handler that runs on the node named in the path. */
@@ -212,17 +221,14 @@ final class ScatterGather {
      * Forwards a request to another node. The result is empty if that node is known to be unreachable, or lacks the
      * handler or the object.
      *
-     * @throws HttpError 503 if the request was sent and no response came; or the other node's error
+     * @throws HttpError {@link HttpError#unanswered} if the request was sent and no response came; or the other node's error
      */
     Optional<Answer> forward(String name, NodeId to, Call call) {
         for (MemberState member : others(cluster.members())) {
             if (member.member().id().equals(to) && member.isReachable()) {
                 Reply reply = await(ask(member, name, call));
                 if (reply == null) {
-                    throw new HttpError(
-                            503,
-                            "unreachable",
-                            "node '" + member.member().name() + "' is not responding; a change may still take effect");
+                    throw unanswered(member);
                 }
                 boolean isMissing = reply.status == NOT_FOUND
                         && reply.reason.equals(HttpError.notFound().reason());
@@ -230,6 +236,10 @@ final class ScatterGather {
             }
         }
         return Optional.empty();
+    }
+
+    private static HttpError unanswered(MemberState member) {
+        return HttpError.unanswered("unreachable", "node '" + member.member().name() + "' is not responding");
     }
 
     /** Registers a handler that {@link #ask(String, Map)} and {@link #forward} can call by name. */

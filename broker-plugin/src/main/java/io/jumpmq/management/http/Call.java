@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.log.CatalogBarrier;
 import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.node.ConnectionId;
@@ -228,6 +229,19 @@ public record Call(
     }
 
     /**
+     * Waits until this node's catalog has every change that the cluster has committed so far.
+     *
+     * @throws HttpError 503 if the cluster cannot be asked
+     */
+    void catchUp() {
+        try {
+            await(CatalogBarrier.catchUp(broker.commands()));
+        } catch (HttpError e) {
+            throw e.ofRead();
+        }
+    }
+
+    /**
      * Carries out all commands or none, and waits until the result is durable. With {@code await=all} in the query, it
      * also waits until all reachable nodes have applied the changes.
      *
@@ -277,14 +291,10 @@ public record Call(
             }
             throw new IllegalStateException(e.getCause());
         } catch (TimeoutException e) {
-            throw new HttpError(
-                    503,
-                    "timeout",
-                    "timed out after " + PATIENCE_SECONDS
-                            + " s waiting for the broker; the operation may still take effect");
+            throw HttpError.unanswered("timeout", "timed out after " + PATIENCE_SECONDS + " s waiting for the broker");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HttpError(503, "stopping", "the broker is shutting down");
+            throw HttpError.unanswered("stopping", "the broker is shutting down");
         }
     }
 }

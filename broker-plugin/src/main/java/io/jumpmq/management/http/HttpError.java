@@ -20,6 +20,8 @@ public final class HttpError extends RuntimeException {
     private static final int GATEWAY_TIMEOUT = 504;
     private static final int INSUFFICIENT_STORAGE = 507;
 
+    private static final String OUTCOME_UNKNOWN = "outcome_unknown";
+
     /** A reason is limited in length, since it may quote the request and goes to the log and the client. */
     private static final int MAX_REASON = 4_096;
 
@@ -51,6 +53,37 @@ public final class HttpError extends RuntimeException {
         return new HttpError(UNAUTHORIZED, "not_authorised", reason);
     }
 
+    /**
+     * The error for a request that was begun, but whose result never came. {@link #ofRead} and {@link #ofChange} turn it
+     * into the response.
+     */
+    public static HttpError unanswered(String error, String reason) {
+        return new HttpError(GATEWAY_TIMEOUT, error, reason);
+    }
+
+    /** This error as the response to a request that changes nothing, and so has no outcome that could be unknown. */
+    HttpError ofRead() {
+        return status == GATEWAY_TIMEOUT ? new HttpError(SERVICE_UNAVAILABLE, error, reason()) : this;
+    }
+
+    /** This error as the response to a request that may change something. */
+    HttpError ofChange() {
+        return status == GATEWAY_TIMEOUT && !error.equals(OUTCOME_UNKNOWN)
+                ? new HttpError(
+                        GATEWAY_TIMEOUT,
+                        OUTCOME_UNKNOWN,
+                        "outcome unknown: " + reason() + "; check whether the change took effect before you repeat it")
+                : this;
+    }
+
+    /** Whether this error says that an object, such as a queue or a virtual host, does not exist. */
+    boolean isOfMissingObject() {
+        if (status == BAD_REQUEST) { // As in RabbitMQ, a publish to a missing exchange quotes the AMQP error.
+            return reason().startsWith(NOT_FOUND + " NOT_FOUND");
+        }
+        return status == NOT_FOUND && (error.equals("not_found") || error.equals(notFound().error));
+    }
+
     /** Converts an AMQP error to the response that RabbitMQ's management API gives for it. */
     public static HttpError of(AmqpException failure) {
         String reason = String.valueOf(failure.getMessage());
@@ -60,8 +93,9 @@ public final class HttpError extends RuntimeException {
         if (failure instanceof NoQuorumException) {
             return new HttpError(SERVICE_UNAVAILABLE, "no_quorum", reason);
         }
-        if (failure instanceof OutcomeUnknownException) {
-            return new HttpError(GATEWAY_TIMEOUT, "outcome_unknown", reason);
+        if (failure instanceof OutcomeUnknownException
+                || (failure instanceof QueueUnreachableException unreachable && unreachable.isInDoubt())) {
+            return new HttpError(GATEWAY_TIMEOUT, OUTCOME_UNKNOWN, reason);
         }
         if (failure instanceof QueueUnreachableException) {
             return new HttpError(SERVICE_UNAVAILABLE, "unreachable", reason);

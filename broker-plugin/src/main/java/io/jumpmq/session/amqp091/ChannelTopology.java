@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.log.CatalogBarrier;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.DeleteRequest;
@@ -20,6 +21,7 @@ import io.jumpmq.session.GeneratedNames;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -260,21 +262,21 @@ final class ChannelTopology {
     private void onQueueDelete(Method.QueueDelete delete) {
         String name = queueName(delete.queue());
         connection.authorization().requireQueue(Operation.CONFIGURE, name);
-        QueueRecord queue = connection.vhost().queue(name);
-        if (queue != null) {
-            deleteIfFound(queue, delete);
-            return;
-        }
-        // Unlike other catalog changes, this one is not pipelined: the client's next request must follow the deletion.
-        Receiver<Outcome> lookUpAgain = connection.awaiting(channel.number(), outcome -> {
-            connection.during(Method.QueueDelete.ID);
-            AmqpException failure = outcome.failure();
-            if (failure != null) {
-                throw failure;
+        // Even a queue that this node knows may have been replaced by another of the same name.
+        afterCatchingUp(
+                Method.QueueDelete.ID, () -> deleteIfFound(connection.vhost().queue(name), delete));
+    }
+
+    /** Runs an action once this node's catalog is up to date. The connection decodes nothing more until then. */
+    private void afterCatchingUp(int methodId, Runnable action) {
+        Receiver<Optional<AmqpException>> caughtUp = connection.awaiting(channel.number(), failure -> {
+            connection.during(methodId);
+            if (failure.isPresent()) {
+                throw failure.get();
             }
-            deleteIfFound(connection.vhost().queue(name), delete);
+            action.run();
         });
-        submitAlone(Command.DeleteQueue.ofUnknown(connection.vhost().name(), name), true, lookUpAgain);
+        CatalogBarrier.catchUp(connection.context().broker().commands(), channel.loop(), caughtUp);
     }
 
     private void deleteIfFound(@Nullable QueueRecord queue, Method.QueueDelete delete) {
@@ -301,11 +303,21 @@ final class ChannelTopology {
     private void onQueuePurge(Method.QueuePurge purge) {
         String name = queueName(purge.queue());
         connection.authorization().requireQueue(Operation.READ, name);
+        if (connection.vhost().queue(name) == null) {
+            afterCatchingUp(Method.QueuePurge.ID, () -> purge(name, purge));
+        } else {
+            purge(name, purge);
+        }
+    }
+
+    private void purge(String name, Method.QueuePurge purge) {
         QueueRecord queue = connection
                 .vhost()
                 .requireQueue(name)
                 .requireAccess(connection.context().id());
-        queue.port().purge(channel.loop(), awaiting(queue, Method.QueuePurge.ID, count -> {
+        queue.port().purge(channel.loop(), connection.awaiting(channel.number(), reply -> {
+            connection.during(Method.QueuePurge.ID);
+            int count = reply.changedOrThrow(queue, "purged");
             listener().removed(queue, "purged", count);
             channel.answer(purge.nowait() ? null : new Method.QueuePurgeOk(count));
         }));

@@ -47,7 +47,8 @@ class RequestFailoverTest extends FailoverScenario {
     @Test
     void aPurgeWithAnUnknownOutcomeIsNotRepeated() {
         loseLeaderDuring(() -> client.send(new Method.QueuePurge(Q, false)));
-        assertThat(client.await(Method.ChannelClose.class).replyCode()).isEqualTo(404);
+        assertThat(client.await(Method.ChannelClose.class).replyText())
+                .startsWith("PRECONDITION_FAILED - outcome unknown");
         assertThat(drain(Q)).isEqualTo(numbers(0, 3));
     }
 

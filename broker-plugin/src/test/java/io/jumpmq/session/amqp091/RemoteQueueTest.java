@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -293,10 +294,8 @@ class RemoteQueueTest {
             strings = {
                 "basic.get queue=far",
                 "basic.consume queue=far",
-                "queue.purge queue=far",
                 "queue.declare queue=far passive=true",
-                "queue.declare queue=far",
-                "queue.delete queue=far"
+                "queue.declare queue=far"
             })
     void aPendingRequestFailsWhenItsLinkBreaks(String question) throws IOException {
         open("cancels");
@@ -311,6 +310,28 @@ class RemoteQueueTest {
                 < 2 channel.open-ok
                 """);
         play("> 2 " + question + "\n< 2 channel.close reply-code=404");
+    }
+
+    /** From 404, a client would conclude that the queue is gone. */
+    @ParameterizedTest
+    @CsvSource({"queue.purge, purged", "queue.delete, deleted"})
+    void aChangeOfAnUnreachableQueueSaysWhetherItMayHaveTakenEffect(String method, String change) throws IOException {
+        String refusal = "channel.close reply-code=406 reply-text=\"PRECONDITION_FAILED - ";
+        String cause = "cannot be reached: its home node does not answer, or most of its replicas are down";
+        open("cancels");
+        play("> 1 basic.get queue=far\n< 1 basic.get-empty"); // Attaches this loop to the queue's leader.
+        nodes.stall();
+        play("> 1 " + method + " queue=far");
+        nodes.cut();
+        play("< 1 " + refusal + "outcome unknown: queue 'far' in vhost '/' may have been " + change + ", but now "
+                + cause + "\"");
+        play("""
+                > 1 channel.close-ok
+                > 2 channel.open
+                < 2 channel.open-ok
+                """);
+        play("> 2 " + method + " queue=far\n< 2 " + refusal + "queue 'far' in vhost '/' was not " + change
+                + ", because it " + cause + "; try again later\"");
     }
 
     @Test

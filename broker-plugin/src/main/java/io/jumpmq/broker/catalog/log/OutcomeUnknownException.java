@@ -7,7 +7,7 @@ import io.jumpmq.value.ReplyCode;
 public final class OutcomeUnknownException extends AmqpException {
     private static final long serialVersionUID = 1L;
 
-    OutcomeUnknownException(String why) {
+    public OutcomeUnknownException(String why) {
         super(ReplyCode.PRECONDITION_FAILED, "outcome unknown: " + why + "; it is safe to retry");
     }
 }

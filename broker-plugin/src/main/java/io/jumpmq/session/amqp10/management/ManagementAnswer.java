@@ -22,6 +22,7 @@ final class ManagementAnswer {
     static final int CONFLICT = 409;
     static final int INTERNAL_ERROR = 500;
     static final int UNAVAILABLE = 503;
+    static final int OUTCOME_UNKNOWN = 504;
 
     private static final int PROPERTIES = 6;
 

@@ -70,9 +70,13 @@ final class ManagementBindings {
         }
         Ends ends = Ends.of(parts.get("src"), parts.get("dstq"), parts.get("dste"), parts.get("key"));
         requireVisible(ends);
+        node.afterCatchingUp(answer, () -> unbindIfFound(ends, parts.get("args"), answer));
+    }
+
+    private void unbindIfFound(Ends ends, @Nullable String argumentsHash, ManagementAnswer answer) {
         find(ends, answer, bindings -> {
             for (Change.BindingAdded binding : bindings) {
-                if (hash(binding.arguments()).equals(parts.get("args"))) {
+                if (hash(binding.arguments()).equals(argumentsHash)) {
                     unbind(binding, answer);
                     return;
                 }

@@ -8,8 +8,10 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.log.CatalogBarrier;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.NoQuorumException;
+import io.jumpmq.broker.catalog.log.OutcomeUnknownException;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
@@ -219,16 +221,8 @@ public final class ManagementNode {
 
     private void deleteQueue(String name, ManagementAnswer answer) {
         authorization().requireQueue(Operation.CONFIGURE, requireName(name));
-        QueueRecord queue = vhost.queue(name);
-        if (queue != null) {
-            deleteIfFound(queue, answer);
-            return;
-        }
-        change(
-                Command.DeleteQueue.ofUnknown(vhost.name(), name),
-                ManagementAnswer.BAD_REQUEST,
-                answer,
-                outcome -> deleteIfFound(vhost.queue(name), answer));
+        // Even a queue that this node knows may have been replaced by another of the same name.
+        afterCatchingUp(answer, () -> deleteIfFound(vhost.queue(name), answer));
     }
 
     private void deleteIfFound(@Nullable QueueRecord queue, ManagementAnswer answer) {
@@ -251,9 +245,17 @@ public final class ManagementNode {
 
     private void purge(String name, ManagementAnswer answer) {
         authorization().requireQueue(Operation.READ, name);
+        if (vhost.queue(name) == null) {
+            afterCatchingUp(answer, () -> purgeKnown(name, answer));
+        } else {
+            purgeKnown(name, answer);
+        }
+    }
+
+    private void purgeKnown(String name, ManagementAnswer answer) {
         QueueRecord queue = requireQueue(name).requireAccess(context.id());
         queue.port().purge(context.loop(), awaiting(answer, reply -> {
-            int purged = reply.orThrow(queue);
+            int purged = reply.changedOrThrow(queue, "purged");
             context.listener().removed(queue, "purged", purged);
             count(purged, answer);
         }));
@@ -376,6 +378,16 @@ public final class ManagementNode {
                 .submit(context.loop(), command, client.user().name(), true, made);
     }
 
+    /** Runs an action once this node's catalog is up to date, or refuses the request if that is not possible. */
+    void afterCatchingUp(ManagementAnswer answer, Runnable action) {
+        CatalogBarrier.catchUp(context.broker().commands(), context.loop(), awaiting(answer, failure -> {
+            if (failure.isPresent()) {
+                throw failure.get();
+            }
+            action.run();
+        }));
+    }
+
     /** Wraps a receiver of another loop's reply, so that a failure in it becomes an error response. */
     <M> Receiver<M> awaiting(ManagementAnswer answer, Receiver<M> receiver) {
         return message -> {
@@ -403,7 +415,10 @@ public final class ManagementNode {
     }
 
     private static int status(AmqpException failure, int conflict) {
-        if (failure instanceof NoQuorumException || failure instanceof QueueUnreachableException) {
+        if (failure instanceof OutcomeUnknownException
+                || (failure instanceof QueueUnreachableException unreachable && unreachable.isInDoubt())) {
+            return ManagementAnswer.OUTCOME_UNKNOWN;
+        } else if (failure instanceof NoQuorumException || failure instanceof QueueUnreachableException) {
             return ManagementAnswer.UNAVAILABLE;
         } else if (failure instanceof LimitException) {
             return ManagementAnswer.FORBIDDEN;

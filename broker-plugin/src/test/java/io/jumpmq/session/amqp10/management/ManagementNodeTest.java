@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VhostLimits;
+import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.VolatileCatalogLog;
+import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.TestIds;
@@ -62,7 +65,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ManagementNodeTest {
     private final List<String> log = new ArrayList<>();
     private final List<Command> missed = new ArrayList<>();
-    private boolean isCutOff;
+    private CatalogLog.@Nullable Outcome refusal;
     private SimulatedNode node;
     private ManagementNode management;
 
@@ -72,10 +75,15 @@ class ManagementNodeTest {
                 Simulation.inOrder(0),
                 new NodeStorage.Volatile(TestIds.NODE, new LaggingLog()),
                 new SimulatedNode.Shape(2, Long.MAX_VALUE, Long.MAX_VALUE));
+        CatalogActor catalog = node.broker().commands();
+        Member self = new Member(TestIds.NODE.node(), "here", "localhost", 1, "1");
+        catalog.loop() // Only the member of a cluster can be behind.
+                .run(() -> catalog.apply(
+                        List.of(new Change.ClusterFounded(new UUID(1, 1), self.id()), new Change.MemberPut(self, 1))));
         management = connect(1);
     }
 
-    /** A catalog log that applies the {@link #missed} commands before the next proposal, unless it is cut off. */
+    /** A catalog log that applies the {@link #missed} commands before the next proposal, unless a refusal is set. */
     private final class LaggingLog implements CatalogLog {
         private final CatalogLog commits = new VolatileCatalogLog();
 
@@ -86,8 +94,8 @@ class ManagementNodeTest {
 
         @Override
         public void propose(Batch batch, Consumer<Outcome> answer) {
-            if (isCutOff) {
-                answer.accept(new Outcome.NoQuorum("no leader"));
+            if (refusal != null) {
+                answer.accept(refusal);
                 return;
             }
             missed.forEach(command -> commits.propose(new Batch(List.of(command), "", false, 0), outcome -> {}));
@@ -197,23 +205,63 @@ class ManagementNodeTest {
 
     // Queues.
 
-    @Test
-    void aNodeCutOffFromTheClusterRefusesToDeleteAQueueThatItDoesNotKnow() {
-        assertThat(ask("DELETE", "/queues/unknown", null).status()).isEqualTo(200);
-        isCutOff = true;
-        assertThat(ask("DELETE", "/queues/unknown", null).status()).isEqualTo(503);
+    @ParameterizedTest
+    @CsvSource({"/queues/q, 200", "/queues/q/messages, 404", "/bindings/src=amq.direct;dstq=q;key=k;args=, 204"})
+    void onlyANodeWithAQuorumSaysThatAnObjectIsGone(String path, int status) {
+        expect(status, "DELETE", path, null);
+        refusal = new CatalogLog.Outcome.NoQuorum("no leader");
+        expect(503, "DELETE", path, null);
+        refusal = new CatalogLog.Outcome.Unknown("timed out");
+        expect(503, "DELETE", path, null);
     }
 
     @Test
-    void aQueueIsDeletedAlthoughTheNodeHasNotHeardOfItYet() {
-        missed.add(new Command.DeclareQueue(
+    void aChangeWithAnUnknownOutcomeIsAnswered504() {
+        refusal = new CatalogLog.Outcome.Unknown("timed out");
+        expect(504, "PUT", "/queues/q", Map.of());
+        expect(504, "DELETE", "/exchanges/x", null);
+    }
+
+    private Command declareQueue() {
+        return new Command.DeclareQueue(
                 SimulatedNode.VHOST,
                 "q",
                 true,
                 false,
                 false,
                 FieldTable.EMPTY,
+                node.broker().operator());
+    }
+
+    @Test
+    void aBindingIsRemovedAlthoughTheNodeHasNotHeardOfItYet() {
+        missed.add(declareQueue());
+        missed.add(new Command.Bind(
+                SimulatedNode.VHOST,
+                "amq.direct",
+                DestinationKind.QUEUE,
+                "q",
+                "k",
+                FieldTable.EMPTY,
                 node.broker().operator()));
+        expect(204, "DELETE", "/bindings/src=amq.direct;dstq=q;key=k;args=", null);
+        assertThat(missed).isEmpty();
+        assertThat(bindings()).isEmpty();
+    }
+
+    @Test
+    void aDeletionRemovesTheQueueThatHasTheNameNow() {
+        expect(201, "PUT", "/queues/q", Map.of());
+        missed.add(new Command.DeleteQueue(
+                SimulatedNode.VHOST, "q", node.vhost().requireQueue("q").id()));
+        missed.add(declareQueue());
+        expect(200, "DELETE", "/queues/q", null);
+        assertThat(node.vhost().queue("q")).isNull();
+    }
+
+    @Test
+    void aQueueIsDeletedAlthoughTheNodeHasNotHeardOfItYet() {
+        missed.add(declareQueue());
         assertThat(ask("DELETE", "/queues/q", null).status()).isEqualTo(200);
         assertThat(missed).isEmpty();
         assertThat(node.vhost().queue("q")).isNull();
