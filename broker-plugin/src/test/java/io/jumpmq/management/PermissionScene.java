@@ -99,9 +99,12 @@ final class PermissionScene implements AutoCloseable {
         }
     }
 
-    /** The definitions, the retirements and the number of ready messages in each queue. */
+    /**
+     * The definitions, the retirements and the number of ready messages in each queue. Epochs are left out, because the
+     * permitted end of a refused shovel may join a ring and leave it again.
+     */
     String state() throws IOException {
-        StringBuilder state = new StringBuilder(api.get("definitions").text());
+        StringBuilder state = new StringBuilder(api.get("definitions").text().replaceAll("\"epoch\":\\d+", ""));
         state.append(api.get("rings/v/ring/retirements").json().findValuesAsText("queue"));
         for (String queue : QUEUES) {
             state.append(' ').append(channel.messageCount(queue));

@@ -113,6 +113,7 @@ class PermissionTableTest {
                 .map(operation -> form.formatted(permissions.stream()
                         .filter(permission -> permission.startsWith(operation + ":"))
                         .map(permission -> permission.substring(operation.length() + 1))
+                        .map(name -> name.equals("BUFFER") ? "(amq.gen|shovel)-.*" : name)
                         .collect(joining("|"))))
                 .toList();
     }
