@@ -123,11 +123,7 @@ final class ExchangeResources {
         String name = call.at("name");
         Fields fields = call.json();
         FieldTable arguments = fields.table("arguments");
-        String alternate = arguments.text("alternate-exchange");
-        if (alternate != null) {
-            call.require(vhost, Operation.READ, "exchange", name);
-            call.require(vhost, Operation.WRITE, "exchange", alternate);
-        }
+        call.authorization(vhost).requireExchangeDeclaration(name, arguments);
         return Answer.put(!call.carryOut(new Command.DeclareExchange(
                         vhost.name(),
                         name,

@@ -130,11 +130,7 @@ final class QueueResources {
         String name = call.at("name");
         Fields fields = call.json();
         FieldTable arguments = fields.table("arguments");
-        String deadLetters = arguments.text("x-dead-letter-exchange");
-        if (deadLetters != null) {
-            call.require(vhost, Operation.READ, "queue", name);
-            call.authorization(vhost).requireExchange(Operation.WRITE, deadLetters);
-        }
+        call.authorization(vhost).requireQueueDeclaration(name, arguments);
         if (name.startsWith("amq.") && vhost.queue(name) == null) {
             throw HttpError.notAuthorised(
                     "ACCESS_REFUSED - queue name '" + name + "' contains reserved prefix 'amq.*'");
