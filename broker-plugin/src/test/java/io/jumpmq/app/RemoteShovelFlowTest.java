@@ -1,11 +1,13 @@
 package io.jumpmq.app;
 
 import static io.jumpmq.app.ShovelSite.PARAMETER;
+import static io.jumpmq.app.ShovelSite.STATUS;
 import static io.jumpmq.app.ShovelSite.numbers;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.AMQP;
 import io.jumpmq.management.Api;
 import io.jumpmq.session.ConnectionSettings;
@@ -162,6 +164,35 @@ class RemoteShovelFlowTest {
         limitDestination(1_000);
         assertThat(failures(here, "b", 0, 150)).allMatch(count -> count <= 1);
         assertThat(here.awaitStatus("forwarded", "150").path("reason").asText()).isEmpty();
+    }
+
+    @Test
+    void aShovelThatLostItsSourceConsumesAgainOnlyOnceItsDestinationAcceptsAMessage() throws Exception {
+        there.queue("a", QUORUM);
+        publish(there, 0, 3, 10);
+        limitDestination(0);
+        pull("");
+        JsonNode since = here.awaitStatus("state", "flow").get("timestamp");
+
+        for (JsonNode connection : there.api.get("connections").json()) {
+            if (connection.toString().contains("hovel")) {
+                there.api
+                        .delete("connections/"
+                                + Api.encoded(connection.get("name").asText()))
+                        .expect(204);
+            }
+        }
+        await().until(
+                        () -> here.api.get(STATUS).json(),
+                        status ->
+                                status.path("state").asText().equals("flow") && !since.equals(status.get("timestamp")));
+        assertThat(there.channel.consumerCount("a")).isZero();
+        limitDestination(10);
+
+        here.awaitReady("b", 4);
+        assertThat(here.next("b").getEnvelope().isRedeliver()).isFalse();
+        assertThat(here.next("b").getEnvelope().isRedeliver()).as("the repeat").isTrue();
+        assertThat(failures(here, "b", 1, 3)).containsOnly(0L);
     }
 
     @Test

@@ -145,14 +145,15 @@ final class RemoteSource implements Transfer.Source {
         unacknowledged = 0;
     }
 
-    private void offer(long tag, Message message) {
+    private void offer(Frames.Head head, Message message) {
         if (transfer != null) {
+            long tag = head.tag();
             lastTag = tag;
             unacknowledged++;
             held.put(tag, loop.nowMillis());
             prefetch.received(message.footprint());
             isRequested = false;
-            transfer.offer(new Delivery(message, tag, 1, 0, 0));
+            transfer.offer(new Delivery(message, tag, 1, head.redelivered() ? Delivery.POSSIBLY_ACQUIRED : 0, 0));
             settleSoon();
         }
     }
@@ -302,7 +303,7 @@ final class RemoteSource implements Transfer.Source {
                 return;
             }
             Message message = new Message(head.exchange(), head.routingKey(), header, body);
-            endpoint.onLoop(() -> offer(head.tag(), message));
+            endpoint.onLoop(() -> offer(head, message));
         }
 
         private void halt(String reason) {
