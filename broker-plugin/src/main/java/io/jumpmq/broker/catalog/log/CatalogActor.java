@@ -165,7 +165,7 @@ public final class CatalogActor implements CatalogLog.Machine {
      * @throws AmqpException if a command is refused
      */
     public void prepare(List<Command> commands) {
-        commands.forEach(command -> catalog.applyAll(Decisions.decide(catalog, command)));
+        commands.forEach(command -> apply(Decisions.decide(catalog, command)));
     }
 
     @Override
