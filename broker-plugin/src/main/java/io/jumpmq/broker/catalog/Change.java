@@ -185,7 +185,10 @@ public sealed interface Change {
         }
     }
 
-    /** Begins a {@link RingWait}: an ordered ring has moved keys away from a queue. */
+    /**
+     * Begins a {@link RingWait}: an ordered ring has moved keys away from a queue. It replaces a wait with the same
+     * queue and epoch.
+     */
     record WaitBegun(String vhost, RingWait ringWait) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -236,7 +239,7 @@ public sealed interface Change {
         }
     }
 
-    /** A {@link Retirement} begins, or enters another phase. */
+    /** A {@link Retirement} begins, enters another phase, or finishes. */
     record RetirementSet(String vhost, Retirement retirement) implements Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -244,7 +247,7 @@ public sealed interface Change {
         }
     }
 
-    /** A {@link Retirement} has finished, or was interrupted. */
+    /** Removes a {@link Retirement}, whether it is running or finished. */
     record RetirementEnded(String vhost, String exchange, String queue) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {

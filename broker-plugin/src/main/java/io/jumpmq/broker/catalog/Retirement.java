@@ -5,12 +5,15 @@ import java.util.List;
 
 /**
  * The retirement of a queue: it has left a ring, and its leader moves its messages to their keys' new queues. Until the
- * queue is empty, its former keys take a <i>detour</i> through it, so that no newer message overtakes the backlog.
+ * queue is empty, its former keys take a <i>detour</i> through it, so that no newer message overtakes the backlog. A
+ * {@linkplain #isFinished finished} retirement stays in the catalog, so that messages which reach the queue later are
+ * noticed.
  *
  * @param ringEpoch the ring's epoch after the queue left
  * @param epoch publishes on the detour carry this {@linkplain QueueRecord#epoch queue epoch}. The queue refuses them
  *     once its own epoch is higher
- * @param bucketCount the number of buckets that the ring had before the queue left
+ * @param bucketCount the number of buckets that the ring had before the queue left; {@value #FINISHED} once the
+ *     retirement has finished
  * @param buckets the buckets that the queue owned, ascending; empty if there is no detour
  * @param binds clients' requests to bind the queue to this ring again, the oldest first. They take effect when the
  *     retirement ends
@@ -24,6 +27,8 @@ public record Retirement(
         int bucketCount,
         List<Integer> buckets,
         List<DeferredBind> binds) {
+    private static final int FINISHED = -1;
+
     /** The key and the arguments of a binding that does not exist yet. */
     public record DeferredBind(String key, FieldTable arguments) {}
 
@@ -34,6 +39,15 @@ public record Retirement(
 
     public boolean hasDetour() {
         return !buckets.isEmpty();
+    }
+
+    /** Whether the backlog has moved, and the queue has not been bound since. */
+    boolean isFinished() {
+        return bucketCount == FINISHED;
+    }
+
+    Retirement finished() {
+        return new Retirement(exchange, queue, queueId, ringEpoch, epoch, FINISHED, List.of(), List.of());
     }
 
     Retirement withEpoch(long next) {

@@ -11,11 +11,12 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * Keeps {@code x-retire-after} from moving messages that no permitted user has asked to move. The broker retires a queue
- * in nobody's name, so there are three checks:
+ * Keeps {@code x-retire-after} from moving messages that no permitted user has asked to move. The broker retires a
+ * queue in nobody's name, so there are three checks:
  *
  * <ol>
- *   <li>Whoever binds a queue to a ring with the setting must be allowed to retire it ({@code Authorization.requireJoining}).
+ *   <li>Whoever binds a queue to a ring with the setting must be allowed to retire it ({@code
+ *       Authorization.requireJoining}).
  *   <li>So must whoever gives a ring the setting by a policy, for each of its queues ({@link #requirePolicies}).
  *   <li>A binding does not record who made it, and it may be older than an administrator's policy. So the broker does
  *       not retire a queue if a user who could have bound it would gain its messages ({@link #objection}).
@@ -34,9 +35,9 @@ public final class RetirementPermissions {
         for (ExchangeRecord ring : vhost.exchanges()) {
             long millis = ring.retireAfterMillisUnder(policies);
             if (millis > 0 && millis != ring.retireAfterMillis()) {
-                // A retiring queue may return by a deferred bind.
+                // A retiring queue may return by a deferred bind, and the setting also empties retired queues.
                 Stream<String> retiring =
-                        vhost.retirements().of(ring.name()).stream().map(Retirement::queue);
+                        vhost.retirements().allOf(ring.name()).stream().map(Retirement::queue);
                 Stream.concat(queues(ring), retiring).forEach(queue -> check.accept(ring.name(), queue));
             }
         }

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the catalog changes that begin, advance and end the {@linkplain Retirement retirement} of queues from a
- * ring. It changes no state.
+ * Computes the catalog changes of the commands that begin, advance and cancel the {@linkplain Retirement retirement} of
+ * queues from a ring. {@link RetirementEffects} adds what other commands do to a retirement. It changes no state.
  */
 public final class RetirementRules {
     /**
@@ -26,6 +26,13 @@ public final class RetirementRules {
 
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has retirements. */
     public static final int VERSION = 6;
+
+    /**
+     * Once all members know this catalog version, the catalog keeps finished retirements, a ring refuses exchanges
+     * during a retirement, deferred binds take effect when the ring becomes empty, and queues relay each other's
+     * deliveries.
+     */
+    public static final int COMPLETE_VERSION = 7;
 
     /** The most different binds that may wait for the end of one retirement. */
     private static final int MAX_DEFERRED_BINDS = 10;
@@ -123,7 +130,7 @@ public final class RetirementRules {
      * Moves a retirement to its next phase. Does nothing if the retirement has changed since the queue's leader read
      * it.
      */
-    public static List<Change> advance(VirtualHost vhost, Command.AdvanceRetirement command) {
+    public static List<Change> advance(VirtualHost vhost, Command.AdvanceRetirement command, ClusterRecord cluster) {
         Retirement seen = command.retirement();
         QueueRecord queue = vhost.queue(seen.queue());
         Retirement running = queue == null ? null : vhost.retirements().of(queue);
@@ -131,11 +138,11 @@ public final class RetirementRules {
             return List.of();
         } else if (command.reopens()) {
             return List.of(new Change.RetirementSet(vhost.name(), running.withEpoch(queue.epoch())));
+        } else if (running.hasDetour()) {
+            return List.of(new Change.RetirementSet(vhost.name(), running.withoutDetour()));
         }
-        return List.of(
-                running.hasDetour()
-                        ? new Change.RetirementSet(vhost.name(), running.withoutDetour())
-                        : end(vhost, running));
+        boolean staysRetired = running.binds().isEmpty() && cluster.allKnow(COMPLETE_VERSION);
+        return List.of(staysRetired ? new Change.RetirementSet(vhost.name(), running.finished()) : end(vhost, running));
     }
 
     /**
@@ -180,8 +187,7 @@ public final class RetirementRules {
         return List.of(new Change.RetirementSet(vhost.name(), running.withBinds(binds)));
     }
 
-    private static @Nullable Retirement runningOn(
-            VirtualHost vhost, String exchange, DestinationKind kind, String name) {
+    static @Nullable Retirement runningOn(VirtualHost vhost, String exchange, DestinationKind kind, String name) {
         QueueRecord queue = kind == DestinationKind.QUEUE ? vhost.queue(name) : null;
         Retirement running = queue == null ? null : vhost.retirements().of(queue);
         return running != null && running.exchange().equals(exchange) ? running : null;
@@ -199,95 +205,10 @@ public final class RetirementRules {
     }
 
     /**
-     * Returns a command's changes, preceded by the end of each retirement that they interrupt by binding or deleting
-     * its queue, or by deleting its ring.
-     */
-    public static List<Change> complete(Catalog catalog, List<Change> changes) {
-        Set<Change> endings = new LinkedHashSet<>();
-        for (Change change : changes) {
-            if (change instanceof Change.QueueDeleted deleted) {
-                ofQueue(catalog.requireVhost(deleted.vhost()), deleted.name(), endings);
-            } else if (change instanceof Change.BindingAdded added && added.kind() == DestinationKind.QUEUE) {
-                ofQueue(catalog.requireVhost(added.vhost()), added.destination(), endings);
-            } else if (change instanceof Change.OfRing ofRing && !(change instanceof Change.BindingRemoved)) {
-                ofReturned(catalog.requireVhost(ofRing.vhost()), ofRing, endings);
-            } else if (change instanceof Change.ExchangeDeleted deleted) {
-                VirtualHost vhost = catalog.requireVhost(deleted.vhost());
-                vhost.retirements().of(deleted.name()).forEach(one -> endings.add(end(vhost, one)));
-            }
-        }
-        List<Change> all = endings.isEmpty()
-                ? changes
-                : Stream.concat(endings.stream(), changes.stream()).toList();
-        return withDeferredBinds(catalog, all);
-    }
-
-    /** Returns the changes, followed by the deferred binds of the retirements that they end. */
-    private static List<Change> withDeferredBinds(Catalog catalog, List<Change> changes) {
-        List<Change> all = new ArrayList<>(changes);
-        for (Change change : changes) {
-            if (change instanceof Change.RetirementEnded ended) {
-                VirtualHost vhost = catalog.requireVhost(ended.vhost());
-                Retirement running = runningOn(vhost, ended.exchange(), DestinationKind.QUEUE, ended.queue());
-                if (running != null && changes.stream().noneMatch(other -> supersedesBinds(other, running))) {
-                    running.binds().forEach(bind -> all.add(bindingOf(vhost, running, bind)));
-                }
-            }
-        }
-        return all;
-    }
-
-    /**
-     * Whether a change cancels a retirement's deferred binds: it deletes the queue or the ring, or itself changes the
-     * ring's destinations or weights.
-     */
-    private static boolean supersedesBinds(Change change, Retirement running) {
-        return (change instanceof Change.QueueDeleted queue && queue.name().equals(running.queue()))
-                || (change instanceof Change.ExchangeDeleted exchange
-                        && exchange.name().equals(running.exchange()))
-                || (change instanceof Change.OfRing ofRing && ofRing.exchange().equals(running.exchange()));
-    }
-
-    /** Validates the bind again, because the ring may have grown to its limit since it was accepted. */
-    private static Change bindingOf(VirtualHost vhost, Retirement running, DeferredBind bind) {
-        Command.Weight weight =
-                new Command.Weight(DestinationKind.QUEUE, running.queue(), Integer.parseInt(bind.key()));
-        Rings.requireRoom(Rings.require(vhost, running.exchange()).state(), Rings.wanted(vhost, List.of(weight)));
-        return new Change.BindingAdded(
-                vhost.name(), running.exchange(), DestinationKind.QUEUE, running.queue(), bind.key(), bind.arguments());
-    }
-
-    private static void ofQueue(VirtualHost vhost, String name, Set<Change> endings) {
-        QueueRecord queue = vhost.queue(name);
-        Retirement running = queue == null ? null : vhost.retirements().of(queue);
-        if (running != null) {
-            interrupt(vhost, running).forEach(endings::add);
-        }
-    }
-
-    /**
-     * Ends the retirement of each queue that this change puts on a ring, or leaves on it. Setting weights or restoring
-     * a ring can bind a retiring queue, and this need not be the ring from which it is retiring.
-     */
-    private static void ofReturned(VirtualHost vhost, Change.OfRing change, Set<Change> endings) {
-        if (!vhost.retirements().isEmpty()
-                && vhost.requireExchange(change.exchange()).hasRing()) {
-            RingDraft draft = new RingDraft(vhost, change.exchange());
-            draft.apply(change);
-            draft.change().after().weights().keySet().stream()
-                    .map(RingMember::destination)
-                    .filter(destination -> destination.isQueue())
-                    .map(destination -> destination.name())
-                    .sorted()
-                    .forEach(name -> ofQueue(vhost, name, endings));
-        }
-    }
-
-    /**
      * Ends a retirement early. If the queue's former keys were still routed through it, this records a loss of order,
      * because newer messages then overtake those left in the queue.
      */
-    private static Stream<Change> interrupt(VirtualHost vhost, Retirement running) {
+    static Stream<Change> interrupt(VirtualHost vhost, Retirement running) {
         LostOrder lost =
                 new LostOrder(running.ringEpoch(), running.queueId(), running.queue(), LostOrder.Cause.INTERRUPTED, 0);
         return running.hasDetour()
@@ -295,7 +216,7 @@ public final class RetirementRules {
                 : Stream.of(end(vhost, running));
     }
 
-    private static Change end(VirtualHost vhost, Retirement running) {
+    static Change end(VirtualHost vhost, Retirement running) {
         return new Change.RetirementEnded(vhost.name(), running.exchange(), running.queue());
     }
 
@@ -314,14 +235,16 @@ public final class RetirementRules {
     }
 
     /**
-     * Whether a node of this catalog version must not join, because it does not support retirements, and a retirement
-     * is running or a policy has the key {@code retire-after}.
+     * Whether a node of this catalog version must not join, because it would misread a retirement or a policy with the
+     * key {@code retire-after}.
      */
     public static boolean excludes(int catalogVersion, Catalog catalog) {
-        return catalogVersion < VERSION
-                && catalog.vhosts().stream()
-                        .anyMatch(vhost -> !vhost.retirements().isEmpty()
-                                || vhost.policies().stream().anyMatch(RetirementRules::isNamedIn));
+        return catalog.vhosts().stream()
+                .anyMatch(vhost -> (catalogVersion < COMPLETE_VERSION
+                                && vhost.retirements().hasFinished())
+                        || (catalogVersion < VERSION
+                                && (!vhost.retirements().isEmpty()
+                                        || vhost.policies().stream().anyMatch(RetirementRules::isNamedIn))));
     }
 
     /** Whether a policy has the key {@code retire-after}. */

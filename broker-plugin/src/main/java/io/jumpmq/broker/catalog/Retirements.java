@@ -1,20 +1,24 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.Detour;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The running {@linkplain Retirement retirements} of a virtual host. The catalog's loop changes them; any thread reads.
+ * The {@linkplain Retirement retirements} of a virtual host. Methods concern the running ones, unless they say
+ * otherwise. The catalog's loop changes them; any thread reads.
  */
 public final class Retirements {
     private static final Comparator<Retirement> OLDEST_FIRST =
             Comparator.comparingLong(Retirement::ringEpoch).thenComparingLong(Retirement::queueId);
 
     private final Map<Long, Retirement> byQueue = new ConcurrentHashMap<>();
+    private final Map<Long, Retirement> finished = new ConcurrentHashMap<>();
 
     public boolean isEmpty() {
         return byQueue.isEmpty();
@@ -26,10 +30,36 @@ public final class Retirements {
 
     /** The retirements of one ring, the oldest first. */
     public List<Retirement> of(String exchange) {
-        return byQueue.values().stream()
-                .filter(one -> one.exchange().equals(exchange))
+        return of(exchange, byQueue.values().stream());
+    }
+
+    private static List<Retirement> of(String exchange, Stream<Retirement> all) {
+        return all.filter(one -> one.exchange().equals(exchange))
                 .sorted(OLDEST_FIRST)
                 .toList();
+    }
+
+    /** The finished retirements of one ring, the oldest first. */
+    public List<Retirement> finishedOf(String exchange) {
+        return of(exchange, finished.values().stream());
+    }
+
+    /** The running and the finished retirements of one ring, the oldest first. */
+    public List<Retirement> allOf(String exchange) {
+        return of(exchange, all());
+    }
+
+    private Stream<Retirement> all() {
+        return Stream.concat(byQueue.values().stream(), finished.values().stream());
+    }
+
+    /** A queue's running or finished retirement. Call it on the catalog's loop. */
+    @Nullable Retirement lastOf(QueueRecord queue) {
+        return byQueue.getOrDefault(queue.id(), finished.get(queue.id()));
+    }
+
+    boolean hasFinished() {
+        return !finished.isEmpty();
     }
 
     /**
@@ -43,12 +73,24 @@ public final class Retirements {
     }
 
     /**
+     * The queue to which a retiring queue passes a key; null if there is none. That may be a queue which began to
+     * retire later, and will pass the key on.
+     */
+    public @Nullable QueueRecord successor(QueueRecord queue, ConsistentHashRouter ring, long hash) {
+        Retirement running = of(queue);
+        long afterEpoch = running != null && running.hasDetour() ? running.ringEpoch() : 0;
+        return ring.destinationOf(hash, afterEpoch) instanceof QueueRecord next ? next : null;
+    }
+
+    /**
      * Sets a queue's retirement, and tells the ring which keys must still be routed to retiring queues.
      *
-     * @param next null if the queue's retirement ends
+     * @param next null to forget the queue's retirement
      */
     void set(VirtualHost vhost, String exchange, QueueRecord queue, @Nullable Retirement next) {
-        byQueue.compute(queue.id(), (id, last) -> next);
+        boolean isFinished = next != null && next.isFinished();
+        finished.compute(queue.id(), (id, last) -> isFinished ? next : null);
+        byQueue.compute(queue.id(), (id, last) -> isFinished ? null : next);
         List<Detour> detours = of(exchange).stream()
                 .filter(Retirement::hasDetour)
                 .map(one ->
@@ -58,8 +100,8 @@ public final class Retirements {
     }
 
     /**
-     * The bindings that deferred binds will create when their retirements end. A client that names a binding by a hash
-     * of its arguments must be able to find these too, in order to remove them.
+     * The bindings that deferred binds will create when their retirements end. Clients list and remove them like other
+     * bindings.
      */
     public List<Change.BindingAdded> deferredBindings(String vhost) {
         return byQueue.values().stream()
@@ -74,9 +116,14 @@ public final class Retirements {
                 .toList();
     }
 
+    /** Whether a binding is one of the {@link #deferredBindings}. */
+    public boolean defers(Change.BindingAdded binding) {
+        return binding.kind() == DestinationKind.QUEUE
+                && of(binding.source()).stream().anyMatch(one -> one.queue().equals(binding.destination()));
+    }
+
     List<Change> snapshot(String vhost) {
-        return byQueue.values().stream()
-                .sorted(OLDEST_FIRST)
+        return all().sorted(OLDEST_FIRST)
                 .<Change>map(one -> new Change.RetirementSet(vhost, one))
                 .toList();
     }

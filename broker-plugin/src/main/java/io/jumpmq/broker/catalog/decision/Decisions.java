@@ -10,6 +10,7 @@ import io.jumpmq.broker.catalog.PlacementTag;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Removal;
+import io.jumpmq.broker.catalog.RetirementEffects;
 import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.Shovel;
@@ -60,7 +61,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         if (command instanceof Command.OfReplicas) {
             catalog.cluster().requireReplication();
         }
-        List<Change> decided = RetirementRules.complete(catalog, command.accept(new Decisions(catalog)));
+        List<Change> decided = RetirementEffects.complete(catalog, command.accept(new Decisions(catalog)));
         List<Change> changes = RingWaitDecisions.complete(catalog, decided);
         changes.forEach(ChangeCodec::require);
         return changes;
@@ -183,7 +184,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> advanceRetirement(Command.AdvanceRetirement command) {
-        return RetirementRules.advance(vhost(command), command);
+        return RetirementRules.advance(vhost(command), command, catalog.cluster());
     }
 
     @Override

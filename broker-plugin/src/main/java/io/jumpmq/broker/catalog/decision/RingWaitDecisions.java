@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.RingDraft;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.RingWaits;
@@ -54,11 +55,11 @@ final class RingWaitDecisions {
     private final Set<Long> retiring = new HashSet<>();
 
     /**
-     * The retirements that this command ends. If it also binds such a queue to its ring again, the queue gets a ring
-     * wait even if the ring is not ordered. Its backlog has just moved to the queues from which it now takes its keys
-     * back, and must not be overtaken.
+     * The running retirements that this command ends, unless it changes their ring by more than binds. If it also binds
+     * such a queue to its ring again, the queue gets a ring wait even if the ring is not ordered. Its backlog has just
+     * moved to the queues from which it now takes its keys back, and must not be overtaken.
      */
-    private final Set<Change> retired = new HashSet<>();
+    private final Set<Change.RetirementEnded> retired = new HashSet<>();
 
     private final Set<Change> ended = new HashSet<>();
 
@@ -67,6 +68,9 @@ final class RingWaitDecisions {
      * queue.
      */
     private final Map<Long, Long> endedUpTo = new HashMap<>();
+
+    /** The waits of the rings that this command deletes. */
+    private final List<RingWait> outlasting = new ArrayList<>();
 
     private final List<RingWait> begun = new ArrayList<>();
     private final Map<QueueRecord, Long> epochs = new LinkedHashMap<>();
@@ -88,13 +92,13 @@ final class RingWaitDecisions {
             if (change instanceof Change.OfRing ofRing) {
                 in.apply(ofRing.vhost()).draft(ofRing);
             } else if (change instanceof Change.ExchangeDeleted exchange) {
-                in.apply(exchange.vhost()).rings.remove(exchange.name());
+                in.apply(exchange.vhost()).deleteRing(exchange.name(), catalog.cluster());
             } else if (change instanceof Change.QueueDeleted queue) {
                 in.apply(queue.vhost()).delete(queue.name());
             } else if (change instanceof Change.RetirementSet set) {
                 in.apply(set.vhost()).retiring.add(set.retirement().queueId());
             } else if (change instanceof Change.RetirementEnded end) {
-                in.apply(end.vhost()).retired.add(end);
+                in.apply(end.vhost()).end(end);
             } else if (change instanceof Change.WaitEnded ringWait) {
                 in.apply(ringWait.vhost()).ended.add(ringWait);
             } else if (change instanceof Change.WaitsEnded all) {
@@ -118,7 +122,23 @@ final class RingWaitDecisions {
                 : List.of();
     }
 
+    private void end(Change.RetirementEnded end) {
+        if (vhost.retirements().of(vhost.requireQueue(end.queue())) != null) {
+            retired.add(end);
+        }
+    }
+
+    private void deleteRing(String exchange, ClusterRecord cluster) {
+        rings.remove(exchange);
+        if (cluster.allKnow(RetirementRules.COMPLETE_VERSION)) {
+            outlasting.addAll(ringWaits.of(exchange));
+        }
+    }
+
     private void draft(Change.OfRing change) {
+        if (!(change instanceof Change.BindingAdded)) {
+            retired.removeIf(end -> end.exchange().equals(change.exchange()));
+        }
         ExchangeRecord exchange = vhost.exchange(change.exchange());
         boolean isReturn = change instanceof Change.BindingAdded added
                 && retired.contains(new Change.RetirementEnded(added.vhost(), added.source(), added.destination()));
@@ -148,6 +168,9 @@ final class RingWaitDecisions {
         epochs.forEach((queue, raised) ->
                 changes.add(new Change.QueueEpochRaised(vhost.name(), queue.name(), queue.id(), raised)));
         endThoseOfDeletedQueues(changes);
+        outlasting.stream()
+                .filter(ringWait -> !hasEnded(ringWait))
+                .forEach(ringWait -> changes.add(new Change.WaitBegun(vhost.name(), ringWait.withoutRing())));
     }
 
     /**
