@@ -128,4 +128,40 @@ class ChainedWaitsTest extends SimulatedRing {
         command(new Command.DeleteExchange(VHOST, RING, false));
         assertThat(lostOrders()).isEmpty();
     }
+
+    private void declareRingAgain() {
+        command(new Command.DeleteExchange(VHOST, RING, false));
+        command(RingCommands.declareRing(node, TIMEOUT_MILLIS));
+    }
+
+    @Test
+    void aWaitThatOutlastsItsRingIsNotRecordedForANewRingOfTheSameName() throws IOException {
+        start(Map.of());
+        moveTo("b");
+        publish("new");
+        RingClient consumer = consume("b");
+        declareRingAgain();
+        run(1_000);
+        assertThat(consumer.held()).isEmpty();
+        run(TIMEOUT_MILLIS);
+        assertThat(consumer.held()).containsExactly("new");
+        assertThat(lostOrders()).isEmpty();
+    }
+
+    @Test
+    void aNodeThatCatchesUpBySnapshotForgetsTheLostOrderOfADeletedRing() throws IOException {
+        start(Map.of());
+        moveTo("b");
+        run(TIMEOUT_MILLIS + 1_000);
+        Catalog catalog = node.broker().catalog();
+        Catalog lagging = new Catalog(catalog.exchangeTypes(), CatalogObserver.NONE);
+        lagging.applyAll(catalog.snapshot());
+        assertThat(lagging.vhost(VHOST).ringWaits().lostOrders(RING)).hasSize(1);
+
+        declareRingAgain();
+        moveTo("b");
+        lagging.applyAll(CatalogDifference.between(lagging, catalog.snapshot()));
+        assertThat(lagging.vhost(VHOST).ringWaits().lostOrders(RING)).isEmpty();
+        assertThat(CatalogDifference.between(lagging, catalog.snapshot())).isEmpty();
+    }
 }

@@ -20,9 +20,7 @@ public record LostOrder(long ringEpoch, long queueId, String queue, Cause cause,
         RELEASED,
         /** The queue was deleted while it had unacknowledged deliveries. */
         DELETED,
-        /**
-         * An operator, or the queue's retirement, moved messages out of the queue while other queues waited for them.
-         */
+        /** An operator moved messages out of the queue while other queues waited for them. */
         MOVED,
         /** The queue's retirement ended before its backlog had moved. */
         INTERRUPTED;

@@ -33,10 +33,11 @@ public final class RingWaits {
             a.epoch() == b.epoch() ? Long.compare(a.queueId(), b.queueId()) : Long.compare(a.epoch(), b.epoch());
 
     /** The most losses of order that are remembered for one ring. It equals the length of a ring's history. */
-    private static final int MAX_LOST_ORDERS = 100;
+    public static final int MAX_LOST_ORDERS = 100;
 
-    private final Map<Long, Set<RingWait>> byLosing = new ConcurrentHashMap<>();
-    private final Map<Long, Set<RingWait>> byGaining = new ConcurrentHashMap<>();
+    // The waits by queue id. Each queue has a sorted map instead of a set, so that a wait can be replaced in one step.
+    private final Map<Long, Map<RingWait, RingWait>> byLosing = new ConcurrentHashMap<>();
+    private final Map<Long, Map<RingWait, RingWait>> byGaining = new ConcurrentHashMap<>();
 
     /**
      * See {@link #followsTimeout}. Snapshots omit this set, so it may differ between nodes, and no command's result may
@@ -59,14 +60,15 @@ public final class RingWaits {
 
     public List<RingWait> all() {
         return byLosing.values().stream()
-                .flatMap(Set::stream)
+                .flatMap(ringWaits -> ringWaits.values().stream())
                 .sorted(OLDEST_FIRST)
                 .toList();
     }
 
     /** The waits in which this queue lost keys. */
     public Collection<RingWait> ofQueue(long queueId) {
-        return Collections.unmodifiableSet(byLosing.getOrDefault(queueId, Set.of()));
+        return Collections.unmodifiableCollection(
+                byLosing.getOrDefault(queueId, Map.of()).values());
     }
 
     /** A copy of the waits in which this queue lost keys, without those of a change that emptied the ring. */
@@ -76,7 +78,8 @@ public final class RingWaits {
 
     /** The waits in which this queue gained keys. */
     public Collection<RingWait> awaitedBy(long queueId) {
-        return Collections.unmodifiableSet(byGaining.getOrDefault(queueId, Set.of()));
+        return Collections.unmodifiableCollection(
+                byGaining.getOrDefault(queueId, Map.of()).values());
     }
 
     /** The ids of the queues that have lost keys in unfinished waits, in no order. */
@@ -195,14 +198,15 @@ public final class RingWaits {
         return released;
     }
 
-    private static void add(Map<Long, Set<RingWait>> index, long queueId, RingWait ringWait) {
-        index.computeIfAbsent(queueId, unused -> new ConcurrentSkipListSet<>(OLDEST_FIRST))
-                .add(ringWait);
+    private static void add(Map<Long, Map<RingWait, RingWait>> index, long queueId, RingWait ringWait) {
+        index.computeIfAbsent(queueId, unused -> new ConcurrentSkipListMap<>(OLDEST_FIRST))
+                .put(ringWait, ringWait);
     }
 
-    private static void remove(Map<Long, Set<RingWait>> index, long queueId, RingWait ringWait) {
+    private static void remove(Map<Long, Map<RingWait, RingWait>> index, long queueId, RingWait ringWait) {
         index.computeIfPresent(
-                queueId, (unused, ringWaits) -> ringWaits.remove(ringWait) && ringWaits.isEmpty() ? null : ringWaits);
+                queueId,
+                (unused, ringWaits) -> ringWaits.remove(ringWait) != null && ringWaits.isEmpty() ? null : ringWaits);
     }
 
     void raise(QueueRecord queue, long epoch) {
@@ -222,7 +226,11 @@ public final class RingWaits {
                 .forEach(ringWait -> extend(followingTimeout, ringWait));
     }
 
+    /** Records a loss of order, unless it concerns a deleted ring of this name. */
     void record(String exchange, LostOrder lost) {
+        if (lost.ringEpoch() == RingWait.RING_DELETED) {
+            return;
+        }
         NavigableMap<Long, LostOrder> all =
                 lostOrders.computeIfAbsent(exchange, unused -> new ConcurrentSkipListMap<>());
         all.putIfAbsent(lost.ringEpoch(), lost);

@@ -29,6 +29,9 @@ class RetirementUpgradeTest {
     private static final Command ADMIT_OLDER =
             new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), 5);
 
+    private static final Command ADMIT_VERSION_6 =
+            new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "0.3.0"), 6);
+
     private final CatalogUnderTest node = new CatalogUnderTest();
 
     @BeforeEach
@@ -62,5 +65,29 @@ class RetirementUpgradeTest {
     void retirementsAndTheirPolicyKeyAreUnreadableForAnOlderRouter() {
         assertThat(OlderRouters.introducedBy(RETIRE, node.catalog)).contains("retiring a queue");
         assertThat(OlderRouters.introducedBy(POLICY, node.catalog)).contains("a policy with the key retire-after");
+    }
+
+    private void finishRetirement() {
+        node.run(RETIRE);
+        while (!node.vhost().retirements().isEmpty()) {
+            node.run(new Command.AdvanceRetirement(
+                    V, node.vhost().retirements().of("x").get(0), false));
+        }
+    }
+
+    @Test
+    void aNodeOfVersion6CannotJoinWhileTheCatalogKeepsAFinishedRetirement() {
+        finishRetirement();
+        assertThatThrownBy(() -> node.run(ADMIT_VERSION_6)).hasMessageContaining("retiring queues");
+    }
+
+    @Test
+    void whileANodeOfVersion6IsAMemberCommandsAreDecidedAsItDecidesThem() {
+        node.run(ADMIT_VERSION_6);
+        node.run(RETIRE);
+        node.run(new Command.Bind(V, "x", DestinationKind.EXCHANGE, "amq.fanout", "1", FieldTable.EMPTY, CONNECTION));
+        node.run(new Command.Unbind(V, "x", DestinationKind.EXCHANGE, "amq.fanout", "1", FieldTable.EMPTY, CONNECTION));
+        finishRetirement();
+        assertThat(node.vhost().retirements().allOf("x")).isEmpty();
     }
 }

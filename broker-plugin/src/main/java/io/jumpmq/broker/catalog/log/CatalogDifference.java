@@ -4,6 +4,8 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.LostOrder;
+import io.jumpmq.broker.catalog.RingWaits;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.security.UserLimits;
 import java.nio.ByteBuffer;
@@ -69,7 +71,50 @@ public final class CatalogDifference {
                 replaced.add(key(change));
             }
         });
+        replaceRingsWithStaleRecords(now, then);
         keepBindings();
+    }
+
+    /**
+     * Finds the rings that were deleted and declared again alike, if they have records of lost order. Only deleting a
+     * ring removes those, apart from the oldest, which make way for newer ones.
+     */
+    private void replaceRingsWithStaleRecords(List<Change> now, List<Change> then) {
+        Map<List<Object>, List<LostOrder>> wanted = lostOrders(then);
+        lostOrders(now).forEach((ring, present) -> {
+            List<LostOrder> kept = wanted.getOrDefault(ring, List.of());
+            long firstKept =
+                    kept.size() < RingWaits.MAX_LOST_ORDERS ? 0 : kept.get(0).ringEpoch();
+            if (present.stream().anyMatch(lost -> lost.ringEpoch() >= firstKept && !kept.contains(lost))) {
+                replaced.add(ring);
+            }
+        });
+    }
+
+    /** Each ring's records of lost order in a snapshot, the oldest first. */
+    private static Map<List<Object>, List<LostOrder>> lostOrders(List<Change> snapshot) {
+        Map<List<Object>, List<LostOrder>> byRing = new HashMap<>();
+        for (Change change : snapshot) {
+            if (change instanceof Change.OrderLost one) {
+                byRing.computeIfAbsent(exchange(one.vhost(), one.exchange()), unused -> new ArrayList<>())
+                        .add(one.lost());
+            }
+        }
+        return byRing;
+    }
+
+    /** Whether a change describes a replaced exchange, or state that is deleted with one. */
+    private boolean isOfReplacedExchange(Change change) {
+        if (change instanceof Change.RingRestored one) {
+            return replaced.contains(exchange(one.vhost(), one.exchange()));
+        } else if (change instanceof Change.RingNoted one) {
+            return replaced.contains(exchange(one.vhost(), one.exchange()));
+        } else if (change instanceof Change.OrderLost one) {
+            return replaced.contains(exchange(one.vhost(), one.exchange()));
+        } else if (change instanceof Change.RetirementSet one) {
+            return replaced.contains(exchange(one.vhost(), one.retirement().exchange()));
+        }
+        return change instanceof Change.ExchangeDeclared && replaced.contains(key(change));
     }
 
     /** Returns the changes in an order in which they can be applied. */
@@ -94,6 +139,8 @@ public final class CatalogDifference {
     private boolean isGone(ByteBuffer bytes, Change change) {
         if (change instanceof Change.BindingAdded) {
             return !keptBindings.contains(change);
+        } else if (isOfReplacedExchange(change)) {
+            return true;
         }
         return !then.containsKey(bytes) && (isReplacedAsAWhole(change) || !keysThen.contains(key(change)));
     }
@@ -101,6 +148,8 @@ public final class CatalogDifference {
     private boolean isNew(ByteBuffer bytes, Change change) {
         if (change instanceof Change.BindingAdded) {
             return !keptBindings.contains(change);
+        } else if (isOfReplacedExchange(change)) {
+            return true;
         } else if (change instanceof Change.RingRestored ring) {
             return !now.containsKey(bytes) || rebound.contains(exchange(ring.vhost(), ring.exchange()));
         } else if (change instanceof Change.RingNoted note) {
@@ -186,7 +235,7 @@ public final class CatalogDifference {
         } else if (change instanceof Change.MemberWeightsSet one) {
             return List.of("member weights", one.id());
         } else if (change instanceof Change.WaitBegun one) {
-            return List.of("drain", one);
+            return List.of("drain", one.vhost(), one.ringWait().withoutRing());
         } else if (change instanceof Change.OrderLost one) {
             return List.of("lost order", one);
         } else if (change instanceof Change.RetirementSet one) {
