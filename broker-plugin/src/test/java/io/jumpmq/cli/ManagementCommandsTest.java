@@ -100,6 +100,42 @@ class ManagementCommandsTest {
     // The ring commands.
 
     @Test
+    void messagesThatReachARetiredQueueAreReportedUntilTheyMove() throws Exception {
+        topology();
+        ok("ring", "drain", "orders", "q1", "--move", "--yes");
+        try (Connection connection = connect()) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            channel.basicPublish("", "q1", null, new byte[1]);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+        }
+        for (String command : List.of("show", "check")) {
+            assertThat(ok("ring", command, "orders").out())
+                    .contains("the retired queue q1 has 1 message and no consumer");
+            JsonNode json = new ObjectMapper()
+                    .readTree(ok("ring", command, "orders", "--format", "json").out());
+            assertThat(json.at("/stranded/0/messages").asInt()).isOne();
+        }
+        ok("ring", "drain", "orders", "q1", "--move", "--yes");
+        assertThat(ok("ring", "show", "orders").out()).doesNotContain("retired queue");
+    }
+
+    @Test
+    void aRingWithADeferredBindingIsSound() throws Exception {
+        topology();
+        try (Connection connection = connect()) {
+            Channel channel = connection.createChannel();
+            channel.basicPublish("", "q1", null, new byte[1]);
+            assertThat(channel.basicGet("q1", false)).isNotNull();
+            assertThat(run("ring", "drain", "orders", "q1", "--move", "--yes", "--timeout", "0")
+                            .err())
+                    .contains("timed out");
+            channel.queueBind("q1", "orders", "1");
+            assertThat(ok("ring", "check", "orders").out()).contains("is sound");
+        }
+    }
+
+    @Test
     void aRingIsShown() throws Exception {
         topology();
         assertThat(ok("ring", "show", "orders").out())

@@ -10,6 +10,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.testing.Timeouts;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -59,7 +60,7 @@ class RetirementApiTest {
     void aMovedMessageKeepsItsPropertiesBodyAndRoutingKey() throws Exception {
         assertThat(api.post(PATH, OLD).expect(200).json().at("/0/queue").asText())
                 .isEqualTo("old");
-        await().until(() -> api.get(PATH).json().at("/0/moved").asInt() == 1);
+        await().until(() -> api.get(PATH).json().isEmpty());
 
         GetResponse moved = channel.basicGet("new", true);
         assertThat(moved.getProps()).isEqualTo(PROPERTIES);
@@ -70,11 +71,20 @@ class RetirementApiTest {
     }
 
     @Test
-    void deletingABindingWithdrawsADeferredBind() throws Exception {
+    void aDeferredBindingIsListedAndCanBeDeleted() throws Exception {
         GetResponse held = channel.basicGet("old", false);
         api.post(PATH, OLD).expect(200);
         channel.queueBind("old", "x", "2");
         assertThat(api.get(PATH).json().at("/0/bind_deferred").asBoolean()).isTrue();
+
+        for (String list : List.of(
+                "bindings", "bindings/%2F/e/x/q/old", "queues/%2F/old/bindings", "exchanges/%2F/x/bindings/source")) {
+            assertThat(api.get(list).json())
+                    .as(list)
+                    .filteredOn(binding -> binding.path("deferred").asBoolean())
+                    .extracting(binding -> binding.path("routing_key").asText())
+                    .containsExactly("2");
+        }
 
         api.delete("bindings/%2F/e/x/q/new/2").expect(404);
         api.delete("bindings/%2F/e/x/q/old/2").expect(204);

@@ -111,10 +111,13 @@ public final class LiveRing {
         return client.get(ManagementClient.path("routers"));
     }
 
-    /** The weights of the ring's bindings, by {@link RingFile} name. */
+    /** The weights of the ring's bindings, by {@link RingFile} name. A deferred binding has no weight yet. */
     Map<String, Integer> bindings() {
         Map<String, Integer> weights = new LinkedHashMap<>();
         for (JsonNode binding : client.get(ManagementClient.path("exchanges", vhost, exchange, "bindings", "source"))) {
+            if (binding.path("deferred").asBoolean()) {
+                continue;
+            }
             weights.put(
                     RingFile.name(
                             binding.path("destination").asText(),

@@ -17,6 +17,22 @@ final class RetirementReport {
         return text.isEmpty() ? "" : "\n" + text;
     }
 
+    /** A warning line for each retired queue in a ring's document that has received messages since. */
+    static String stranded(JsonNode ring) {
+        StringBuilder text = new StringBuilder();
+        for (JsonNode one : ring.path("stranded")) {
+            long messages = one.path("messages").asLong();
+            text.append(String.format(
+                    Locale.ROOT,
+                    "WARNING: the retired queue %s has %,d message%s and no consumer."
+                            + " 'jumpmq ring drain --move' empties it.%n",
+                    RingReport.printable(one.path("queue").asText()),
+                    messages,
+                    messages == 1 ? "" : "s"));
+        }
+        return text.toString();
+    }
+
     static String progress(JsonNode retirement) {
         String counts = retirement.hasNonNull("messages")
                 ? String.format(

@@ -41,6 +41,7 @@ final class RingHealth {
             "waiting_queues",
             "waits",
             "retirements",
+            "stranded",
             "waits_omitted",
             "full_queues",
             "lost_order",
@@ -94,7 +95,7 @@ final class RingHealth {
 
     /**
      * Warning lines for the destinations that are down or impaired, one for each kind of problem, and a line for each
-     * ignored setting.
+     * ignored setting and each retired queue that has messages.
      */
     String banner() {
         StringBuilder text = new StringBuilder();
@@ -130,7 +131,7 @@ final class RingHealth {
                                     + ignored.path("reason").asText()))
                     .append(".\n");
         }
-        return text.toString();
+        return text + RetirementReport.stranded(ring);
     }
 
     /** A warning line if the messages are spread much less evenly than the weights intend; otherwise empty. */
@@ -217,9 +218,9 @@ final class RingHealth {
         });
     }
 
-    /** Adds the load, the destinations that are down, and their share of the keys. */
+    /** Adds the load, the stranded messages, the destinations that are down, and their share of the keys. */
     void addSummaryTo(ObjectNode checked) {
-        copy(ring, List.of("load", "ignored_settings", "down_share"), checked);
+        copy(ring, List.of("load", "ignored_settings", "down_share", "stranded"), checked);
         inState("down").stream().map(RingFile::shown).forEach(checked.putArray("down")::add);
     }
 

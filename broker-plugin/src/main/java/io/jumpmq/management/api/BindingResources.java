@@ -90,7 +90,10 @@ public final class BindingResources {
                 .and(binding -> binding.source().equals(source));
     }
 
-    /** The bindings that match, including each queue's implicit binding to the default exchange. */
+    /**
+     * The bindings that match, including each queue's implicit binding to the default exchange, and those that wait for
+     * the end of a retirement.
+     */
     private List<Change.BindingAdded> bindings(List<VirtualHost> vhosts, Predicate<Change.BindingAdded> which) {
         return Call.await(node.broker().commands().look(catalog -> {
             List<Change.BindingAdded> all = new ArrayList<>();
@@ -100,6 +103,7 @@ public final class BindingResources {
                             vhost.name(), "", DestinationKind.QUEUE, queue.name(), queue.name(), FieldTable.EMPTY));
                 }
                 all.addAll(catalog.bindings(vhost));
+                all.addAll(vhost.retirements().deferredBindings(vhost.name()));
             }
             all.removeIf(which.negate());
             return all;
@@ -118,12 +122,9 @@ public final class BindingResources {
                 binding -> document(call, binding));
     }
 
-    /** The binding that the path names. It may be one that waits for the end of its queue's retirement. */
+    /** The binding that the path names. */
     private Change.BindingAdded one(Call call, DestinationKind kind) {
-        VirtualHost vhost = call.visibleVhost();
-        List<Change.BindingAdded> all = new ArrayList<>(vhost.retirements().deferredBindings(vhost.name()));
-        all.removeIf(between(call, kind).negate());
-        all.addAll(bindings(List.of(vhost), between(call, kind)));
+        List<Change.BindingAdded> all = bindings(List.of(call.visibleVhost()), between(call, kind));
         return named(all, call.at("key"), PropertiesKey::of)
                 .or(() -> named(all, call.at("key"), PropertiesKey::legacy))
                 .orElseThrow(HttpError::notFound);
@@ -201,6 +202,10 @@ public final class BindingResources {
         Map<String, @Nullable Object> map = definition(binding);
         Documents.ignored(map, IgnoredSettings.ofBinding(call.broker().catalog(), binding));
         map.put("properties_key", PropertiesKey.of(binding.key(), binding.arguments()));
+        VirtualHost vhost = call.broker().catalog().vhost(binding.vhost());
+        if (vhost != null && vhost.retirements().defers(binding)) {
+            map.put("deferred", true);
+        }
         return map;
     }
 

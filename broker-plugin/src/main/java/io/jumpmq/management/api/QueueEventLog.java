@@ -87,7 +87,7 @@ public final class QueueEventLog {
                     abandoned.millis(),
                     abandoned.refusal() == null
                             ? "so it leaves the ring of exchange '" + abandoned.exchange() + "'. Bind it to return it"
-                            : "but it stays on the ring: " + abandoned.refusal());
+                            : "but it cannot retire: " + abandoned.refusal());
         } else if (event instanceof QueueEvent.Retiring retiring) {
             SERVER.info(
                     "{} is retiring from exchange '{}': moving {} messages to their keys' new queues",

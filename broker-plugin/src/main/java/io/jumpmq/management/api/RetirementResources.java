@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Retirement;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
@@ -19,6 +20,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -27,14 +29,18 @@ import org.jspecify.annotations.Nullable;
  * ring, and moves its messages to the queues that take over its keys.
  */
 final class RetirementResources {
+    private static final int MAX_STRANDED = 100;
+
     private final Node node;
     private final RingPauses pauses;
     private final Function<Call, List<ScatterGather.Part>> progress;
+    private final Function<Call, List<ScatterGather.Part>> stranded;
 
     RetirementResources(Node node, ScatterGather gathering, RingPauses pauses) {
         this.node = node;
         this.pauses = pauses;
         this.progress = gathering.each("retirements of a ring", this::ownProgress);
+        this.stranded = gathering.each("retired queues of a ring", this::ownStranded);
     }
 
     void addTo(Routes routes) {
@@ -122,13 +128,44 @@ final class RetirementResources {
     private Answer ownProgress(Call call) {
         Map<String, Object> byQueue = new HashMap<>();
         for (Retirement retirement : retirements(call)) {
-            QueueRecord queue = call.visibleVhost().queue(retirement.queue());
-            QueueLeader leader = queue == null
-                    ? null
-                    : node.broker().queues().localQueue(queue.site().id());
+            QueueLeader leader = localLeader(call, retirement);
             RetirementProgress own = leader == null ? null : leader.retirementProgress();
             if (own != null) {
                 byQueue.put(retirement.queue(), counts(own.moved(), own.left(), own.obstacle()));
+            }
+        }
+        return Answer.of(byQueue);
+    }
+
+    private @Nullable QueueLeader localLeader(Call call, Retirement retirement) {
+        QueueRecord queue = call.visibleVhost().queue(retirement.queue());
+        return queue == null
+                ? null
+                : node.broker().queues().localQueue(queue.site().id());
+    }
+
+    private static List<Retirement> finished(Call call) {
+        return call.visibleVhost().retirements().finishedOf(call.at("exchange"));
+    }
+
+    /** The documents of the ring's retired queues that have received messages since, and have no consumer. */
+    List<Map<String, @Nullable Object>> strandedDocuments(Call call) {
+        Map<String, @Nullable Object> byQueue = new TreeMap<>();
+        if (!finished(call).isEmpty()) {
+            stranded.apply(call.withoutQuery().withoutBody())
+                    .forEach(part -> byQueue.putAll(Listing.map(part.document())));
+        }
+        return byQueue.values().stream().limit(MAX_STRANDED).map(Listing::map).toList();
+    }
+
+    /** The part of {@link #strandedDocuments} for the queues that this node leads, by queue name. */
+    private Answer ownStranded(Call call) {
+        Map<String, Object> byQueue = new HashMap<>();
+        for (Retirement retirement : finished(call)) {
+            QueueLeader leader = localLeader(call, retirement);
+            QueueFigures figures = leader == null ? null : leader.figures();
+            if (figures != null && figures.ready() > 0 && figures.consumers() == 0) {
+                byQueue.put(retirement.queue(), Map.of("queue", retirement.queue(), "messages", figures.ready()));
             }
         }
         return Answer.of(byQueue);

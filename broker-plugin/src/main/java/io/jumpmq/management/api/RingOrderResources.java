@@ -81,6 +81,7 @@ final class RingOrderResources {
                         .map(wait -> document(wait, messages.get(id(wait))))
                         .toList());
         map.put("retirements", retirements.documents(call));
+        map.put("stranded", retirements.strandedDocuments(call));
         map.put("waits_omitted", Math.max(0, waits.size() - MAX_WAITS));
         map.put(
                 "full_queues",
