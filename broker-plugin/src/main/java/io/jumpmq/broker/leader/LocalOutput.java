@@ -3,6 +3,7 @@ package io.jumpmq.broker.leader;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
@@ -88,7 +89,30 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
             return Stream.of();
         }
         vhost.routeOrDrop(exchange, letter.message(), routing);
-        return routing.queueStream().filter(target -> !letter.closesCycle(target.name()));
+        return routing.queueStream()
+                .flatMap(target ->
+                        Stream.ofNullable(avoidingCycles(letter, target, vhost, routing.orderedRingOf(target))))
+                .distinct();
+    }
+
+    /**
+     * Returns the target, unless the dead letter would close a cycle there. A retiring queue only passes its former
+     * keys on, so such a letter goes straight to where that queue would move it. Any other is dropped, and the result
+     * is null.
+     *
+     * @param ringName the ring that chose the target, if it is ordered or the target is retiring from it
+     */
+    private static @Nullable QueueRecord avoidingCycles(
+            DeadLetter letter, QueueRecord target, VirtualHost vhost, @Nullable String ringName) {
+        if (!letter.closesCycle(target.name())) {
+            return target;
+        }
+        ExchangeRecord exchange = ringName == null ? null : vhost.exchange(ringName);
+        if (exchange == null || !(exchange.router() instanceof ConsistentHashRouter ring)) {
+            return null;
+        }
+        QueueRecord next = vhost.retirements().successor(target, ring, ring.hashOf(letter.message()));
+        return next == null || next.equals(target) ? null : avoidingCycles(letter, next, vhost, ringName);
     }
 
     @Override
