@@ -14,15 +14,18 @@ import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.hash.HashAlgorithm;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -100,7 +103,8 @@ class RetirementTest extends SimulatedRing {
         assertInOrder(bodies);
     }
 
-    private static void assertInOrder(List<String> bodies) {
+    /** Checks the first deliveries of bodies that consist of a key, a space and a rising number. */
+    static void assertInOrder(List<String> bodies) {
         bodies.stream()
                 .distinct()
                 .collect(Collectors.groupingBy(
@@ -374,17 +378,161 @@ class RetirementTest extends SimulatedRing {
         assertThat(node.vhost().ringWaits().lostOrders(RING)).isEmpty();
     }
 
+    /** The ways to empty a ring whose only queue is b. */
+    enum Emptying {
+        DELETE,
+        UNBIND,
+        WEIGHT,
+        RING_FILE
+    }
+
+    private void empty(Emptying how) {
+        switch (how) {
+            case DELETE -> delete("b");
+            case UNBIND -> command(RingCommands.unbind(node, "b"));
+            case WEIGHT -> command(RingCommands.setWeights(List.of("b"), queue -> 0));
+            case RING_FILE -> command(restore());
+        }
+    }
+
+    private static Command restore(Command.Weight... runs) {
+        return new Command.RestoreRing(
+                VHOST, RING, new Command.RingArray(HashAlgorithm.JUMP, 0, List.of(runs)), OptionalLong.empty());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aDeferredBindTakesEffectWhenTheRingBecomesEmpty(Emptying how) throws IOException {
+        bindDuringAStalledMove(false);
+        empty(how);
+        assertThat(retirements()).isEmpty();
+        assertThat(members()).containsExactly("a");
+        run(300);
+        int backlog = ready("a");
+        publish(KEYS);
+        RingClient consumer = connect().consume("a", 0);
+        run(200);
+        assertThat(consumer.held()).hasSize(backlog + KEYS);
+    }
+
     @Test
-    void withoutConsumersARetirementAbandonsAnEarlierRingWait() throws IOException {
-        start(Map.of("x-ordered", true, "x-ordered-timeout", 0), Map.of(), Map.of());
-        publish(20);
+    void whileTheRingIsEmptyARetiringQueueServesItsOwnConsumers() throws IOException {
+        bindDuringAStalledMove(false);
+        command(RingCommands.unbind(node, "a"));
+        RingClient consumer = consume("a");
+        assertThat(consumer.held()).isEmpty();
+        delete("b");
+        run(2_000);
+        assertThat(progress().obstacle()).contains("the ring has no queue");
+        consumer.ack();
+        consumer.close();
+        run(100);
+        int backlog = ready("a");
         bind("c");
+        run(3_000);
+        assertThat(retirements()).isEmpty();
+        assertThat(ready("c")).isEqualTo(backlog);
+    }
+
+    @Test
+    void noCommandBindsAnExchangeDuringARetirement() throws IOException {
+        bindDuringAStalledMove(false);
+        Command.Weight exchange = new Command.Weight(DestinationKind.EXCHANGE, "amq.fanout", 1);
+        Command bind = new Command.Bind(
+                VHOST,
+                RING,
+                DestinationKind.EXCHANGE,
+                "amq.fanout",
+                "1",
+                FieldTable.EMPTY,
+                node.broker().operator());
+        for (Command command : List.of(
+                bind,
+                new Command.SetWeights(VHOST, RING, List.of(exchange), OptionalLong.empty()),
+                restore(new Command.Weight(DestinationKind.QUEUE, "b", 1), exchange))) {
+            assertRefused(command, "queue 'a' is retiring, and its messages can move only to queues");
+        }
+        connect().consume("b", 0);
+        publishUntilRetired();
+        command(bind);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMessageThatExpiresInARetiringQueueIsDeadLetteredToItsRing(boolean passesAnotherQueue) throws IOException {
+        String exchange = passesAnotherQueue ? "amq.fanout" : RING;
+        start(Map.of(), Map.of("x-message-ttl", 2_000, "x-dead-letter-exchange", exchange), Map.of());
+        command(RingCommands.declareQueue(node, "delay", Map.of("x-message-ttl", 100, "x-dead-letter-exchange", RING)));
+        bindToFanout("delay");
+        publish(100);
+        RingClient hanging = consume("a");
         command(RingCommands.retire("a"));
         run(3_000);
-        assertThat(ready("a")).isZero();
-        assertThat(node.vhost().ringWaits().lostOrders(RING))
-                .extracting(LostOrder::cause)
-                .containsExactly(LostOrder.Cause.MOVED);
+        assertThat(ready("b")).isEqualTo(published - hanging.held().size());
+    }
+
+    @Test
+    void aMessageThatExpiresWhileItsNewQueueIsFullIsDeadLettered() throws IOException {
+        start(
+                Map.of(),
+                Map.of("x-message-ttl", 2_000, "x-dead-letter-exchange", "amq.fanout"),
+                Map.of("x-max-length", 60, "x-overflow", "reject-publish"));
+        bindToFanout("c");
+        publish(100);
+        command(RingCommands.retire("a"));
+        run(6_000);
+        assertThat(retirements()).isEmpty();
+        assertThat(ready("c")).isEqualTo(40);
+    }
+
+    private RingClient retireAutomatically() throws IOException {
+        start(Map.of("x-retire-after", 1_000), Map.of(), Map.of());
+        RingClient consumer = connect().consume("b", 0);
+        run(8_000);
+        assertThat(members()).containsExactly("b");
+        assertThat(retirements()).isEmpty();
+        return consumer;
+    }
+
+    @Test
+    void messagesThatReachARetiredQueueLaterMoveToo() throws IOException {
+        retireAutomatically();
+        crash();
+        RingClient consumer = connect().consume("b", 0);
+        for (String body : List.of("late", "later")) {
+            publisher.publish("", "a", body, 0);
+            run(5_000);
+        }
+        assertThat(consumer.held()).containsExactly("late", "later");
+        assertThat(events(QueueEvent.Abandoned.class)).hasSize(1);
+    }
+
+    @Test
+    void aNewQueueWithTheNameOfARetiredOneKeepsItsMessages() throws IOException {
+        retireAutomatically();
+        delete("a");
+        command(RingCommands.declareQueue(node, "a", Map.of()));
+        publisher.publish("", "a", "private", 0);
+        run(5_000);
+        assertThat(ready("a")).isOne();
+        assertThat(node.vhost().retirements().allOf(RING)).isEmpty();
+    }
+
+    @Test
+    void aRetiredQueueThatIsBoundElsewhereIsNoLongerEmptied() throws IOException {
+        retireAutomatically();
+        bindToFanout("a");
+        assertThat(node.vhost().retirements().allOf(RING)).isEmpty();
+    }
+
+    @Test
+    void aRetiredQueueReturnsToAnUnorderedRingWithoutAWaitAndWithAllItsTime() throws IOException {
+        retireAutomatically();
+        publish(KEYS);
+        bind("a");
+        assertThat(node.vhost().ringWaits().all()).isEmpty();
+        run(950);
+        assertThat(members()).containsExactly("b", "a");
     }
 
     private List<String> members() {

@@ -99,6 +99,10 @@ final class RingClient implements SimulatedClient.Listener {
         peer.send(1, new Method.BasicReject(held.pollFirstEntry().getKey(), true));
     }
 
+    void reject() {
+        peer.send(1, new Method.BasicReject(held.pollFirstEntry().getKey(), false));
+    }
+
     boolean isOpen() {
         return isOpen;
     }

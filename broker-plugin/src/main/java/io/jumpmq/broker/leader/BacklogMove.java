@@ -26,11 +26,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the messages of a queue that is being drained from a ring (a <i>retiring</i> queue), with a {@link Transfer}. It fetches each message from the queue, and publishes it to the queue to which the ring
- * now routes its key. It runs on the queue's loop.
+ * Moves the messages of a queue that is being drained from a ring (a <i>retiring</i> queue), with a {@link Transfer}.
+ * It fetches each message from the queue, and publishes it to the queue to which the ring now routes its key. It runs
+ * on the queue's loop.
  */
-final class BacklogMove implements Transfer.Source, QueueTarget.Sender, Transfer.Listener {
-    private final QueueContext context;
+final class BacklogMove implements BacklogDrain, Transfer.Source, QueueTarget.Sender, Transfer.Listener {
+    private final LeaderContext leader;
     private final Retirements retirements;
     private final QueueRecord queue;
     private final Loop loop;
@@ -46,6 +47,12 @@ final class BacklogMove implements Transfer.Source, QueueTarget.Sender, Transfer
     private boolean isStopping;
     private boolean hasEnded;
 
+    /**
+     * Whether the next message has expired while it waited for its target. The move then ends, so that the message
+     * returns to the queue and is dead-lettered there. Another move continues.
+     */
+    private boolean holdsExpired;
+
     /** Why the last attempt failed; null once a message is accepted again. */
     private @Nullable String failure;
 
@@ -55,7 +62,8 @@ final class BacklogMove implements Transfer.Source, QueueTarget.Sender, Transfer
             Forwarder forwarder,
             VirtualHost vhost,
             ConsistentHashRouter ring) {
-        this.context = leader.node();
+        QueueContext context = leader.node();
+        this.leader = leader;
         this.queue = leader.queue();
         this.retirements = vhost.retirements();
         this.loop = leader.loop();
@@ -70,28 +78,33 @@ final class BacklogMove implements Transfer.Source, QueueTarget.Sender, Transfer
         transfer.start();
     }
 
-    long moved() {
+    @Override
+    public long moved() {
         return transfer.transferred();
     }
 
-    /** Sends a failed or blocked message again. */
-    void retry() {
+    @Override
+    public void retry() {
+        if (holdsExpired) {
+            cancel();
+        }
         transfer.retry();
         transfer.resume();
     }
 
-    /** Sends no more messages. Those that have not moved return to their places. */
-    void cancel() {
+    @Override
+    public void cancel() {
         isStopping = true;
         transfer.stop();
     }
 
-    boolean hasEnded() {
+    @Override
+    public boolean hasEnded() {
         return hasEnded;
     }
 
-    /** Why the next message cannot move; null if this class does not know. */
-    @Nullable String obstacle() {
+    @Override
+    public @Nullable String obstacle() {
         if (failure != null) {
             return failure;
         } else if (!pacing.alarm().isEmpty()) {
@@ -112,11 +125,8 @@ final class BacklogMove implements Transfer.Source, QueueTarget.Sender, Transfer
 
     // Transfer.Source.
 
-    /**
-     * Fetches messages from the queue and passes them to the {@link Transfer}, for as long as it asks for more. Call it
-     * after each piece of the queue's work.
-     */
-    void fetch() {
+    @Override
+    public void fetch() {
         if (isFetching) {
             return;
         }
@@ -164,30 +174,17 @@ final class BacklogMove implements Transfer.Source, QueueTarget.Sender, Transfer
     @Override
     public QueueTarget.@Nullable Routed route(Delivery delivery, boolean isFirst) {
         Retirement retirement = retirements.of(queue);
-        if (retirement == null || !isLeader() || !forwarder.maySend()) {
+        holdsExpired = core.expiryOf(delivery) <= loop.nowMillis();
+        if (retirement == null || holdsExpired || !leader.mayAct() || !forwarder.maySend()) {
             return null;
         }
-        QueueRecord target = targetOf(ring.hashOf(delivery.message()), retirement);
+        QueueRecord target = retirements.successor(queue, ring, ring.hashOf(delivery.message()));
         if (target == null) {
             throw new AmqpException(ReplyCode.NOT_FOUND, "the ring has no queue for the next message");
         }
         return new QueueTarget.Routed(
                 forTarget(delivery, target),
                 new Route.Target(target.port(), retirement.exchange(), retirements.routeEpoch(target)));
-    }
-
-    /**
-     * Whether this node may still act for the queue. It asks the catalog, because the queue learns later that it has
-     * been replaced, and a node that is declared down is about to be.
-     */
-    private boolean isLeader() {
-        return !mailbox.isClosed()
-                && queue.leaderNode().node().equals(context.incarnation().node())
-                && context.commands()
-                        .catalog()
-                        .cluster()
-                        .availability()
-                        .isUp(context.incarnation().node());
     }
 
     @Override
@@ -198,16 +195,6 @@ final class BacklogMove implements Transfer.Source, QueueTarget.Sender, Transfer
     @Override
     public void answered() {
         forwarder.countAnswer();
-    }
-
-    /**
-     * The queue to which the ring routes a key; null if there is none. That may be a queue which began to retire after
-     * this one, and will pass the key on.
-     */
-    private @Nullable QueueRecord targetOf(long hash, Retirement retirement) {
-        return ring.destinationOf(hash, retirement.hasDetour() ? retirement.ringEpoch() : 0) instanceof QueueRecord next
-                ? next
-                : null;
     }
 
     /**

@@ -40,6 +40,7 @@ import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.RunningQueue;
 import io.jumpmq.metrics.DropReason;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -472,6 +473,20 @@ public final class LocalQueue implements RunningQueue {
     @Override
     public void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {
         requests.ask(from, answer, () -> gets.add(new PendingGets.Get(from, noAck, answer)));
+    }
+
+    @Override
+    public void relay(
+            Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
+        Receiver<Optional<Settlement>> done = how -> loop.send(from, answer, new QueueReply.Answered<>(how));
+        requests.ask(from, answer, () -> {
+            if (availability
+                    < context.commands().catalog().cluster().availability().version()) {
+                done.receive(Optional.empty());
+            } else {
+                core.relay(delivery, done, loop.nowMillis());
+            }
+        });
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.stored.Remainder;
+import io.jumpmq.broker.runtime.AbandonedQueues;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.RingWaitTimeouts;
 import io.jumpmq.broker.runtime.RingWaitTimeouts.Obstacle;
@@ -55,6 +56,7 @@ final class RingWaitWatch {
 
     private Timer timer = Timer.NONE;
     private boolean isPolling;
+    private boolean wasRetiring;
 
     // drainedEpoch is the last epoch before whose barrier all messages are settled. safeEpoch is the last one for which
     // those settlements are also safe in the log, so it is never higher.
@@ -132,7 +134,7 @@ final class RingWaitWatch {
             startTimeout(Obstacle.STALLED);
         }
         if (first.epoch() > safeEpoch) {
-            timeouts.check(vhost, queue, first, obstacle, progressAt);
+            checkTimeout(first);
             return true;
         }
         startTimeout(obstacle);
@@ -141,6 +143,22 @@ final class RingWaitWatch {
             propose(new Command.EndWaits(queue.vhost(), queue.id(), Math.min(safeEpoch, awaited)));
         }
         return true;
+    }
+
+    /**
+     * Ends a wait if it is overdue. A retirement lets the consumers of other queues settle this queue's messages, so
+     * the timeout starts again with it, and leaves {@code x-retire-after} the time to begin one.
+     */
+    private void checkTimeout(RingWait first) {
+        boolean isRetiring = vhost.retirements().of(queue) != null;
+        if ((isRetiring && !wasRetiring) || context.queues().abandoned().awaitsConsumers(queue)) {
+            startTimeout(Obstacle.STALLED);
+        }
+        wasRetiring = isRetiring;
+        ExchangeRecord ring = vhost.exchange(first.exchange());
+        boolean mayRetire = !isRetiring && core.figures().consumers() == 0;
+        long extension = ring != null && mayRetire ? AbandonedQueues.delayMillis(ring) : 0;
+        timeouts.check(vhost, queue, first, obstacle, progressAt + extension);
     }
 
     private void startTimeout(Obstacle expected) {

@@ -23,6 +23,7 @@ import io.jumpmq.broker.queue.delivery.Deliveries;
 import io.jumpmq.broker.queue.delivery.DeliveryMemory;
 import io.jumpmq.broker.queue.delivery.Feed;
 import io.jumpmq.broker.queue.delivery.HeadFeed;
+import io.jumpmq.broker.queue.delivery.Relays;
 import io.jumpmq.broker.queue.delivery.RoundRobinDispatcher;
 import io.jumpmq.broker.queue.delivery.SingleActiveDispatcher;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
@@ -52,6 +53,7 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.broker.queue.stored.Stamp;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,6 +86,7 @@ public final class MessageQueue {
     private final Feed feed;
     private final Consumers consumers;
     private final Retries retries;
+    private final Relays relays;
     private final OverdueDeliveries overdue;
     private final DeliveryMemory deliveryMemory;
     private final Deliveries deliveries;
@@ -136,8 +139,9 @@ public final class MessageQueue {
         this.retries = new Retries(settings, ready, storage, consumers::resume);
         this.overdue = new OverdueDeliveries(ready, unacked, retries);
         this.deliveryMemory = new DeliveryMemory(unacked, consumers, storage);
+        this.relays = new Relays(feed, consumers);
         this.deliveries = new Deliveries(
-                ready, feed, unacked, deliveryMemory, consumers, deadLetters, retries, storage, counters);
+                ready, feed, unacked, deliveryMemory, consumers, deadLetters, retries, relays, storage, counters);
         this.window = new Deduplication(settings.deduplication(), storage, output, counters);
         this.intake = new Intake(ready, gate, feed, deliveries, deadLetters, storage, output, counters, window);
         this.lease = new Lease(consumers);
@@ -233,6 +237,21 @@ public final class MessageQueue {
         Delivery delivery = deliveries.get(noAck, nowMillis);
         feed.followUp(deliveries, nowMillis);
         return delivery;
+    }
+
+    /** Passes another queue's delivery to a consumer; see {@code QueuePort.relay}. */
+    public void relay(Delivery delivery, Receiver<Optional<Settlement>> answer, long nowMillis) {
+        if (!relays.accepts()) {
+            answer.receive(Optional.empty());
+            return;
+        }
+        QueueEntry entry = ready.newEntry(delivery.message(), storage.newPosition(), QueueEntry.NEVER, null, nowMillis);
+        entry.raiseCounts(delivery.acquiredCount(), delivery.deliveryCount());
+        if (delivery.redelivered()) {
+            entry.markPossiblyAcquired();
+        }
+        relays.add(entry, answer, nowMillis);
+        deliveries.deliverReady(nowMillis);
     }
 
     /** When an outstanding delivery's message expires; {@link QueueEntry#NEVER} if it does not. */
@@ -522,6 +541,7 @@ public final class MessageQueue {
         lease.cancel();
         feed.close();
         retries.close();
+        relays.close();
         forwarding.close();
         forwarding.clear(entry -> {});
         ready.clear(entry -> {});
@@ -560,7 +580,9 @@ public final class MessageQueue {
     public long nextDeadline() {
         return Math.min(
                 Math.min(Math.min(lease.endMillis(), window.nextDeadline()), consumers.awaitedUntilMillis()),
-                Math.min(forwarding.retryAtMillis(), Math.min(retries.nextDueMillis(), feed.nextDeadline())));
+                Math.min(
+                        forwarding.retryAtMillis(),
+                        Math.min(retries.nextDueMillis(), Math.min(feed.nextDeadline(), relays.nextDeadline()))));
     }
 
     // The log.

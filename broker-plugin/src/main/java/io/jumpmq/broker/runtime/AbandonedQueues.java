@@ -4,8 +4,10 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Retirement;
 import io.jumpmq.broker.catalog.RetirementPermissions;
 import io.jumpmq.broker.catalog.RetirementRules;
+import io.jumpmq.broker.catalog.Retirements;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -14,12 +16,15 @@ import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,14 +32,17 @@ import org.jspecify.annotations.Nullable;
  * Implements {@code x-retire-after}: once a queue that this node leads has had no consumer for that long, it is
  * retired, that is, removed from its ring and emptied into the other queues. The time counts only while another queue
  * of the ring has a consumer. Otherwise, after an outage of all consumers, the first one to return would cause all
- * other queues to be retired. The node polls with one timer, and only while a ring has the setting. This class runs on
- * one event loop.
+ * other queues to be retired. A retired queue is emptied again whenever messages have reached it. The node polls with
+ * one timer, and only while a ring has the setting. This class runs on one event loop.
  */
 public final class AbandonedQueues {
     /** The user name that a ring's history shows for these retirements. */
     private static final String USER = "x-retire-after";
 
     private static final long POLL_MILLIS = 1_000;
+
+    /** How much later than {@code x-retire-after} a queue may retire. */
+    private static final long MAX_DELAY_MILLIS = 2 * POLL_MILLIS;
 
     /** The most queues on other nodes that one poll asks whether they have consumers. */
     private static final int MAX_PROBES = 32;
@@ -44,12 +52,17 @@ public final class AbandonedQueues {
      */
     private static final class Absence {
         final long subscriptions;
-        long sinceMillis;
+        final long sinceMillis;
+
+        /** When the last unsuccessful attempt to retire the queue began; {@link #sinceMillis} if there is none. */
+        long triedMillis;
+
         boolean wasRefused;
 
         Absence(long subscriptions, long sinceMillis) {
             this.subscriptions = subscriptions;
             this.sinceMillis = sinceMillis;
+            this.triedMillis = sinceMillis;
         }
     }
 
@@ -58,6 +71,9 @@ public final class AbandonedQueues {
 
     /** The rings that have the setting. A poll is scheduled if and only if there are any. */
     private final Map<ExchangeRecord, RingWatch> rings = new LinkedHashMap<>();
+
+    /** This node's queues whose time did not count at the last poll, because no queue of their ring had a consumer. */
+    private volatile Set<QueueRecord> unserved = Set.of();
 
     AbandonedQueues(QueueContext context, Loop loop) {
         this.context = context;
@@ -83,6 +99,20 @@ public final class AbandonedQueues {
                 .forEach(exchange -> context.commands().loop().send(loop, this::watch, exchange));
     }
 
+    /**
+     * The longest time until a ring retires a queue that has no consumer, while another has one; 0 if it never does.
+     */
+    public static long delayMillis(ExchangeRecord ring) {
+        return ring.retireAfterMillis() == 0 ? 0 : ring.retireAfterMillis() + MAX_DELAY_MILLIS;
+    }
+
+    /**
+     * Whether a queue's automatic retirement waits until any queue of its ring has a consumer. Any thread may call it.
+     */
+    public boolean awaitsConsumers(QueueRecord queue) {
+        return unserved.contains(queue);
+    }
+
     private Stream<VirtualHost> vhost(String name) {
         return Stream.ofNullable(context.commands().catalog().vhost(name));
     }
@@ -98,7 +128,9 @@ public final class AbandonedQueues {
         rings.keySet()
                 .removeIf(exchange -> exchange.retireAfterMillis() == 0
                         || vhost(exchange.vhost()).noneMatch(vhost -> vhost.exchange(exchange.name()) == exchange));
-        rings.values().forEach(RingWatch::poll);
+        Set<QueueRecord> withoutService = new HashSet<>();
+        rings.values().forEach(ring -> ring.poll(withoutService));
+        unserved = withoutService;
         if (!rings.isEmpty()) {
             loop.schedule(this::poll, POLL_MILLIS);
         }
@@ -119,15 +151,15 @@ public final class AbandonedQueues {
             this.exchange = exchange;
         }
 
-        void poll() {
+        /** @param withoutService receives this node's queues if no queue of the ring has a consumer */
+        void poll(Set<QueueRecord> withoutService) {
             followRing();
-            boolean isServedHere = false;
+            boolean isServedHere = members.stream().anyMatch(this::hasConsumersHere);
             Map<QueueRecord, Absence> found = new HashMap<>();
-            for (QueueRecord queue : members) {
+            for (QueueRecord queue : Stream.concat(members.stream(), queuesOf(Retirements::allOf))
+                    .toList()) {
                 RunningQueue leader = context.queues().running(queue);
-                if (leader != null && leader.figures().consumers() > 0) {
-                    isServedHere = true;
-                } else if (leader != null && !queue.isExclusive()) {
+                if (leader != null && leader.figures().consumers() == 0 && !queue.isExclusive()) {
                     Absence known = absences.get(queue);
                     long subscriptions = leader.subscriptions();
                     found.put(
@@ -144,7 +176,11 @@ public final class AbandonedQueues {
             }
             boolean isServed = isServedHere || (servedElsewhere != null && members.contains(servedElsewhere));
             absences = isServed && !context.commands().isCutOff() ? found : Map.of();
-            List<QueueRecord> due = members.stream()
+            if (!isServed) {
+                members.stream().filter(found::containsKey).forEach(withoutService::add);
+            }
+            List<QueueRecord> due = Stream.concat(
+                            members.stream(), queuesOf(Retirements::finishedOf).filter(this::hasMessagesHere))
                     .filter(this::isDue)
                     .filter(this::isPermitted)
                     .limit(RetirementRules.MAX_PER_RING)
@@ -154,14 +190,36 @@ public final class AbandonedQueues {
             }
         }
 
+        private boolean hasConsumersHere(QueueRecord queue) {
+            RunningQueue leader = context.queues().running(queue);
+            return leader != null && leader.figures().consumers() > 0;
+        }
+
+        private boolean hasMessagesHere(QueueRecord queue) {
+            RunningQueue leader = context.queues().running(queue);
+            return leader != null && leader.figures().ready() > 0;
+        }
+
+        /** The queues of some of the ring's retirements. */
+        private Stream<QueueRecord> queuesOf(BiFunction<Retirements, String, List<Retirement>> selection) {
+            return vhost(exchange.vhost())
+                    .flatMap(vhost -> selection.apply(vhost.retirements(), exchange.name()).stream()
+                            .flatMap(one -> Stream.ofNullable(vhost.queue(one.queue()))
+                                    .filter(queue -> queue.id() == one.queueId())));
+        }
+
         private void followRing() {
             var ring = ((ConsistentHashRouter) exchange.router()).state();
             if (ring.epoch() != epoch) {
+                Set<QueueRecord> before = Set.copyOf(members);
                 epoch = ring.epoch();
                 members = ring.weights().keySet().stream()
                         .flatMap(member ->
                                 member.destination() instanceof QueueRecord queue ? Stream.of(queue) : Stream.empty())
                         .toList();
+                // The time of a queue that has returned to the ring starts again.
+                absences = new HashMap<>(absences);
+                members.stream().filter(queue -> !before.contains(queue)).forEach(absences::remove);
             }
         }
 
@@ -187,7 +245,7 @@ public final class AbandonedQueues {
 
         private boolean isDue(QueueRecord queue) {
             Absence absence = absences.get(queue);
-            return absence != null && loop.nowMillis() - absence.sinceMillis >= exchange.retireAfterMillis();
+            return absence != null && loop.nowMillis() - absence.triedMillis >= exchange.retireAfterMillis();
         }
 
         /** Whether the users' permissions allow the retirement. If not, the queue's time starts again. */
@@ -195,7 +253,7 @@ public final class AbandonedQueues {
             Optional<String> objection =
                     RetirementPermissions.objection(context.commands().catalog(), exchange, queue.name());
             objection.ifPresent(reason -> {
-                Objects.requireNonNull(absences.get(queue)).sinceMillis = loop.nowMillis();
+                Objects.requireNonNull(absences.get(queue)).triedMillis = loop.nowMillis();
                 reportOnce(queue, exchange.retireAfterMillis(), reason);
             });
             return objection.isEmpty();
@@ -207,14 +265,19 @@ public final class AbandonedQueues {
          */
         private void retire(List<QueueRecord> queues) {
             long after = exchange.retireAfterMillis();
+            List<QueueRecord> leaving =
+                    queues.stream().filter(members::contains).toList();
             queues.stream()
                     .flatMap(queue -> Stream.ofNullable(absences.get(queue)))
-                    .forEach(absence -> absence.sinceMillis = loop.nowMillis());
+                    .forEach(absence -> absence.triedMillis = loop.nowMillis());
             List<String> names = queues.stream().map(QueueRecord::name).toList();
             Command command = new Command.RetireQueues(exchange.vhost(), exchange.name(), names, OptionalLong.empty());
             context.commands().submit(loop, command, USER, false, outcome -> {
                 if (!outcome.changes().isEmpty()) {
-                    queues.forEach(queue -> report(queue, new QueueEvent.Abandoned(exchange.name(), after, null)));
+                    queues.stream()
+                            .flatMap(queue -> Stream.ofNullable(absences.get(queue)))
+                            .forEach(absence -> absence.triedMillis = absence.sinceMillis);
+                    leaving.forEach(queue -> report(queue, new QueueEvent.Abandoned(exchange.name(), after, null)));
                 } else if (outcome instanceof CatalogLog.Outcome.Refused && queues.size() > 1) {
                     queues.forEach(queue -> retire(List.of(queue)));
                 } else if (outcome instanceof CatalogLog.Outcome.Refused refused) {

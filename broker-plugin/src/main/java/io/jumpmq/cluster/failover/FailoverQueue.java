@@ -25,6 +25,7 @@ import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.metrics.DropReason;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -319,6 +320,12 @@ public final class FailoverQueue implements QueuePort {
     @Override
     public void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {
         on(from).requests.get(noAck, answer);
+    }
+
+    @Override
+    public void relay(
+            Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
+        route.port().relay(from, delivery, availability, answer);
     }
 
     @Override

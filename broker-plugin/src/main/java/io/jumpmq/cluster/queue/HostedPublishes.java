@@ -95,7 +95,10 @@ final class HostedPublishes {
         outbox.wake();
     }
 
-    /** Reads a message that is not a publish: a direct reply, or the annotations that a consumer adds to a delivery. */
+    /**
+     * Reads a message that is not a publish: a direct reply, a relayed delivery, or the annotations that a consumer
+     * adds to a delivery.
+     */
     Message read(ByteBuf in) {
         int start = in.readerIndex();
         Message message = reader.read(in);

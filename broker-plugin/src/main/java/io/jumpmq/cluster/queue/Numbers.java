@@ -36,7 +36,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /**
      * The current protocol version. Version 5 adds the settlements {@code ABANDON}, {@code SUSPECT} and {@code
      * PRIME_SUSPECT}, which requeue the deliveries of a consumer that has died. Version 6 adds the
-     * availability version to the publishes of transfers.
+     * availability version to the publishes of transfers, and {@link Order#RELAY}.
      */
     static final int PROTOCOL = 6;
 
@@ -73,7 +73,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.UNWATCH,
             Order.AWAIT_CAPACITY,
             Order.SET_PREFETCH,
-            Order.ENQUEUE));
+            Order.ENQUEUE,
+            Order.RELAY));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.HAVE,

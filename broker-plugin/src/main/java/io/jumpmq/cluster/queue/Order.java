@@ -42,5 +42,7 @@ enum Order {
     AWAIT_CAPACITY,
     SET_PREFETCH,
     /** A publish with its sequence number at the origin, answered by {@link Report#OUTCOMES}. */
-    ENQUEUE
+    ENQUEUE,
+    /** Carries a retiring queue's delivery for a consumer, and is answered with its settlement. */
+    RELAY
 }

@@ -35,6 +35,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -215,6 +216,15 @@ final class OriginLane implements LaneHandler {
         ByteBuf out = begin(Order.DELETE, queue);
         DeletionCodec.write(out, request);
         endRequest(out, answer, DeletionCodec::readResult);
+    }
+
+    /** The queue's id is in the request's body, so that the leader's node reads the message in the lane's order. */
+    void relay(long queue, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
+        ByteBuf out = begin(Order.RELAY, 0);
+        out.writeLong(queue).writeLong(availability);
+        out.writeInt(delivery.acquiredCount()).writeInt(delivery.deliveryCount());
+        publishes.write(out, delivery.message());
+        endRequest(out, answer, in -> in.readBoolean() ? Optional.of(Numbers.SETTLEMENTS.read(in)) : Optional.empty());
     }
 
     void tell(Order order, long queue) {

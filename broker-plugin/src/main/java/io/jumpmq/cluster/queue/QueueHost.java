@@ -6,6 +6,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
+import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.port.QueueLeader;
@@ -303,6 +304,7 @@ final class QueueHost implements LaneHandler {
                 queue(id).delete(loop, request, reply -> outbox.answer(requestId, reply, DeletionCodec::write));
             }
             case GET -> deliveries.get(id, queue(id), in);
+            case RELAY -> relay(in);
             case PURGE -> {
                 long requestId = in.readLong();
                 queue(id).purge(loop, reply -> outbox.answer(requestId, reply, (out, purged) -> out.writeInt(purged)));
@@ -332,6 +334,23 @@ final class QueueHost implements LaneHandler {
                 attached(id).checkpoint(loop, reply -> outbox.answer(requestId, reply, ByteBuf::writeLong));
             }
         }
+    }
+
+    private void relay(ByteBuf in) {
+        LeaderPort leader = current(in.readLong());
+        long availability = in.readLong();
+        int acquired = in.readInt();
+        int failed = in.readInt();
+        Delivery delivery = new Delivery(publishes.read(in), 0, 0, acquired, failed);
+        long requestId = in.readLong();
+        leader.relay(
+                loop,
+                delivery,
+                availability,
+                reply -> outbox.answer(requestId, reply, (out, settlement) -> {
+                    out.writeBoolean(settlement.isPresent());
+                    settlement.ifPresent(how -> Numbers.SETTLEMENTS.write(out, how));
+                }));
     }
 
     private void resume(long id, ByteBuf in) {

@@ -26,6 +26,7 @@ import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.Optional;
 
 /** The proxy of a leader on another node. Each loop uses its own lane to that node. */
 final class RemoteQueue implements LeaderPort {
@@ -260,6 +261,17 @@ final class RemoteQueue implements LeaderPort {
                 int left = in.readInt();
                 return new Fetched(in.readBoolean() ? lane.delivery(in, noAck) : null, left);
             });
+        }
+    }
+
+    @Override
+    public void relay(
+            Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
+        OriginLane lane = peer.lane(from);
+        if (lane == null) {
+            unreachable.relay(from, delivery, availability, answer);
+        } else {
+            lane.relay(id, delivery, availability, answer);
         }
     }
 

@@ -24,6 +24,7 @@ import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import java.util.List;
+import java.util.Optional;
 
 /** Stands in for a leader that is absent or unreachable, and fails every request at once. */
 final class UnreachableQueue implements LeaderPort {
@@ -128,6 +129,12 @@ final class UnreachableQueue implements LeaderPort {
     @Override
     public void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {
         from.send(from, answer, new QueueReply.Unreachable<>());
+    }
+
+    @Override
+    public void relay(
+            Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
+        from.send(from, answer, new QueueReply.Answered<>(Optional.empty()));
     }
 
     @Override

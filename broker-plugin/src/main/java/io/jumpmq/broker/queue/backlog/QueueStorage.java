@@ -160,9 +160,9 @@ public final class QueueStorage {
         return logsEverything;
     }
 
-    /** Appends a message to the log as transient, unless it is already there. */
+    /** Appends a message to the log as transient, unless it is already there or belongs to another queue. */
     public void log(QueueEntry entry) {
-        if (!entry.logged()) {
+        if (!entry.logged() && !entry.relayed()) {
             entry.markLogged();
             log.append(entry, false);
             recordDeath(entry);

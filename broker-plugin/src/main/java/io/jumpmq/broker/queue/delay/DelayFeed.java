@@ -40,6 +40,11 @@ public final class DelayFeed implements Feed {
     }
 
     @Override
+    public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry) {
+        return null;
+    }
+
+    @Override
     public void deliver(Deliveries deliveries, long nowMillis) {
         release(nowMillis);
     }

@@ -28,6 +28,7 @@ public final class Deliveries implements Claimable {
     private final Consumers consumers;
     private final DeadLettering deadLetters;
     private final Retries retries;
+    private final Relays relays;
     private final QueueStorage storage;
     private final QueueCounters counters;
 
@@ -39,6 +40,7 @@ public final class Deliveries implements Claimable {
             Consumers consumers,
             DeadLettering deadLetters,
             Retries retries,
+            Relays relays,
             QueueStorage storage,
             QueueCounters counters) {
         this.ready = ready;
@@ -48,6 +50,7 @@ public final class Deliveries implements Claimable {
         this.consumers = consumers;
         this.deadLetters = deadLetters;
         this.retries = retries;
+        this.relays = relays;
         this.storage = storage;
         this.counters = counters;
     }
@@ -55,6 +58,7 @@ public final class Deliveries implements Claimable {
     // Delivering.
 
     public void deliverReady(long nowMillis) {
+        relays.deliver(this, nowMillis);
         feed.deliver(this, nowMillis);
     }
 
@@ -92,7 +96,9 @@ public final class Deliveries implements Claimable {
             counters.countRedelivery();
             retries.recall(entry);
         }
-        ready.markSeen(entry);
+        if (!entry.relayed()) {
+            ready.markSeen(entry);
+        }
         Delivery delivery;
         if (noAck) {
             feed.sent(entry, consumer);
@@ -107,8 +113,25 @@ public final class Deliveries implements Claimable {
 
     private void consumed(QueueEntry entry) {
         storage.consumed(entry);
-        if (entry.redelivered()) {
+        if (entry.relayed()) {
+            relays.settled(entry, Settlement.ACK);
+        } else if (entry.redelivered()) {
             retries.forget(entry);
+        }
+    }
+
+    /** Leaves a rejected or requeued message to its own queue, if it is relayed. Returns whether it is. */
+    private boolean passesBack(QueueEntry entry, Settlement how) {
+        if (entry.relayed()) {
+            storage.discard(entry);
+            relays.settled(entry, how);
+        }
+        return entry.relayed();
+    }
+
+    private void reject(QueueEntry entry) {
+        if (!passesBack(entry, Settlement.REJECT)) {
+            deadLetters.die(entry, DeathReason.REJECTED);
         }
     }
 
@@ -212,7 +235,7 @@ public final class Deliveries implements Claimable {
                 .toList()) {
             QueueEntry entry = take(delivery);
             if (entry != null) {
-                deadLetters.die(entry, DeathReason.REJECTED);
+                reject(entry);
             }
             deliverAfter(delivery, entry, nowMillis);
         }
@@ -225,7 +248,7 @@ public final class Deliveries implements Claimable {
                 ? ready.remove(stored)
                 : take(new Delivery(stored.message(), stored.position(), attempt, 0, 0));
         if (entry != null) {
-            deadLetters.die(entry, DeathReason.REJECTED);
+            reject(entry);
             deliverReady(nowMillis);
         }
         return entry != null;
@@ -237,7 +260,9 @@ public final class Deliveries implements Claimable {
             QueueEntry held = unacked.get(delivery.position(), delivery.attempt());
             boolean wasFetched = held != null && held.consumer() == null;
             QueueEntry entry = take(delivery);
-            if (entry != null && !retries.restore(entry, how, wasFetched, deliveryLimit, nowMillis)) {
+            if (entry != null
+                    && !passesBack(entry, how)
+                    && !retries.restore(entry, how, wasFetched, deliveryLimit, nowMillis)) {
                 deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);
             }
         }
@@ -247,7 +272,7 @@ public final class Deliveries implements Claimable {
 
     public void annotate(Delivery delivery, MessageHeader header) {
         QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
-        if (entry != null) {
+        if (entry != null && !entry.relayed()) {
             unacked.update(entry, annotated -> storage.annotate(annotated, feed.unlabelled(header)));
         }
     }

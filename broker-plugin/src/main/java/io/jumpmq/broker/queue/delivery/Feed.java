@@ -35,6 +35,11 @@ public interface Feed {
     /** The consumer to which a new message passes straight through; null if it has to wait. */
     @Nullable QueueConsumer passThrough(QueueEntry entry);
 
+    /**
+     * The consumer that can take a relayed message now, ahead of the backlog and despite the gate; null if none can.
+     */
+    @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry);
+
     /** Delivers messages until no consumer can take another. */
     void deliver(Deliveries deliveries, long nowMillis);
 

@@ -109,6 +109,11 @@ public final class HeadFeed implements Feed {
     }
 
     @Override
+    public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry) {
+        return consumers.next(entry);
+    }
+
+    @Override
     public void deliver(Deliveries deliveries, long nowMillis) {
         boolean hasDelivered = false;
         for (QueueEntry next = next(nowMillis); next != null; next = next(nowMillis)) {

@@ -146,6 +146,14 @@ public final class ElasticFeed implements Feed {
     }
 
     @Override
+    public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry) {
+        BucketLine line = buckets.line(entry.bucket());
+        return buckets.parked.lineFor(line, entry) == null
+                ? members.takingTurn(buckets.openOwnerOf(line, entry.position()))
+                : null;
+    }
+
+    @Override
     public void deliver(Deliveries deliveries, long nowMillis) {
         if (isClosed) {
             return;

@@ -162,7 +162,11 @@ public final class ElasticMembers implements Dispatcher {
     @Override
     public @Nullable QueueConsumer next(QueueEntry entry) {
         BucketLine line = buckets.line(entry.bucket());
-        ElasticMember owner = line.count() == 0 ? buckets.receiverOf(line, entry.position()) : null;
+        return takingTurn(line.count() == 0 ? buckets.receiverOf(line, entry.position()) : null);
+    }
+
+    /** As {@link #withCapacity}, for the consumer whose turn it is. */
+    @Nullable QueueConsumer takingTurn(@Nullable ElasticMember owner) {
         QueueConsumer consumer;
         do {
             consumer = owner == null ? null : withCapacity(owner);

@@ -41,6 +41,8 @@ public class QueueEntry {
     /** Whether its header has changed since it was enqueued. */
     private boolean annotated;
 
+    private boolean relayed;
+
     /** The ordinal of {@link #death()}, or -1. A reference would make the entry larger. */
     private byte death = -1;
 
@@ -227,6 +229,17 @@ public class QueueEntry {
 
     public boolean annotated() {
         return annotated;
+    }
+
+    /**
+     * Whether another queue keeps the message, and this one only delivers it. It never enters the backlog or the log.
+     */
+    public boolean relayed() {
+        return relayed;
+    }
+
+    public void markRelayed() {
+        relayed = true;
     }
 
     /** Whether its queue counts it as a persistent message. */

@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,6 +137,16 @@ public interface QueuePort extends CreditSource {
      * @param noAck whether the message counts as acknowledged at once
      */
     void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer);
+
+    /**
+     * Passes a retiring queue's unsettled delivery to one of this queue's consumers, ahead of this queue's own messages
+     * and despite its gate. This queue does not store the message, and applies none of its rules to it. It answers with
+     * the consumer's settlement, or with none if no consumer has taken the message. It does not wait for a leader.
+     *
+     * @param availability the version of the nodes' availability under which the sender leads its queue. An older one
+     *     than this queue knows is declined, because that leader may have been replaced
+     */
+    void relay(Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer);
 
     // The queue as a whole.
 

@@ -1,0 +1,92 @@
+package io.jumpmq.broker.queue.delivery;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Settlement;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The deliveries that a queue relays from retiring queues to its own consumers; see {@code QueuePort.relay}. They wait
+ * here for a consumer with capacity, ahead of the backlog. Each is answered exactly once.
+ */
+public final class Relays {
+    /** The most messages that may wait for a consumer. Further ones are declined. */
+    private static final int MAX_WAITING = 256;
+
+    /** A message that no consumer has taken after this time is declined. */
+    private static final long MAX_WAIT_MILLIS = 5_000;
+
+    private record Waiting(QueueEntry entry, Receiver<Optional<Settlement>> answer, long untilMillis) {}
+
+    private final Feed feed;
+    private final Consumers consumers;
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
+
+    /** The answers for the unsettled deliveries, by position. */
+    private final Map<Long, Receiver<Optional<Settlement>>> delivered = new HashMap<>(0);
+
+    public Relays(Feed feed, Consumers consumers) {
+        this.feed = feed;
+        this.consumers = consumers;
+    }
+
+    /** Whether {@link #add} may be called. */
+    public boolean accepts() {
+        return isServed() && waiting.size() < MAX_WAITING;
+    }
+
+    private boolean isServed() {
+        return consumers.count() > 0 && !consumers.isPaused();
+    }
+
+    public void add(QueueEntry entry, Receiver<Optional<Settlement>> answer, long nowMillis) {
+        entry.markRelayed();
+        waiting.add(new Waiting(entry, answer, nowMillis + MAX_WAIT_MILLIS));
+    }
+
+    /** Delivers the waiting messages that a consumer can take, and declines those that can wait no longer. */
+    void deliver(Deliveries deliveries, long nowMillis) {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        for (Iterator<Waiting> each = waiting.iterator(); each.hasNext(); ) {
+            Waiting next = each.next();
+            boolean isDeclined = !isServed() || next.untilMillis <= nowMillis;
+            QueueConsumer consumer = isDeclined ? null : feed.receiverOfRelayed(next.entry);
+            if (isDeclined) {
+                each.remove();
+                next.answer.receive(Optional.empty());
+            } else if (consumer != null) {
+                each.remove();
+                delivered.put(next.entry.position(), next.answer);
+                deliveries.deliver(consumer, next.entry);
+            }
+        }
+    }
+
+    /** Passes a consumer's settlement to the message's own queue. */
+    void settled(QueueEntry entry, Settlement how) {
+        Receiver<Optional<Settlement>> answer = delivered.remove(entry.position());
+        if (answer != null) {
+            answer.receive(Optional.of(how));
+        }
+    }
+
+    /** The time at which the next waiting message is declined, or {@link QueueEntry#NEVER}. */
+    public long nextDeadline() {
+        return waiting.isEmpty() ? QueueEntry.NEVER : waiting.element().untilMillis;
+    }
+
+    /** Returns all messages to their own queues, because this one is deleted or stops on this node. */
+    public void close() {
+        waiting.forEach(one -> one.answer.receive(Optional.empty()));
+        waiting.clear();
+        delivered.values().forEach(answer -> answer.receive(Optional.of(Settlement.RELEASE)));
+        delivered.clear();
+    }
+}
