@@ -89,7 +89,7 @@ class RetirementPermissionsTest {
         broker.setPolicy("v", "all", "", 0, Map.of("retire-after", 1));
 
         await().untilAsserted(() -> assertThat(log)
-                .anyMatch(line -> line.contains("stays on the ring: user 'app' may bind it but not read it")));
+                .anyMatch(line -> line.contains("cannot retire: user 'app' may bind it but not read it")));
         assertThat(observer.messageCount("payroll")).isOne();
 
         broker.setPermissions("v", "app", "^app", ".*", ".*");
