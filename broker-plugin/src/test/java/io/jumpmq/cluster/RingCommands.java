@@ -3,6 +3,7 @@ package io.jumpmq.cluster;
 import static io.jumpmq.cluster.RingClient.RING;
 import static io.jumpmq.simulation.SimulatedNode.VHOST;
 
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.simulation.SimulatedNode;
@@ -12,21 +13,22 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.ToIntFunction;
 
-/** Commands for the ring of {@link RingClient}. */
+/** Commands for the ring of {@link RingClient}, and for the exchanges around it. */
 final class RingCommands {
     private RingCommands() {}
 
     static Command declareRing(SimulatedNode node, long timeoutMillis) {
         FieldTable arguments = FieldTable.of(Map.of("x-ordered", true, "x-ordered-timeout", timeoutMillis));
+        return declareExchange(node, RING, "x-consistent-hash", arguments);
+    }
+
+    static Command declareExchange(SimulatedNode node, String name, String type) {
+        return declareExchange(node, name, type, FieldTable.EMPTY);
+    }
+
+    private static Command declareExchange(SimulatedNode node, String name, String type, FieldTable arguments) {
         return new Command.DeclareExchange(
-                VHOST,
-                RING,
-                "x-consistent-hash",
-                true,
-                false,
-                false,
-                arguments,
-                node.broker().operator());
+                VHOST, name, type, true, false, false, arguments, node.broker().operator());
     }
 
     static Command declareQueue(SimulatedNode node, String name, Map<String, Object> arguments) {
@@ -48,24 +50,32 @@ final class RingCommands {
     }
 
     static Command bind(SimulatedNode node, String queue) {
+        return bind(node, RING, DestinationKind.QUEUE, queue, "1");
+    }
+
+    static Command bind(SimulatedNode node, String source, DestinationKind kind, String destination, String key) {
         return new Command.Bind(
                 VHOST,
-                RING,
-                DestinationKind.QUEUE,
-                queue,
-                "1",
+                source,
+                kind,
+                destination,
+                key,
                 FieldTable.EMPTY,
                 node.broker().operator());
     }
 
     static Command unbind(SimulatedNode node, String queue) {
+        return unbind(node, new Change.BindingAdded(VHOST, RING, DestinationKind.QUEUE, queue, "1", FieldTable.EMPTY));
+    }
+
+    static Command unbind(SimulatedNode node, Change.BindingAdded binding) {
         return new Command.Unbind(
                 VHOST,
-                RING,
-                DestinationKind.QUEUE,
-                queue,
-                "1",
-                FieldTable.EMPTY,
+                binding.source(),
+                binding.kind(),
+                binding.destination(),
+                binding.key(),
+                binding.arguments(),
                 node.broker().operator());
     }
 

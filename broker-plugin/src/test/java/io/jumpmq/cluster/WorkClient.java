@@ -1,7 +1,6 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.amqp.Method;
-import io.jumpmq.cluster.WorkLedger.Job;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
@@ -51,7 +50,7 @@ final class WorkClient implements SimulatedClient.Listener {
         FieldTable headers = FieldTable.of(Map.of("x-deduplication-header", job.id));
         MessageProperties properties = new MessageProperties(
                 null, null, headers, 2, null, null, null, null, null, null, null, null, null, null);
-        peer.publish(CHANNEL, RingClient.RING, job.key, properties, job.name);
+        peer.publish(CHANNEL, job.exchange, job.key, properties, job.name + " ".repeat(job.padding));
     }
 
     int unanswered() {
@@ -102,6 +101,7 @@ final class WorkClient implements SimulatedClient.Listener {
     /** Drops the connection without a close handshake, as a killed process does. */
     void hangUp() {
         isOpen = false;
+        jobs.consumerLeft(queue);
         held.clear();
         List.copyOf(unconfirmed.values()).forEach(jobs::unanswered);
         unconfirmed.clear();
@@ -126,7 +126,7 @@ final class WorkClient implements SimulatedClient.Listener {
             answered.values().forEach(jobs::unanswered);
             answered.clear();
         } else if (method instanceof Method.BasicDeliver delivery) {
-            held.put(delivery.deliveryTag(), jobs.delivered(queue, content, delivery.redelivered()));
+            held.put(delivery.deliveryTag(), jobs.delivered(queue, id, content, delivery.redelivered()));
         } else if (method instanceof Method.BasicCancelOk) {
             send(new Method.ChannelClose(200, "deployment", 0, 0));
         } else if (method instanceof Method.BasicCancel

@@ -2,11 +2,11 @@ package io.jumpmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.cluster.Job.Fate;
 import io.jumpmq.simulation.EventCounts;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,53 +20,23 @@ import java.util.function.Consumer;
 final class WorkLedger {
     static final String DEAD_LETTERS = "dead";
 
-    /** What happens when a consumer processes a message. */
-    enum Fate {
-        HEALTHY,
-        /** The first attempt fails. */
-        FLAKY,
-        /** Every attempt fails. */
-        POISON,
-        /** Every attempt kills the consumer. */
-        FATAL
-    }
-
-    /** One message. When a consumer publishes it again to retry it, that copy is another job with the same id. */
-    static final class Job {
-        final String name;
-        final String key;
-        final String id;
-        final Fate fate;
-        int failures;
-
-        private final Set<String> freshFrom = new HashSet<>();
-        private int number;
-        private int channel;
-        private int publishes;
-        private int freshDeliveries;
-        private int processedAt = -1;
-        private boolean isConfirmed;
-        private boolean isDead;
-        private boolean isMoved;
-
-        private Job(String name, String key, String id, Fate fate) {
-            this.name = name;
-            this.key = key;
-            this.id = id;
-            this.fate = fate;
-        }
-
-        @Override
-        public String toString() {
-            return name + " (" + fate + ")";
-        }
-    }
-
     private final EventCounts counts;
     private final Consumer<String> trace;
-    private final Map<String, Job> jobs = new LinkedHashMap<>();
+    private final Map<String, Job> jobs = new HashMap<>();
     private final Deque<Job> toResend = new ArrayDeque<>();
-    private final Set<String> deduplicating = new HashSet<>();
+    private final Arrivals ring = new Arrivals();
+
+    /** By name, the queues that only a shovel feeds. They drop nothing. */
+    private final Map<String, Arrivals> outlets = new LinkedHashMap<>();
+
+    /** By exchange, where the jobs that are published to it must arrive. */
+    private final Map<String, List<Arrivals>> destinations = new HashMap<>();
+
+    /** By the name of a shovel and its exchange, how many workers it has started. */
+    private final Map<String, Integer> workers = new HashMap<>();
+
+    /** By queue with deduplication, the jobs that it has delivered without the redelivered flag. */
+    private final Map<String, Set<Job>> deduplicated = new HashMap<>();
 
     /** By queue and key, the jobs that were published while that key was paused there. */
     private final Map<List<String>, Set<Job>> paused = new HashMap<>();
@@ -74,42 +44,53 @@ final class WorkLedger {
     /** Whether a leader may have been lost, and with it messages that it delivered before they were confirmed. */
     private boolean mayLoseUnconfirmed;
 
-    private int processed;
-
     /**
-     * The jobs below this number may have been moved to another queue when their queue was retired. Moved messages
-     * bypass deduplication.
+     * The jobs below this number may have been moved to another queue when their queue was retired. Moved messages,
+     * like shovelled ones, bypass deduplication.
      */
     private int retiredBelow;
+
+    /** The jobs below this number may be processed again, because a consumer has left with acknowledgements in flight. */
+    private int interruptedBelow;
 
     WorkLedger(EventCounts counts, Consumer<String> trace) {
         this.counts = counts;
         this.trace = trace;
+        destinations.put(RingClient.RING, List.of(ring));
     }
 
-    Job create(String key, Fate fate) {
-        String name = key + " " + jobs.size();
-        return add(new Job(name, key, name, fate));
+    /** Records that a shovel takes an exchange's jobs to each of these queues, or to the ring if there are none. */
+    void shovels(String exchange, List<String> queues) {
+        queues.forEach(queue -> outlets.put(queue, new Arrivals()));
+        destinations.put(
+                exchange,
+                queues.isEmpty()
+                        ? List.of(ring)
+                        : queues.stream().map(outlets::get).toList());
     }
 
-    /** The copy with which a consumer retries a job by publishing it again. */
+    Job create(String exchange, String key, Fate fate) {
+        return add(new Job(jobs.size(), exchange, key, fate));
+    }
+
+    /** The copy with which a consumer retries a job by publishing it to the ring again. */
     Job copyOf(Job original) {
-        return add(new Job(original.key + " " + jobs.size(), original.key, original.id, Fate.HEALTHY));
+        return add(original.copy(jobs.size()));
     }
 
     private Job add(Job job) {
-        job.number = jobs.size();
         jobs.put(job.name, job);
+        job.earlierWorkers = workers.getOrDefault(job.exchange, 0);
+        destinations.get(job.exchange).forEach(destination -> destination.expect(job));
         return job;
     }
 
     /** Records a newly declared queue, which remembers none of the message ids of an earlier queue with that name. */
     void declared(String queue, boolean deduplicates) {
-        jobs.values().forEach(job -> job.freshFrom.remove(queue));
         paused.keySet().removeIf(place -> place.get(0).equals(queue));
-        deduplicating.remove(queue);
+        deduplicated.remove(queue);
         if (deduplicates) {
-            deduplicating.add(queue);
+            deduplicated.put(queue, new HashSet<>());
         }
     }
 
@@ -121,8 +102,18 @@ final class WorkLedger {
         mayLoseUnconfirmed = true;
     }
 
-    void published(Job job, int channel) {
-        job.channel = channel;
+    void workerStarted(String shovel) {
+        workers.merge(shovel, 1, Integer::sum);
+    }
+
+    void consumerLeft(String queue) {
+        if (outlets.containsKey(queue)) {
+            interruptedBelow = jobs.size();
+        }
+    }
+
+    void published(Job job, int publisher) {
+        job.publisher = publisher;
         if (++job.publishes == 1) {
             paused.forEach((place, later) -> later.add(job));
         }
@@ -135,7 +126,7 @@ final class WorkLedger {
 
     /** Schedules the resend of a job that was nacked or whose connection has ended. A consumer's copy is not resent. */
     void unanswered(Job job) {
-        if (job.id.equals(job.name)) {
+        if (!job.isCopy()) {
             toResend.add(job);
         }
     }
@@ -145,13 +136,9 @@ final class WorkLedger {
         return toResend.poll();
     }
 
-    /**
-     * Records that an operator has fetched a message in order to move it. It may therefore arrive out of order or
-     * twice.
-     */
-    void moved(String name) {
+    void moved(String body) {
         counts.add("moved messages");
-        jobs.get(name).isMoved = true;
+        jobs.get(body.stripTrailing()).isMoved = true;
     }
 
     void paused(String queue, String key) {
@@ -162,9 +149,9 @@ final class WorkLedger {
         paused.keySet().removeIf(place -> place.get(1).equals(key));
     }
 
-    Job delivered(String queue, SimulatedClient.Content content, boolean redelivered) {
-        Job job = jobs.get(content.body());
-        trace.accept(queue + (redelivered ? " redelivers " : " delivers ") + job);
+    Job delivered(String queue, int consumer, SimulatedClient.Content content, boolean redelivered) {
+        Job job = jobs.get(content.body().stripTrailing());
+        trace.accept(queue + (redelivered ? " redelivers " : " delivers ") + job + " to client " + consumer);
         if (queue.equals(DEAD_LETTERS)) {
             died(job, content.properties().headers());
             return job;
@@ -172,65 +159,84 @@ final class WorkLedger {
         assertThat(paused.getOrDefault(List.of(queue, job.key), Set.of()).contains(job))
                 .as("%s delivers %s, whose key is paused", queue, job)
                 .isFalse();
+        boolean isFirst = arrivalsAt(queue).delivered(consumer, job);
         if (!redelivered && !job.isMoved && (job.isConfirmed || !mayLoseUnconfirmed)) {
-            checkNoDuplicate(queue, job);
+            checkNoDuplicate(queue, job, isFirst);
         }
         return job;
     }
 
-    private void checkNoDuplicate(String queue, Job job) {
-        assertThat(++job.freshDeliveries)
-                .as("deliveries of %s without the redelivered flag", job)
+    private Arrivals arrivalsAt(String queue) {
+        return outlets.getOrDefault(queue, ring);
+    }
+
+    /** Checks a delivery without the redelivered flag. */
+    private void checkNoDuplicate(String queue, Job job, boolean isFirst) {
+        assertThat(arrivalsAt(queue).countUnflagged(job))
+                .as("deliveries of %s without the redelivered flag, the last by %s", job, queue)
                 .isLessThanOrEqualTo(job.publishes);
-        assertThat(job.freshFrom.add(queue) || !deduplicating.contains(queue) || job.number < retiredBelow)
+        // A replaced leader or shovel worker would send such a copy, behind the flagged one of its successor.
+        assertThat(isFirst || job.publishes > 1)
+                .as("%s flags %s, which it has delivered to that consumer before", queue, job)
+                .isTrue();
+        Set<Job> earlier = deduplicated.get(queue);
+        assertThat(earlier == null || earlier.add(job) || job.number < retiredBelow || job.isShovelled())
                 .as("%s has discarded the resent %s", queue, job)
                 .isTrue();
+    }
+
+    /**
+     * How often a shovel may bring a job to one queue without a failure. A worker that stops while only some queues of a
+     * fanout have accepted a message requeues it, and the next worker sends it to all of them.
+     */
+    private int maxCopies(Job job) {
+        boolean isFanout = destinations.get(job.exchange).size() > 1;
+        return job.publishes * (1 + (isFanout ? workers.getOrDefault(job.exchange, 0) - job.earlierWorkers : 0));
     }
 
     private void died(Job job, FieldTable headers) {
         String reason = headers.text("x-last-death-reason");
         counts.add("dead letters: " + reason);
-        job.isDead = true;
+        ring.died(job);
         if (reason.equals("delivery_limit")) {
             assertThat(job.fate).as("%s has reached the delivery limit", job).isIn(Fate.POISON, Fate.FATAL);
         }
     }
 
-    void processed(Job job) {
-        if (job.processedAt < 0) {
-            job.processedAt = processed++;
+    void processed(String queue, Job job) {
+        int times = arrivalsAt(queue).processed(job);
+        if (outlets.containsKey(queue) && !mayLoseUnconfirmed && job.number >= interruptedBelow) {
+            counts.add("shovelled messages checked for repeats");
+            assertThat(times)
+                    .as("arrivals of %s in %s without a failure", job, queue)
+                    .isLessThanOrEqualTo(maxCopies(job));
         }
     }
 
-    /** The confirmed jobs that no consumer has processed, and that have not arrived as dead letters. */
-    List<Job> missing() {
-        return jobs.values().stream()
-                .filter(job -> job.isConfirmed && job.processedAt < 0 && !job.isDead)
+    boolean isProcessedOnRing(Job job) {
+        return ring.isProcessed(job);
+    }
+
+    /** The confirmed jobs that the ring's consumers have not processed, and that have not arrived as dead letters. */
+    List<Job> missingOnRing() {
+        return ring.missing();
+    }
+
+    /** The confirmed jobs that the consumers of one of these queues behind a shovel have not processed. */
+    List<Job> missingIn(List<String> queues) {
+        return queues.stream()
+                .flatMap(queue -> outlets.get(queue).missing().stream())
                 .toList();
     }
 
-    boolean isProcessed(Job job) {
-        return job.processedAt >= 0;
+    void checkOrderOnRing() {
+        ring.checkOrder()
+                .forEach(job ->
+                        counts.add(job.isShovelled() ? "pairs in order from a shovel to the ring" : "pairs in order"));
     }
 
-    /**
-     * Checks that the jobs of one channel and key were processed in the order of publishing, unless they were resent or
-     * moved.
-     */
-    void checkOrder() {
-        Map<List<Object>, List<Job>> sequences = new HashMap<>();
-        jobs.values().stream()
-                .filter(job -> job.isConfirmed && job.processedAt >= 0 && job.publishes == 1 && !job.isMoved)
-                .forEach(job -> sequences
-                        .computeIfAbsent(List.of(job.channel, job.key), unused -> new ArrayList<>())
-                        .add(job));
-        for (List<Job> sequence : sequences.values()) {
-            for (int i = 1; i < sequence.size(); i++) {
-                counts.add("pairs in order");
-                assertThat(sequence.get(i).processedAt)
-                        .as("%s has overtaken %s", sequence.get(i), sequence.get(i - 1))
-                        .isGreaterThan(sequence.get(i - 1).processedAt);
-            }
-        }
+    void checkOrderBehindShovels() {
+        String event = "shovelled pairs in order " + (mayLoseUnconfirmed ? "after failures" : "without failures");
+        outlets.values().forEach(outlet -> counts.add(event, outlet.checkOrder().size()));
     }
 }

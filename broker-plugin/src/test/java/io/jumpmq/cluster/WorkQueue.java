@@ -40,6 +40,21 @@ record WorkQueue(String name, Map<String, Object> arguments) {
         return new WorkQueue(name, arguments);
     }
 
+    /** Draws a queue that never drops a message. If it is limited, it refuses messages while it is full. */
+    static WorkQueue drawLossless(String name, boolean isQuorum, boolean isLimited, SplittableRandom random) {
+        Map<String, Object> arguments = new HashMap<>(Map.of("x-elastic", true, "x-elastic-buckets", 16));
+        if (isQuorum) {
+            arguments.putAll(Map.of("x-queue-type", "quorum", "x-delivery-limit", -1));
+        }
+        if (random.nextBoolean()) {
+            arguments.put("x-deduplication-window", 3_600_000);
+        }
+        if (isLimited) {
+            arguments.putAll(Map.of("x-max-length", random.nextInt(2, 12), "x-overflow", "reject-publish"));
+        }
+        return new WorkQueue(name, arguments);
+    }
+
     private static void drawElastic(Map<String, Object> arguments, SplittableRandom random) {
         arguments.putAll(Map.of("x-elastic", true, "x-elastic-buckets", 16));
         List<String> balances = List.of("keys", "load", "free", "auto");

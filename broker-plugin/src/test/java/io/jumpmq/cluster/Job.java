@@ -1,0 +1,73 @@
+package io.jumpmq.cluster;
+
+/**
+ * One message of a {@link KeyedWorkStory}. When a consumer publishes it again to retry it, that copy is another job
+ * with the same id.
+ */
+final class Job {
+    /** What happens when a consumer processes a message. */
+    enum Fate {
+        HEALTHY,
+        /** The first attempt fails. */
+        FLAKY,
+        /** Every attempt fails. */
+        POISON,
+        /** Every attempt kills the consumer. */
+        FATAL
+    }
+
+    /** The jobs are numbered in the order of their creation. */
+    final int number;
+
+    final String name;
+    final String exchange;
+    final String key;
+    final String id;
+    final Fate fate;
+
+    /** How many spaces follow its name in the body. Large jobs use up credit, so that a transfer moves them in parts. */
+    int padding;
+
+    /** The client that published it last. */
+    int publisher;
+
+    /** How many workers its shovel had started before it was created. */
+    int earlierWorkers;
+
+    int publishes;
+    int failures;
+    boolean isConfirmed;
+
+    /** Whether an operator has fetched it in order to move it. It may then arrive out of order or twice. */
+    boolean isMoved;
+
+    Job(int number, String exchange, String key, Fate fate) {
+        this(number, exchange, key, key + " " + number, fate);
+    }
+
+    private Job(int number, String exchange, String key, String id, Fate fate) {
+        this.number = number;
+        this.name = key + " " + number;
+        this.exchange = exchange;
+        this.key = key;
+        this.id = id;
+        this.fate = fate;
+    }
+
+    Job copy(int newNumber) {
+        return new Job(newNumber, RingClient.RING, key, id, Fate.HEALTHY);
+    }
+
+    boolean isCopy() {
+        return !id.equals(name);
+    }
+
+    boolean isShovelled() {
+        return !exchange.equals(RingClient.RING);
+    }
+
+    @Override
+    public String toString() {
+        return name + " (" + fate + ", to " + exchange + ")";
+    }
+}

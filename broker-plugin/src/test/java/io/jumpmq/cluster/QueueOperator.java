@@ -1,0 +1,151 @@
+package io.jumpmq.cluster;
+
+import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
+import static io.jumpmq.cluster.WorkNodes.broker;
+import static io.jumpmq.cluster.WorkNodes.record;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.Move;
+import io.jumpmq.broker.OperatorChannel;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaRequest;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyOperations.Action;
+import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.simulation.EventCounts;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/** What the operators of a {@link KeyedWorkStory} do to single queues, their keys and their messages. */
+final class QueueOperator {
+    private final Dice dice;
+    private final EventCounts counts;
+    private final ReplicatedCluster cluster;
+    private final WorkNodes nodes;
+    private final WorkLedger jobs;
+    private final WorkClients clients;
+
+    QueueOperator(WorkContext context, WorkClients clients) {
+        this.dice = context.dice();
+        this.counts = context.counts();
+        this.cluster = context.cluster();
+        this.nodes = context.nodes();
+        this.jobs = context.jobs();
+        this.clients = clients;
+    }
+
+    void transferLead(ClusteredNode node, String queue, ClusteredNode to) {
+        nodes.ask(node, new Command.TransferLead(VHOST, queue, to.id()));
+    }
+
+    void moveQueue(ClusteredNode node, String queue, ClusteredNode to) {
+        nodes.ask(node, new Command.MoveQueue(VHOST, queue, to.id()));
+    }
+
+    /**
+     * Transfers the leadership of each queue back to its preferred leader now. The cluster does that by itself only
+     * after a delay that is longer than most runs.
+     */
+    void returnLeads(ClusteredNode node) {
+        List<ReplicaRequest> requests = new ArrayList<>();
+        for (QueueRecord queue : node.broker().vhost().queuesInOrder()) {
+            ReplicaSet set = queue.replicas();
+            if (set != null && set.preferred() != null) {
+                requests.add(ReplicaRequest.of(queue, set, ReplicaRequest.Kind.RETURN_LEAD, set.preferred()));
+            }
+        }
+        nodes.ask(node, new Command.ChangeReplicas(requests));
+    }
+
+    void pause(String queue, String key) {
+        cluster.trace("pause " + key + " in " + queue);
+        int resumes = (int) counts.of("resumes");
+        act(queue, Action.PAUSE, key, () -> {
+            counts.add("pauses of keys");
+            if (resumes == counts.of("resumes")) {
+                jobs.paused(queue, key);
+            }
+        });
+    }
+
+    /** Resumes a key in all queues of the ring. */
+    void resume(String key) {
+        counts.add("resumes");
+        jobs.resuming(key);
+        RingOperator.QUEUES.forEach(
+                queue -> act(queue, Action.RESUME, key, () -> cluster.trace(queue + " resumes " + key)));
+    }
+
+    /** Waits for a condition, while consumers work and an operator resumes paused keys. */
+    void await(String what, BooleanSupplier condition) {
+        clients.await(what, () -> {
+            if (dice.oneIn(3)) {
+                resume(dice.pick(WorkClients.KEYS));
+            }
+            return condition.getAsBoolean();
+        });
+    }
+
+    /** Pauses or resumes a key at the queue's leader, if one runs. */
+    private void act(String queue, Action action, String key, Runnable done) {
+        for (ClusteredNode node : nodes.running().toList()) {
+            QueueRecord record = record(node, queue);
+            QueueLeader leader = record == null ? null : leaderOn(node, record);
+            if (leader != null) {
+                Loop loop = node.broker().loops().get(0);
+                Runnable request = () -> leader.keys()
+                        .act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, reply -> {
+                            if (reply.equals(new QueueReply.Answered<>(Outcome.DONE))) {
+                                done.run();
+                            }
+                        });
+                node.broker().execute(loop, () -> loop.run(request));
+            }
+        }
+    }
+
+    private static QueueLeader leaderOn(ClusteredNode node, QueueRecord queue) {
+        if (queue.replicas() == null) {
+            return broker(node).queues().localQueue(queue.id());
+        }
+        return queue.replicas().replicas().stream()
+                .filter(replica -> replica.node().equals(node.id()))
+                .findAny()
+                .map(replica -> broker(node).queues().localQueue(replica.storeId()))
+                .orElse(null);
+    }
+
+    /** Inspects messages. Plain queues are skipped, because a consumer could overtake the inspected messages. */
+    void look(ClusteredNode node, WorkQueue inspected) {
+        QueueRecord queue = record(node, inspected.name());
+        if (queue != null && inspected.isElastic()) {
+            counts.add("looks");
+            cluster.trace("look at " + inspected.name());
+            for (int i = 0; i <= WorkQueue.DELIVERY_LIMIT; i++) {
+                var unused = new OperatorChannel(broker(node))
+                        .get(node.broker().vhost(), queue, 3, Settlement.RELEASE, "guest");
+            }
+        }
+    }
+
+    void moveToRing(ClusteredNode node, String name) {
+        QueueRecord queue = record(node, name);
+        if (queue != null) {
+            cluster.trace("move messages of " + name);
+            VirtualHost vhost = node.broker().vhost();
+            Move move = new Move(vhost, vhost.requireExchange(RingClient.RING), null, 5, "guest", message -> {
+                jobs.moved(new String(message.body(), UTF_8));
+                return null;
+            });
+            var unused = new OperatorChannel(broker(node)).move(queue, move);
+        }
+    }
+}

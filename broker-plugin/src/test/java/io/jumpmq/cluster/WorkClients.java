@@ -1,0 +1,252 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.cluster.Job.Fate;
+import io.jumpmq.simulation.EventCounts;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The applications of a {@link KeyedWorkStory}: a publisher on each node, and two consumers at each queue. */
+final class WorkClients {
+    static final List<String> KEYS =
+            IntStream.range(0, 8).mapToObj(i -> "k" + i).toList();
+
+    private static final int MAX_UNANSWERED = 8;
+
+    /**
+     * A consumer rejects a message without requeueing after this many failures, so that retries end even without a
+     * delivery limit.
+     */
+    private static final int MAX_FAILURES = 2 * WorkQueue.DELIVERY_LIMIT;
+
+    private final Dice dice;
+    private final EventCounts counts;
+    private final ReplicatedCluster cluster;
+    private final WorkNodes nodes;
+    private final WorkLedger jobs;
+    private final List<WorkClient> clients = new ArrayList<>();
+
+    /** The queues that have consumers, with their prefetch. */
+    private final Map<String, Integer> prefetches = new LinkedHashMap<>(Map.of(WorkLedger.DEAD_LETTERS, 5));
+
+    /** The exchanges that feed shovels, and whether those lead to the ring. Only there may a job fail. */
+    private final Map<String, Boolean> inlets = new LinkedHashMap<>();
+
+    private final List<String> outlets = new ArrayList<>();
+
+    /** The queue whose consumers currently process nothing, so that it builds a backlog; empty for none. */
+    private String slowQueue = "";
+
+    /** The queue that gets no new consumers; empty for none. */
+    private String abandonedQueue = "";
+
+    private int connections;
+
+    WorkClients(WorkContext context) {
+        this.dice = context.dice();
+        this.counts = context.counts();
+        this.cluster = context.cluster();
+        this.nodes = context.nodes();
+        this.jobs = context.jobs();
+    }
+
+    void consumeFrom(WorkQueue queue) {
+        // In a plain queue, only a prefetch of 1 keeps the order through a requeue.
+        prefetches.put(queue.name(), queue.isElastic() ? 5 : 1);
+    }
+
+    /** Starts to publish to a shovel's exchange, and to consume from the queues behind it. */
+    void use(ShovelRoute route) {
+        inlets.put(route.inlet(), route.outlets().isEmpty());
+        route.outlets().forEach(this::consumeFrom);
+        outlets.addAll(route.outletNames());
+    }
+
+    String slowQueue() {
+        return slowQueue;
+    }
+
+    void slowDown(String queue) {
+        slowQueue = queue;
+    }
+
+    /** Gives a queue no new consumers, and all other queues theirs again. */
+    void abandon(String queue) {
+        abandonedQueue = queue;
+    }
+
+    /** Lets the consumers of all queues work again. */
+    void recover() {
+        slowQueue = "";
+        abandonedQueue = "";
+    }
+
+    void deploy(String queue) {
+        counts.add("deployments");
+        cluster.trace("deploy the consumers of " + queue);
+        consumersOf(queue).forEach(WorkClient::leaveInOrder);
+    }
+
+    /** Kills a queue's consumers, and {@linkplain #abandon abandons} it. */
+    void kill(String queue) {
+        cluster.trace("kill the consumers of " + queue);
+        abandon(queue);
+        consumersOf(queue).forEach(WorkClient::hangUp);
+    }
+
+    void hangUp(ClusteredNode node) {
+        clients.stream().filter(client -> client.node == node).forEach(WorkClient::hangUp);
+        clients.removeIf(client -> !client.isOpen());
+    }
+
+    boolean areAnswered() {
+        return clients.stream().allMatch(client -> client.unanswered() == 0);
+    }
+
+    // Time.
+
+    /** Lets publishers and consumers work for this many ticks of the clock. */
+    void run(int ticks) {
+        for (int i = 0; i < ticks; i++) {
+            publish();
+            work();
+            cluster.tick(dice.oneIn(3) ? 1 : ReplicatedCluster.TICK_MILLIS);
+        }
+    }
+
+    /** Lets only the consumers work for this many ticks of the clock. */
+    void idle(int ticks) {
+        for (int i = 0; i < ticks; i++) {
+            work();
+            cluster.tick(ReplicatedCluster.TICK_MILLIS);
+        }
+    }
+
+    /** Waits for a condition, while consumers work. */
+    void await(String what, BooleanSupplier condition) {
+        cluster.await(what, () -> {
+            work();
+            return nodes.serving().findAny().isPresent() && condition.getAsBoolean();
+        });
+    }
+
+    // Publishers.
+
+    /** Lets each publisher send a message, or not. */
+    private void publish() {
+        nodes.serving().forEach(node -> {
+            WorkClient publisher = publisherAt(node);
+            if (publisher.unanswered() < MAX_UNANSWERED && dice.oneIn(4)) {
+                Job resent = jobs.nextResend();
+                Job job = resent != null ? resent : drawJob();
+                publisher.publish(job);
+                if (resent != null || dice.oneIn(20)) {
+                    counts.add("resends");
+                    publisher.publish(job);
+                }
+            }
+        });
+    }
+
+    private Job drawJob() {
+        String exchange = dice.oneIn(3) ? dice.pick(List.copyOf(inlets.keySet())) : RingClient.RING;
+        return jobs.create(exchange, dice.pick(KEYS), inlets.getOrDefault(exchange, true) ? drawFate() : Fate.HEALTHY);
+    }
+
+    private Fate drawFate() {
+        return dice.oneIn(60) ? Fate.FATAL : dice.oneIn(40) ? Fate.POISON : dice.oneIn(8) ? Fate.FLAKY : Fate.HEALTHY;
+    }
+
+    /** Publishes a job that no consumer fails. */
+    Job publish(ClusteredNode node, String exchange, String key) {
+        Job job = jobs.create(exchange, key, Fate.HEALTHY);
+        publisherAt(node).publish(job);
+        return job;
+    }
+
+    /** Publishes many jobs at once, to build a backlog. */
+    void burst(ClusteredNode node, String exchange, int count, int padding) {
+        for (int i = 0; i < count; i++) {
+            Job job = jobs.create(exchange, dice.pick(KEYS), Fate.HEALTHY);
+            job.padding = padding;
+            publisherAt(node).publish(job);
+        }
+    }
+
+    private WorkClient publisherAt(ClusteredNode node) {
+        return clients.stream()
+                .filter(client -> client.node == node && client.queue().isEmpty() && client.isOpen())
+                .findAny()
+                .orElseGet(() -> connect(node));
+    }
+
+    private WorkClient connect(ClusteredNode node) {
+        WorkClient client = new WorkClient(node, ++connections, jobs);
+        clients.add(client);
+        return client;
+    }
+
+    // Consumers.
+
+    private Stream<WorkClient> consumersOf(String queue) {
+        return clients.stream().filter(client -> client.queue().equals(queue));
+    }
+
+    /** Keeps two consumers at each queue, and lets each settle one delivery. */
+    private void work() {
+        nodes.startShovels();
+        if (nodes.hasRetirements()) {
+            jobs.retiring();
+        }
+        clients.forEach(WorkClient::listen);
+        clients.removeIf(client -> !client.isOpen());
+        String wanted = dice.pick(List.copyOf(prefetches.keySet()));
+        List<ClusteredNode> serving = nodes.serving().toList();
+        if (!serving.isEmpty()
+                && !wanted.equals(abandonedQueue)
+                && consumersOf(wanted).count() < 2) {
+            connect(dice.pick(serving)).consume(wanted, prefetches.get(wanted));
+        }
+        for (WorkClient consumer : clients) {
+            Job job = consumer.next();
+            if (job != null && consumer.queue().equals(WorkLedger.DEAD_LETTERS)) {
+                consumer.ack();
+            } else if (job != null && !consumer.queue().equals(slowQueue)) {
+                process(consumer, job);
+            }
+        }
+    }
+
+    /** Lets the clients read what the brokers have sent. */
+    void listen() {
+        clients.forEach(WorkClient::listen);
+    }
+
+    private void process(WorkClient consumer, Job job) {
+        if (job.fate == Fate.HEALTHY || (job.fate == Fate.FLAKY && job.failures > 0)) {
+            cluster.trace(consumer.queue() + " processes " + job);
+            jobs.processed(consumer.queue(), job);
+            if (!outlets.contains(consumer.queue()) && dice.oneIn(30)) {
+                counts.add("copies by consumers");
+                consumer.publish(jobs.copyOf(job));
+            }
+            consumer.ack();
+            return;
+        }
+        cluster.trace(consumer.queue() + " fails " + job);
+        counts.add("failures: " + job.fate);
+        if (++job.failures > MAX_FAILURES) {
+            consumer.reject(false);
+        } else if (job.fate == Fate.FATAL) {
+            consumer.hangUp();
+        } else if (dice.oneIn(3)) {
+            consumer.nack();
+        } else {
+            consumer.reject(true);
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Retirement;
+import io.jumpmq.broker.shovel.Shovels;
+import io.jumpmq.metrics.DropReason;
+import io.jumpmq.session.amqp091.BasicFormat;
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/** The nodes of a {@link KeyedWorkStory}: which of them serve, what their catalogs say, and what they have dropped. */
+final class WorkNodes {
+    private final ReplicatedCluster cluster;
+    private final WorkLedger jobs;
+    private final Map<Broker, Shovels> shovels = new HashMap<>();
+    private final Map<DropReason, Long> dropsOfCrashedNodes = new EnumMap<>(DropReason.class);
+    private ClusteredNode drained;
+
+    WorkNodes(ReplicatedCluster cluster, WorkLedger jobs) {
+        this.jobs = jobs;
+        this.cluster = cluster;
+    }
+
+    static Broker broker(ClusteredNode node) {
+        return node.broker().broker();
+    }
+
+    static QueueRecord record(ClusteredNode node, String queue) {
+        return node.broker().vhost().queue(queue);
+    }
+
+    static List<Retirement> retirements(ClusteredNode node) {
+        return node.broker().vhost().retirements().of(RingClient.RING);
+    }
+
+    Stream<ClusteredNode> running() {
+        return cluster.nodes().stream().filter(ClusteredNode::hasBegun);
+    }
+
+    Stream<ClusteredNode> serving() {
+        return running().filter(node -> node != drained);
+    }
+
+    boolean allServe() {
+        return serving().count() == cluster.nodes().size();
+    }
+
+    /** Whether any running node knows of a retirement. */
+    boolean hasRetirements() {
+        return running().anyMatch(node -> !retirements(node).isEmpty());
+    }
+
+    boolean hasRingWaits() {
+        return running()
+                .anyMatch(node -> !node.broker().vhost().ringWaits().all().isEmpty());
+    }
+
+    /** Starts the shovels of the nodes that have started since the last call. */
+    void startShovels() {
+        running().forEach(this::shovels);
+    }
+
+    Shovels shovels(ClusteredNode node) {
+        return shovels.computeIfAbsent(broker(node), broker -> {
+            Shovels started = Shovels.attach(
+                    broker,
+                    new Shovels.Wiring(
+                            node.broker().authenticator(),
+                            (request, owner) -> {
+                                throw new AssertionError("a local shovel connects");
+                            },
+                            BasicFormat.INSTANCE,
+                            () -> "cluster",
+                            (shovel, status) -> {
+                                cluster.trace(node.name() + ": " + shovel + " " + status);
+                                jobs.workerStarted(shovel.name());
+                            }));
+            started.startAfter(CompletableFuture.completedFuture(null));
+            return started;
+        });
+    }
+
+    /** Submits a command without waiting. It may be lost or refused. */
+    void ask(ClusteredNode node, Command command) {
+        var unused = cluster.ask(node, command);
+    }
+
+    /** Submits a command without waiting, and runs an action if the cluster accepts it. */
+    void ask(ClusteredNode node, Command command, Runnable accepted) {
+        var unused = cluster.ask(node, command).thenRun(accepted);
+    }
+
+    /** Repeats a command until the cluster has recovered enough to accept it. */
+    void insist(ClusteredNode node, Command command) {
+        for (int attempt = 0; attempt < 100; attempt++) {
+            CompletableFuture<?> answer = cluster.ask(node, command);
+            cluster.await("an answer to " + command, answer::isDone);
+            if (!answer.isCompletedExceptionally()) {
+                return;
+            }
+            cluster.run(200);
+        }
+        throw new AssertionError("the cluster keeps refusing " + command);
+    }
+
+    void crash(ClusteredNode node) {
+        for (DropReason reason : DropReason.values()) {
+            dropsOfCrashedNodes.merge(reason, drops(node, reason), Long::sum);
+        }
+        drained = node == drained ? null : drained;
+        shovels.remove(broker(node));
+        cluster.faults.crash(node);
+    }
+
+    /** Puts a node into maintenance mode, and returns true, unless another one is. */
+    boolean drain(ClusteredNode node) {
+        if (drained != null) {
+            return false;
+        }
+        cluster.trace("drain " + node.name());
+        drained = node;
+        setDrained(true);
+        return true;
+    }
+
+    /** Ends all faults, and the maintenance mode. */
+    void heal() throws IOException {
+        cluster.faults.healExcept(List.of());
+        if (drained != null) {
+            cluster.trace("revive " + drained.name());
+            setDrained(false);
+            drained = null;
+        }
+    }
+
+    private void setDrained(boolean on) {
+        drained.drain(on);
+        broker(drained).queues().interruptClients(on);
+        shovels(drained).setPaused(on);
+    }
+
+    /** How many messages all nodes have ever dropped for these reasons. */
+    long drops(List<DropReason> reasons) {
+        long total = 0;
+        for (DropReason reason : reasons) {
+            total += dropsOfCrashedNodes.getOrDefault(reason, 0L);
+            total += cluster.nodes().stream()
+                    .filter(ClusteredNode::isUp)
+                    .mapToLong(node -> drops(node, reason))
+                    .sum();
+        }
+        return total;
+    }
+
+    private static long drops(ClusteredNode node, DropReason reason) {
+        return broker(node).counters().drops().total(reason);
+    }
+}
