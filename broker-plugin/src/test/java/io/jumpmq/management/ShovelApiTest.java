@@ -333,6 +333,7 @@ class ShovelApiTest {
         admin.post("bindings/%2F/e/amq.fanout/e/amq.topic", "{}").expect(201);
         admin.post("bindings/%2F/e/amq.topic/q/a", "{\"routing_key\": \"a.*\"}").expect(201);
         admin.put(SHOVEL, definition(keys)).expect(201);
+        assertThat(log.toString().contains(warning)).isEqualTo(warns);
         assertThat(importing("", keys).path("warnings").toString().contains(warning))
                 .isEqualTo(warns);
     }

@@ -50,7 +50,7 @@ public final class ApiRoutes {
         new TopicPermissionResources(node).addTo(routes);
         new UserLimitResources(node).addTo(routes);
         new PolicyResources().addTo(routes);
-        new ParameterResources().addTo(routes);
+        new ParameterResources(node).addTo(routes);
         new ShovelResources(node, gathering).addTo(routes.withoutQuorum());
         new GlobalParameterResources(node).addTo(routes);
         new FeatureFlagResources().addTo(routes.withoutQuorum());

@@ -8,6 +8,7 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Node;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -16,7 +17,11 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /parameters}: shovels, and the limits and operator policies that also have paths of their own. */
 final class ParameterResources {
-    private final ShovelParameters shovels = new ShovelParameters();
+    private final ShovelParameters shovels;
+
+    ParameterResources(Node node) {
+        this.shovels = new ShovelParameters(node);
+    }
 
     void addTo(Routes routes) {
         String one = "/parameters/{component}/{vhost}/{name}";

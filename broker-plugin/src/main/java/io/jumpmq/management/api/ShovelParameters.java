@@ -11,17 +11,28 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Json;
+import io.jumpmq.management.node.Node;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.security.User;
 import io.jumpmq.value.FieldTable;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reads a shovel from its runtime parameter, and checks that the user who declares it gains no rights through it. */
 public final class ShovelParameters {
     private static final String GUEST = "guest";
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
-    private final LoginGuard guesses = new LoginGuard(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+    private final Node node;
+
+    /** The wrong passwords in declarations, by the user who declared them. */
+    private final LoginGuard guesses;
+
+    ShovelParameters(Node node) {
+        this.node = node;
+        this.guesses = new LoginGuard(node.clock()::nowMillis);
+    }
 
     /**
      * The field {@code value} of a parameter.
@@ -48,6 +59,7 @@ public final class ShovelParameters {
         ShovelBacklog.requireReadable(call, shovel);
         ShovelBacklog.dropUnusedBuffers(call.broker(), shovel, call.user().name());
         call.carryOut(new Command.SetShovel(shovel));
+        ShovelCycle.warning(node, shovel).ifPresent(warning -> LOG.warn("{}: {}", shovel, warning));
     }
 
     /**
