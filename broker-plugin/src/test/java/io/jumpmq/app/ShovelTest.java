@@ -235,7 +235,7 @@ class ShovelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = "")
+    @ValueSource(strings = {"", "'declared_by': 'setup', "})
     void anAdministratorsShovelIsUnrestrictedAndOutlivesTheAccount(String recorded) throws Exception {
         site.api.put("users/setup", "{\"password\": \"secret\", \"tags\": \"administrator\"}");
         String body =

@@ -434,7 +434,9 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> deleteUser(Command.DeleteUser command) {
-        return catalog.access().delete(command);
+        List<Change> changes = new ArrayList<>(new ShovelDecisions(catalog).release(command.name()));
+        changes.addAll(catalog.access().delete(command));
+        return changes;
     }
 
     @Override

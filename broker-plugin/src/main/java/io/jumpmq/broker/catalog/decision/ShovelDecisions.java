@@ -26,6 +26,17 @@ record ShovelDecisions(Catalog catalog) {
                 : deleting(Stream.of(new Change.ShovelSet(stored)), shovel.droppedBuffers(catalog).stream());
     }
 
+    /** Removes an administrator who is being deleted from the shovels that record them, which then keep running. */
+    List<Change> release(String user) {
+        return catalog.shovels().stream()
+                .filter(shovel -> catalog.cluster().allKnow(Shovel.LASTING_BUFFERS)
+                        && shovel.user().equals(user)
+                        && shovel.isOfAdministrator(catalog))
+                .<Change>map(
+                        shovel -> new Change.ShovelSet(new Shovel(shovel.vhost(), shovel.name(), "", shovel.value())))
+                .toList();
+    }
+
     List<Change> delete(VirtualHost vhost, String name) {
         Shovel shovel = vhost.shovel(name);
         if (shovel == null) {
