@@ -333,7 +333,7 @@ public final class FailoverQueue implements QueuePort {
         OriginQueue queue = on(from);
         Runnable purge = () -> queue.requests.sendAtMostOnce((leader, reply) -> leader.purge(from, reply), answer);
         if (queue.moveWait.isActive()) {
-            queue.moveWait.hold(purge, () -> answer.receive(new QueueReply.Unreachable<>()));
+            queue.moveWait.hold(purge, () -> answer.receive(new QueueReply.Unreachable<>(/* isInDoubt= */ false)));
         } else {
             purge.run();
         }

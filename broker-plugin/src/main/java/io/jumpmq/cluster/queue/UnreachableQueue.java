@@ -139,12 +139,12 @@ final class UnreachableQueue implements LeaderPort {
 
     @Override
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
-        from.send(from, answer, new QueueReply.Unreachable<>());
+        from.send(from, answer, new QueueReply.Unreachable<>(/* isInDoubt= */ false));
     }
 
     @Override
     public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
-        from.send(from, answer, new QueueReply.Unreachable<>());
+        from.send(from, answer, new QueueReply.Unreachable<>(/* isInDoubt= */ false));
     }
 
     @Override
