@@ -98,24 +98,33 @@ public record Authorization(
 
     /**
      * Checks what a new destination needs in addition to the permissions of a binding: if the source is a ring that
-     * retires queues automatically, the user must be allowed to retire the queue.
+     * retires queues automatically, the user must be allowed to read the queue, whose messages will reach the ring's
+     * other queues. Consumers bind their own queues and seldom publish, so it needs no write permission on the ring.
      */
     public void requireJoining(String source, DestinationKind kind, String destination) {
         ExchangeRecord exchange = vhost.exchange(source);
-        if (kind == DestinationKind.QUEUE && exchange != null && exchange.retireAfterMillis() > 0) {
-            requireAutomaticRetirement(source, destination);
+        if (kind == DestinationKind.QUEUE
+                && exchange != null
+                && exchange.retireAfterMillis() > 0
+                && !mayRead(destination)) {
+            throw new AmqpException(
+                    ReplyCode.ACCESS_REFUSED,
+                    "read access to queue '" + destination + "' in vhost '" + vhost.name() + "' refused for user '"
+                            + name + "'; binding it needs that, because exchange '" + source + "' has retire-after");
         }
     }
 
-    /** Whether the user may unbind the queue, consume its messages and publish them to the ring. */
-    public boolean mayRetire(String ring, String queue) {
-        return Stream.of(Operation.READ, Operation.WRITE)
-                .allMatch(operation -> allows(operation, ring) && allows(operation, queue));
+    public boolean mayRead(String queue) {
+        return allows(Operation.READ, queue);
     }
 
-    /** Checks that the user may let {@code x-retire-after} apply to this queue. */
+    /**
+     * Checks that the user may let {@code retire-after} apply to a queue that is already bound: that takes the
+     * permissions to unbind the queue, consume its messages and publish them to the ring.
+     */
     public void requireAutomaticRetirement(String ring, String queue) {
-        if (!mayRetire(ring, queue)) {
+        if (!Stream.of(Operation.READ, Operation.WRITE)
+                .allMatch(operation -> allows(operation, ring) && allows(operation, queue))) {
             throw new AmqpException(
                     ReplyCode.ACCESS_REFUSED,
                     "user '" + name + "' needs read and write permission on queue '" + queue + "' and on exchange '"

@@ -72,7 +72,7 @@ class RetirementPermissionsTest {
             channel.exchangeDeclareNoWait(ring, "x-consistent-hash", false, false, false, Map.of("x-retire-after", 1));
 
             assertThatThrownBy(() -> channel.queueBind("payroll", ring, "1"))
-                    .hasStackTraceContaining("needs read and write permission on queue 'payroll'");
+                    .hasStackTraceContaining("read access to queue 'payroll'");
         }
     }
 

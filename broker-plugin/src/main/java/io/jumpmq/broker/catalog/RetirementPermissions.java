@@ -15,9 +15,9 @@ import java.util.stream.Stream;
  * queue in nobody's name, so there are three checks:
  *
  * <ol>
- *   <li>Whoever binds a queue to a ring with the setting must be allowed to retire it ({@code
+ *   <li>Whoever binds a queue to a ring with the setting must be allowed to read it ({@code
  *       Authorization.requireJoining}).
- *   <li>So must whoever gives a ring the setting by a policy, for each of its queues ({@link #requirePolicies}).
+ *   <li>Whoever gives a ring the setting by a policy must be allowed to retire each of its queues ({@link #requirePolicies}).
  *   <li>A binding does not record who made it, and it may be older than an administrator's policy. So the broker does
  *       not retire a queue if a user who could have bound it would gain its messages ({@link #objection}).
  * </ol>

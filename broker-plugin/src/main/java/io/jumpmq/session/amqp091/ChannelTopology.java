@@ -53,7 +53,7 @@ final class ChannelTopology {
         } else if (method instanceof Method.ExchangeDelete delete) {
             return connection.vhost().exchange(delete.exchange()) != null;
         } else if (method instanceof Method.QueueBind bind) {
-            return isFreeOfTopics(bind.exchange()) && mayRetire(bind);
+            return isFreeOfTopics(bind.exchange()) && mayRead(bind);
         } else if (method instanceof Method.QueueUnbind unbind) {
             return isFreeOfTopics(unbind.exchange());
         } else if (method instanceof Method.ExchangeBind bind) {
@@ -71,12 +71,12 @@ final class ChannelTopology {
     }
 
     /**
-     * Whether the user may retire the queue from the exchange. If not, the permission check depends on the exchange's
+     * Whether the user may read the queue. If not, the permission check depends on the exchange's
      * {@code x-retire-after}, which a pending change may set.
      */
-    private boolean mayRetire(Method.QueueBind bind) {
+    private boolean mayRead(Method.QueueBind bind) {
         String queue = stripped(bind.queue());
-        return connection.authorization().mayRetire(bind.exchange(), queue.isEmpty() ? lastQueue : queue);
+        return connection.authorization().mayRead(queue.isEmpty() ? lastQueue : queue);
     }
 
     /** Handles a topology method, or returns false for any other method. */

@@ -168,12 +168,7 @@ public final class ShovelBindings {
         boolean mayDeclare = user.allows(vhost, Operation.CONFIGURE, queue)
                 && (deadLetters == null
                         || user.allows(vhost, Operation.WRITE, deadLetters.isEmpty() ? "amq.default" : deadLetters));
-        ExchangeRecord exchange = buffer.vhost().exchange(buffer.exchange());
-        boolean mayRetire = exchange == null
-                || exchange.retireAfterMillis() <= 0
-                || user.allows(vhost, Operation.WRITE, exchange.name());
-        return mayRetire
-                && user.allows(vhost, Operation.READ, queue)
+        return user.allows(vhost, Operation.READ, queue)
                 && user.allows(vhost, Operation.WRITE, queue)
                 && (mayDeclare || buffer.queue() != null);
     }
