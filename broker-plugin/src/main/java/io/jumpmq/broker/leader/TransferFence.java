@@ -20,17 +20,29 @@ final class TransferFence {
     /** Null until the queue refuses a transfer's publish, to keep queues small. */
     private @Nullable RefusedRounds refused;
 
+    /**
+     * The highest availability version that a sender has known. After a stall, this node's catalog is as old as that of a
+     * replaced sender on the same node, and the successor's publishes may arrive before the catalog has caught up.
+     */
+    private long latestAvailability;
+
     TransferFence(ClusterRecord cluster) {
         this.cluster = cluster;
     }
 
-    /** Whether a publish belongs to a transfer, and must be refused. */
+    /** Whether a publish belongs to a transfer, and must be refused. The fence remembers its sender's version. */
     boolean refuses(long origin, Publication publication) {
+        if (!isOfTransfer(publication)) {
+            return false;
+        }
         RouteVersion route = publication.route();
-        return isOfTransfer(publication)
-                && (route.routedAt() == RouteVersion.STALE
-                        || route.availability() < cluster.availability().version()
-                        || (refused != null && refused.contains(roundOf(origin, route))));
+        if (route.availability() != RouteVersion.CURRENT) {
+            latestAvailability = Math.max(latestAvailability, route.availability());
+        }
+        return route.routedAt() == RouteVersion.STALE
+                || route.availability()
+                        < Math.max(latestAvailability, cluster.availability().version())
+                || (refused != null && refused.contains(roundOf(origin, route)));
     }
 
     /** Records that the queue has not accepted a publish, for whatever reason. */
