@@ -74,7 +74,7 @@ final class Arrivals {
 
     /**
      * Checks that the jobs of one publisher, exchange and key were first processed in the order of publishing, unless
-     * they were resent or moved.
+     * they were resent or moved. A job that was also dead-lettered is skipped: its first copy has expired, and a consumer has processed a repeat.
      *
      * @return each job that was compared with its predecessor
      */
@@ -82,7 +82,7 @@ final class Arrivals {
         Map<List<Object>, Job> latest = new HashMap<>();
         List<Job> compared = new ArrayList<>();
         for (Job job : expected) {
-            if (job.isConfirmed && isProcessed(job) && job.publishes == 1 && !job.isMoved) {
+            if (job.isConfirmed && isProcessed(job) && job.publishes == 1 && !job.isMoved && !of(job).isDead) {
                 Job before = latest.put(List.of(job.publisher, job.exchange, job.key), job);
                 if (before != null) {
                     compared.add(job);

@@ -9,7 +9,10 @@ import java.util.SplittableRandom;
 record WorkQueue(String name, Map<String, Object> arguments) {
     static final int DELIVERY_LIMIT = 3;
 
-    static WorkQueue draw(String name, boolean isQuorum, boolean mayDropHead, SplittableRandom random) {
+    private static final Map<String, Object> DEAD_LETTERING =
+            Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", WorkLedger.DEAD_LETTERS);
+
+    static WorkQueue draw(String name, boolean isQuorum, boolean protectsOrder, SplittableRandom random) {
         Map<String, Object> arguments = new HashMap<>();
         if (isQuorum) {
             arguments.putAll(Map.of("x-queue-type", "quorum", "x-delivery-limit", -1));
@@ -27,15 +30,18 @@ record WorkQueue(String name, Map<String, Object> arguments) {
             arguments.put("x-deduplication-window", 3_600_000);
         }
         if (random.nextInt(4) != 0) {
-            arguments.putAll(
-                    Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", WorkLedger.DEAD_LETTERS));
+            arguments.putAll(DEAD_LETTERING);
         }
         if (random.nextInt(4) == 0) {
             arguments.put("x-message-ttl", random.nextInt(1_000, 8_000));
+            if (protectsOrder) {
+                // Only its dead letter shows that a message's first copy has expired, so that a repeat may come late.
+                arguments.putAll(DEAD_LETTERING);
+            }
         }
         if (random.nextInt(4) == 0) {
             arguments.put("x-max-length", random.nextInt(5, 30));
-            arguments.put("x-overflow", random.nextBoolean() && mayDropHead ? "drop-head" : "reject-publish");
+            arguments.put("x-overflow", random.nextBoolean() && !protectsOrder ? "drop-head" : "reject-publish");
         }
         return new WorkQueue(name, arguments);
     }
