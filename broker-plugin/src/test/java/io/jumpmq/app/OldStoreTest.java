@@ -7,12 +7,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
+import io.jumpmq.broker.catalog.ShovelBuffer;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.release.Contents;
 import io.jumpmq.release.Endpoint;
@@ -324,6 +326,7 @@ class OldStoreTest {
         if (nodes.size() > 1 && (takeMessages || hasReplicas(expected))) { // Any of a queue's three replicas may lead.
             ((ObjectNode) expected.path("catalog").path("homes")).remove(List.of("quorum", "elastic-quorum"));
         }
+        removeShovelBuffers(expected.path("catalog"));
         if (expected.path("messages").has("reminders")) {
             awaitDueMessages(Endpoint.of(nodes.get(0)));
         }
@@ -346,6 +349,18 @@ class OldStoreTest {
                         TransferWorkload.observe(Endpoint.of(nodes.get(0))), expected.path("transfers"), "transfers");
             }
         }
+    }
+
+    /**
+     * Removes the buffers of shovels, which release 0.3.0 exported with its definitions and this build does not. The
+     * {@link TransferWorkload} checks their bindings and messages.
+     */
+    private static void removeShovelBuffers(JsonNode definitions) {
+        ((ArrayNode) definitions.path("queues"))
+                .removeIf(queue -> ShovelBuffer.isName(queue.path("name").asText()));
+        ((ArrayNode) definitions.path("bindings"))
+                .removeIf(binding ->
+                        ShovelBuffer.isName(binding.path("destination").asText()));
     }
 
     /** Whether the fixture's release replicated queues. Replication came with the same release as elastic queues. */
