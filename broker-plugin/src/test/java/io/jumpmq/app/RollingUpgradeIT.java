@@ -17,8 +17,9 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades three nodes and a router of an earlier release one by one, under load. The router comes last, so that it meets
- * nodes of both versions. {@code -Dupgrade.from} names that release's launcher; {@code .ci/run upgrade} builds it.
+ * Upgrades three nodes and a router of an earlier release one by one, under load. The router comes last, so that it
+ * meets nodes of both versions. {@code -Dupgrade.from} names that release's launcher; {@code .ci/run upgrade} builds
+ * it.
  */
 @EnabledIfSystemProperty(named = "upgrade.from", matches = ".+")
 class RollingUpgradeIT {

@@ -74,7 +74,8 @@ final class Arrivals {
 
     /**
      * Checks that the jobs of one publisher, exchange and key were first processed in the order of publishing, unless
-     * they were resent or moved. A job that was also dead-lettered is skipped: its first copy has expired, and a consumer has processed a repeat.
+     * they were resent or moved. A job that was also dead-lettered is skipped: its first copy has expired, and a
+     * consumer has processed a repeat.
      *
      * @return each job that was compared with its predecessor
      */

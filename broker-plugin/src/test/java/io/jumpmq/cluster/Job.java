@@ -25,7 +25,9 @@ final class Job {
     final String id;
     final Fate fate;
 
-    /** How many spaces follow its name in the body. Large jobs use up credit, so that a transfer moves them in parts. */
+    /**
+     * How many spaces follow its name in the body. Large jobs use up credit, so that a transfer moves them in parts.
+     */
     int padding;
 
     /** The client that published it last. */

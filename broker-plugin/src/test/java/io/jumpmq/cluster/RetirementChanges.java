@@ -137,7 +137,9 @@ final class RetirementChanges {
         }
     }
 
-    /** Checks a node's catalog after a log entry: no bind may wait for a retirement whose messages have nowhere to go. */
+    /**
+     * Checks a node's catalog after a log entry: no bind may wait for a retirement whose messages have nowhere to go.
+     */
     void observe(Catalog catalog) {
         VirtualHost vhost = catalog.vhost(VHOST);
         if (vhost != null && vhost.exchange(RING) != null) {

@@ -124,7 +124,9 @@ final class RingOperator {
         nodes.ask(node, RingCommands.retire(queue));
     }
 
-    /** Binds the queue after {@code name}, so that the ring keeps a queue, and then {@linkplain #replace replaces} it. */
+    /**
+     * Binds the queue after {@code name}, so that the ring keeps a queue, and then {@linkplain #replace replaces} it.
+     */
     void replaceSafely(ClusteredNode node, String name) throws IOException {
         nodes.heal();
         String next = QUEUES.get((QUEUES.indexOf(name) + 1) % QUEUES.size());

@@ -11,14 +11,16 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * The faults of nodes in a {@link KeyedWorkStory}. Most strike at random. A transfer lasts only moments, so other faults
- * first start one, and then strike the node that runs it.
+ * The faults of nodes in a {@link KeyedWorkStory}. Most strike at random. A transfer lasts only moments, so other
+ * faults first start one, and then strike the node that runs it.
  */
 final class WorkFaults {
     /** The longest time for which a fault waits for the moment to strike. */
     private static final long AIM_MILLIS = 4_000;
 
-    /** A stall ends after this time at the latest. The others cannot do work that needs a classic queue on that node. */
+    /**
+     * A stall ends after this time at the latest. The others cannot do work that needs a classic queue on that node.
+     */
     private static final long MAX_STALL_MILLIS = 15_000;
 
     private static final int LARGE_BYTES = 10_000;
@@ -72,7 +74,10 @@ final class WorkFaults {
         nodes.crash(node);
     }
 
-    /** Stalls the leader of a queue that is in the middle of moving its backlog, if possible until another replica has finished. */
+    /**
+     * Stalls the leader of a queue that is in the middle of moving its backlog, if possible until another replica has
+     * finished.
+     */
     void stallRetiringLeader() throws IOException {
         ClusteredNode asked = recover();
         List<String> staying = ring.stayingQueues();
@@ -110,7 +115,9 @@ final class WorkFaults {
         load(route).ifPresent(this::crash);
     }
 
-    /** Stalls the node of a shovel that has messages in flight, if possible until another node has continued its work. */
+    /**
+     * Stalls the node of a shovel that has messages in flight, if possible until another node has continued its work.
+     */
     void stallShovel(ShovelRoute route) throws IOException {
         ClusteredNode worker = load(route).orElse(null);
         if (worker == null) {

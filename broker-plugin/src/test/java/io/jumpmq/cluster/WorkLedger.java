@@ -32,7 +32,7 @@ final class WorkLedger {
     /** By exchange, where the jobs that are published to it must arrive. */
     private final Map<String, List<Arrivals>> destinations = new HashMap<>();
 
-    /** By the name of a shovel and its exchange, how many workers it has started. */
+    /** By the name of a shovel and its exchange, how often a worker has reported its start or a problem. */
     private final Map<String, Integer> workers = new HashMap<>();
 
     /** By queue with deduplication, the jobs that it has delivered without the redelivered flag. */
@@ -50,7 +50,9 @@ final class WorkLedger {
      */
     private int retiredBelow;
 
-    /** The jobs below this number may be processed again, because a consumer has left with acknowledgements in flight. */
+    /**
+     * The jobs below this number may be processed again, because a consumer has left with acknowledgements in flight.
+     */
     private int interruptedBelow;
 
     WorkLedger(EventCounts counts, Consumer<String> trace) {
@@ -186,8 +188,8 @@ final class WorkLedger {
     }
 
     /**
-     * How often a shovel may bring a job to one queue without a failure. A worker that stops while only some queues of a
-     * fanout have accepted a message requeues it, and the next worker sends it to all of them.
+     * How often a shovel may bring a job to one queue without a failure. A worker that stops while only some queues of
+     * a fanout have accepted a message requeues it, and the next worker sends it to all of them.
      */
     private int maxCopies(Job job) {
         boolean isFanout = destinations.get(job.exchange).size() > 1;

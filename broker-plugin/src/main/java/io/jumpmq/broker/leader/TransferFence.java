@@ -21,8 +21,8 @@ final class TransferFence {
     private @Nullable RefusedRounds refused;
 
     /**
-     * The highest availability version that a sender has known. After a stall, this node's catalog is as old as that of a
-     * replaced sender on the same node, and the successor's publishes may arrive before the catalog has caught up.
+     * The highest availability version that a sender has known. After a stall, this node's catalog is as old as that of
+     * a replaced sender on the same node, and the successor's publishes may arrive before the catalog has caught up.
      */
     private long latestAvailability;
 
