@@ -31,7 +31,11 @@ public final class ShovelArguments {
 
     private ShovelArguments() {}
 
-    /** @throws AmqpException PRECONDITION_FAILED if a declaration or a consumer would be refused for an argument */
+    /**
+     * Checks the queue and consumer arguments of a shovel.
+     *
+     * @throws AmqpException PRECONDITION_FAILED if a declaration or a consumer would be refused for an argument
+     */
     public static void requireValid(Shovel shovel, Catalog catalog) {
         ShovelSettings settings = shovel.settings();
         ShovelSettings.End from = settings.source().end();

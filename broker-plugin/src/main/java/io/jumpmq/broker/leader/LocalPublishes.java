@@ -43,6 +43,7 @@ final class LocalPublishes {
             QueueDeletion deletion,
             Stamps stamps,
             RingGate gate,
+            TransferFence transfers,
             SafetyWaits safety) {
         this.context = leader.node();
         this.queue = leader.queue();
@@ -53,7 +54,7 @@ final class LocalPublishes {
         this.stamps = stamps;
         this.saved = new SavedStamps(leader, core);
         this.gate = gate;
-        this.transfers = new TransferFence(context.commands().catalog().cluster());
+        this.transfers = transfers;
         this.safety = safety;
     }
 

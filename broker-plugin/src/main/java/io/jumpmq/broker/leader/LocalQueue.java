@@ -65,6 +65,7 @@ public final class LocalQueue implements RunningQueue {
     private final SafetyWaits safety;
     private final QueueRequests requests;
     private final RingGate gate;
+    private final TransferFence transfers;
     private final LocalPublishes publishes;
     private final LocalConsumers consumers;
     private final PendingGets gets;
@@ -106,8 +107,9 @@ public final class LocalQueue implements RunningQueue {
         this.safety = new SafetyWaits(log);
         this.requests = new QueueRequests(loop, mailbox, deletion, safety);
         this.gate = new RingGate(leader, core, safety);
+        this.transfers = new TransferFence(context.commands().catalog().cluster());
         Stamps stamps = new Stamps();
-        this.publishes = new LocalPublishes(leader, core, deletion, stamps, gate, safety);
+        this.publishes = new LocalPublishes(leader, core, deletion, stamps, gate, transfers, safety);
         this.consumers = new LocalConsumers(queue, loop, core, deletion);
         this.gets = new PendingGets(core, loop);
         this.grants = new CreditGrants(leader, core, log);
@@ -480,8 +482,7 @@ public final class LocalQueue implements RunningQueue {
             Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
         Receiver<Optional<Settlement>> done = how -> loop.send(from, answer, new QueueReply.Answered<>(how));
         requests.ask(from, answer, () -> {
-            if (availability
-                    < context.commands().catalog().cluster().availability().version()) {
+            if (transfers.mayBeReplaced(availability)) {
                 done.receive(Optional.empty());
             } else {
                 core.relay(delivery, done, loop.nowMillis());

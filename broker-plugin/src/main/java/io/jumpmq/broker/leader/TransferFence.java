@@ -30,19 +30,24 @@ final class TransferFence {
         this.cluster = cluster;
     }
 
-    /** Whether a publish belongs to a transfer, and must be refused. The fence remembers its sender's version. */
+    /** Whether a publish belongs to a transfer, and must be refused. */
     boolean refuses(long origin, Publication publication) {
         if (!isOfTransfer(publication)) {
             return false;
         }
         RouteVersion route = publication.route();
-        if (route.availability() != RouteVersion.CURRENT) {
-            latestAvailability = Math.max(latestAvailability, route.availability());
-        }
-        return route.routedAt() == RouteVersion.STALE
-                || route.availability()
-                        < Math.max(latestAvailability, cluster.availability().version())
+        return mayBeReplaced(route.availability())
+                || route.routedAt() == RouteVersion.STALE
                 || (refused != null && refused.contains(roundOf(origin, route)));
+    }
+
+    /** Whether a sender that knew this availability version may have been replaced. The fence remembers the version. */
+    boolean mayBeReplaced(long availability) {
+        if (availability != RouteVersion.CURRENT) {
+            latestAvailability = Math.max(latestAvailability, availability);
+        }
+        return availability
+                < Math.max(latestAvailability, cluster.availability().version());
     }
 
     /** Records that the queue has not accepted a publish, for whatever reason. */
