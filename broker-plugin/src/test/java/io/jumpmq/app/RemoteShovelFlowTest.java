@@ -195,6 +195,16 @@ class RemoteShovelFlowTest {
         assertThat(failures(here, "b", 1, 3)).containsOnly(0L);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "quorum", "elastic"})
+    void aQueueWhoseMessagesCameFromAStreamIsNotTakenForOne(String type) throws Exception {
+        there.queue("a", Map.of("x-queue-type", type));
+        there.publishWithStreamOffsets("a", 100);
+        pull("");
+
+        assertThat(here.take("b", 100)).isEqualTo(numbers(0, 100));
+    }
+
     @Test
     void aShovelWaitsWhileAnotherHoldsTheMemory() throws Exception {
         there.queue("a", QUORUM);

@@ -70,6 +70,17 @@ final class ShovelSite implements AutoCloseable {
         channel.waitForConfirmsOrDie(30_000);
     }
 
+    /** Publishes messages that look as if a shovel had taken them from a stream. */
+    void publishWithStreamOffsets(String queue, int count) throws Exception {
+        for (long i = 0; i < count; i++) {
+            AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
+                    .headers(Map.of("x-stream-offset", i))
+                    .build();
+            channel.basicPublish("", queue, properties, Long.toString(i).getBytes(UTF_8));
+        }
+        channel.waitForConfirmsOrDie(30_000);
+    }
+
     GetResponse next(String queue) throws IOException {
         GetResponse ready = channel.basicGet(queue, true);
         return ready != null ? ready : await().until(() -> channel.basicGet(queue, true), got -> got != null);

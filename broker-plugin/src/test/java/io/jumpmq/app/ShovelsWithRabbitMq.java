@@ -108,20 +108,11 @@ class ShovelsWithRabbitMq {
             case "single active consumer" -> Map.of("x-queue-type", "quorum", "x-single-active-consumer", true);
             default -> Map.of();
         };
-        try (JumpMq broker = JumpMq.builder()
-                        .host("127.0.0.1")
-                        .port(0)
-                        .management(0)
-                        .connectionMemory(2 << 20)
-                        .start();
+        try (JumpMq broker = withLittleMemory();
                 ShovelSite jumpMq = new ShovelSite(broker.uri(), Api.of(broker));
                 ShovelSite rabbit = new ShovelSite(rabbitUri, Api.asGuest())) {
             rabbit.channel.queueDeclare("a", true, false, kind.equals("auto-delete"), arguments);
-            rabbit.publish("", "a", 0, 100);
-            for (int i = 100; i < 110; i++) {
-                rabbit.channel.basicPublish("", "a", null, ("0".repeat(400_000) + i).getBytes(UTF_8));
-            }
-            rabbit.publish("", "a", 110, 150);
+            publishLargeBetweenSmall(rabbit);
             jumpMq.queue("b", Map.of("x-max-length", 100, "x-overflow", "reject-publish"));
             ShovelSite.declare(
                     jumpMq.api, rabbitUri, "amqp://", "'src-queue': 'a', 'dest-queue': 'b', 'src-prefetch-count': 20");
@@ -130,6 +121,59 @@ class ShovelsWithRabbitMq {
 
             assertThat(jumpMq.take("b", 150)).isEqualTo(numbers(0, 150));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{}", "{'x-stream-offset': 'first'}"})
+    void eachMessageOfAStreamArrivesOnceWhileThePrefetchGrowsAndTheMemoryRunsOut(String arguments) throws Exception {
+        try (JumpMq broker = withLittleMemory();
+                ShovelSite jumpMq = new ShovelSite(broker.uri(), Api.of(broker));
+                ShovelSite rabbit = new ShovelSite(rabbitUri, Api.asGuest())) {
+            rabbit.queue("a", Map.of("x-queue-type", "stream"));
+            jumpMq.queue("b", Map.of("x-max-length", 100, "x-overflow", "reject-publish"));
+            ShovelSite.declare(
+                    jumpMq.api,
+                    rabbitUri,
+                    "amqp://",
+                    "'src-queue': 'a', 'dest-queue': 'b', 'src-prefetch-count': 20, 'src-consumer-args': " + arguments);
+            await().until(() -> Api.asGuest().get("consumers/" + VHOST).json().size() == 1);
+            publishLargeBetweenSmall(rabbit);
+            jumpMq.awaitStatus("pending", "3");
+
+            assertThat(jumpMq.take("b", 150)).isEqualTo(numbers(0, 150));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "quorum"})
+    void aQueueWhoseMessagesCameFromAStreamIsNotTakenForOne(String type) throws Exception {
+        try (JumpMq broker = withLittleMemory();
+                ShovelSite jumpMq = new ShovelSite(broker.uri(), Api.of(broker));
+                ShovelSite rabbit = new ShovelSite(rabbitUri, Api.asGuest())) {
+            rabbit.queue("a", Map.of("x-queue-type", type));
+            jumpMq.queue("b", Map.of());
+            rabbit.publishWithStreamOffsets("a", 100);
+            ShovelSite.declare(jumpMq.api, rabbitUri, "amqp://", "'src-queue': 'a', 'dest-queue': 'b'");
+
+            assertThat(jumpMq.take("b", 100)).isEqualTo(numbers(0, 100));
+        }
+    }
+
+    private static JumpMq withLittleMemory() {
+        return JumpMq.builder()
+                .host("127.0.0.1")
+                .port(0)
+                .management(0)
+                .connectionMemory(2 << 20)
+                .start();
+    }
+
+    private static void publishLargeBetweenSmall(ShovelSite site) throws Exception {
+        site.publish("", "a", 0, 100);
+        for (int i = 100; i < 110; i++) {
+            site.channel.basicPublish("", "a", null, ("0".repeat(400_000) + i).getBytes(UTF_8));
+        }
+        site.publish("", "a", 110, 150);
     }
 
     @Test

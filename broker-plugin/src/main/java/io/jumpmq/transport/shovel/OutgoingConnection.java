@@ -128,6 +128,11 @@ final class OutgoingConnection {
         return Objects.requireNonNull(connection).createChannel();
     }
 
+    /** Whether two channels may be open at once. Only the writer may call it, after {@link #open}. */
+    boolean allowsSecondChannel() {
+        return Objects.requireNonNull(connection).getChannelMax() != 1;
+    }
+
     /** Passes the deliveries on a channel to this receiver. */
     void receive(int channel, Frames.Receiver receiver) {
         receivers.put(channel, receiver);

@@ -173,7 +173,7 @@ public final class RemoteEndpoint implements Endpoint {
         }
     }
 
-    private static boolean isRefusal(IOException failure, int replyCode) {
+    static boolean isRefusal(IOException failure, int replyCode) {
         return failure.getCause() instanceof ShutdownSignalException signal
                 && signal.getReason() instanceof AMQP.Channel.Close close
                 && close.getReplyCode() == replyCode;

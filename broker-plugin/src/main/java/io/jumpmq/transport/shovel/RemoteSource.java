@@ -53,6 +53,7 @@ final class RemoteSource implements Transfer.Source {
     private final RemoteEndpoint endpoint;
     private final Loop loop;
     private final OutgoingConnection connection;
+    private final StreamPosition position;
     private final SourceChannel channel;
     private final ShovelMemory.Account memory;
     private final RemoteEndpoint.Wiring wiring;
@@ -95,11 +96,13 @@ final class RemoteSource implements Transfer.Source {
         this.endpoint = endpoint;
         this.loop = request.loop();
         this.connection = connection;
+        this.position = new StreamPosition(connection, queue);
         this.channel = new SourceChannel(
                 endpoint,
                 connection,
                 queue,
-                PlainValues.of(request.settings().source().consumerArguments()));
+                PlainValues.of(request.settings().source().consumerArguments()),
+                position);
         this.memory = memory;
         this.wiring = wiring;
         this.prefetch = new Prefetch(request.settings().source().prefetch());
@@ -278,12 +281,12 @@ final class RemoteSource implements Transfer.Source {
         private void decide(Frames.Head head, long bytes) {
             if (expectsRequeued && !(isRequeuing && head.redelivered())) {
                 // The consumer has started before the requeue, and got a newer message. The next one starts after it.
-                skipFromHere(() -> consume(false));
+                takeAgain(head, () -> consume(false));
             } else if (head.bodyBytes() > wiring.maxBodyBytes()) {
                 halt("the next message has " + head.bodyBytes() + " bytes, and max_message_size allows "
                         + wiring.maxBodyBytes() + "; raise that setting or remove the message");
             } else if (!memory.tryTake(bytes)) {
-                skipFromHere(() -> awaitMemory(bytes + REDELIVERY_BYTES, true));
+                takeAgain(head, () -> awaitMemory(bytes + REDELIVERY_BYTES, true));
             }
             expectsRequeued = false;
         }
@@ -294,16 +297,32 @@ final class RemoteSource implements Transfer.Source {
 
         @Override
         public void received(Frames.Head head, byte[] body) {
-            MessageHeader header;
+            MessageHeader header = headerOrHalt(head);
+            if (header != null) {
+                position.setAfter(header);
+                Message message = new Message(head.exchange(), head.routingKey(), header, body);
+                endpoint.onLoop(() -> offer(head, message));
+            }
+        }
+
+        /** Skips a delivery with which the next consumer must start. */
+        private void takeAgain(Frames.Head head, Runnable restart) {
+            MessageHeader header = headerOrHalt(head);
+            if (header != null) {
+                position.setAt(header);
+                skipFromHere(restart);
+            }
+        }
+
+        private @Nullable MessageHeader headerOrHalt(Frames.Head head) {
             try {
-                header = wiring.format().header(head.properties());
+                MessageHeader header = wiring.format().header(head.properties());
                 var unused = header.properties(); // Rejects malformed properties before a queue relies on them.
+                return header;
             } catch (AmqpException | IndexOutOfBoundsException e) {
                 halt("the properties of the next message cannot be read: " + e.getMessage() + "; remove the message");
-                return;
+                return null;
             }
-            Message message = new Message(head.exchange(), head.routingKey(), header, body);
-            endpoint.onLoop(() -> offer(head, message));
         }
 
         private void halt(String reason) {

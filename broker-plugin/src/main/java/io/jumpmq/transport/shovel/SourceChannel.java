@@ -23,6 +23,7 @@ final class SourceChannel {
     private final OutgoingConnection connection;
     private final String queue;
     private final Map<String, @Nullable Object> arguments;
+    private final StreamPosition position;
     private @Nullable Channel channel;
     private String consumerTag = "";
     private volatile long roundTripMillis;
@@ -31,11 +32,13 @@ final class SourceChannel {
             RemoteEndpoint endpoint,
             OutgoingConnection connection,
             String queue,
-            Map<String, @Nullable Object> arguments) {
+            Map<String, @Nullable Object> arguments,
+            StreamPosition position) {
         this.endpoint = endpoint;
         this.connection = connection;
         this.queue = queue;
         this.arguments = arguments;
+        this.position = position;
     }
 
     /** How long the broker took to start the latest consumer. */
@@ -50,16 +53,17 @@ final class SourceChannel {
      * @param requeuing runs just before the previous deliveries are requeued
      */
     void open(Frames.Receiver receiver, Runnable requeuing) throws IOException, TimeoutException {
+        Map<String, @Nullable Object> continuing = position.addTo(arguments);
         Channel previous = channel;
         String previousTag = consumerTag;
-        boolean overlaps = previous != null && previous.getConnection().getChannelMax() != 1;
+        boolean overlaps = previous != null && connection.allowsSecondChannel();
         if (previous != null && !overlaps) {
             close(previous, previousTag, requeuing);
         }
         Channel opened = endpoint.openChannel();
         channel = opened;
         connection.receive(opened.getChannelNumber(), receiver);
-        consume(opened, 1);
+        consume(opened, 1, continuing);
         if (previous != null && overlaps) {
             close(previous, previousTag, requeuing);
         }
@@ -75,20 +79,20 @@ final class SourceChannel {
      * Replaces the consumer, because RabbitMQ applies a prefetch only to new consumers. The present one must have
      * reached its prefetch: a quorum queue's deliveries to two consumers can arrive out of order.
      */
-    void setPrefetch(int prefetch) throws IOException {
+    void setPrefetch(int prefetch) throws IOException, TimeoutException {
         Channel open = Objects.requireNonNull(channel);
         String previousTag = consumerTag;
-        consume(open, prefetch);
+        consume(open, prefetch, position.addTo(arguments));
         open.basicCancel(previousTag);
     }
 
-    private void consume(Channel on, int prefetch) throws IOException {
+    private void consume(Channel on, int prefetch, Map<String, @Nullable Object> consumerArguments) throws IOException {
         on.basicQos(prefetch);
         long startNanos = System.nanoTime();
         consumerTag = on.basicConsume(
                 queue,
                 /* autoAck= */ false,
-                arguments,
+                consumerArguments,
                 new DefaultConsumer(on) {
                     @Override
                     public void handleCancel(String tag) {
