@@ -143,11 +143,10 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
         }
         ShovelSettings.of(definition());
         if (!cluster.allKnow(version())) {
-            String what =
-                    hasNewerUri() ? "a parameter of the shovel's URIs" : "the shovel key " + ShovelSettings.MANDATORY;
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    what + " is not supported by all nodes of the cluster: finish the upgrade first");
+                    Objects.requireNonNullElse(newerPart(), "the shovel")
+                            + " is not supported by all nodes of the cluster: finish the upgrade first");
         } else if (others >= MAX_COUNT) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "the limit of " + MAX_COUNT + " shovels is reached");
         }
@@ -155,13 +154,18 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
 
     /** The first catalog version that can read this shovel. */
     private int version() {
-        return value.get(ShovelSettings.MANDATORY) != null || value.get(BUFFER) != null || hasNewerUri()
-                ? LASTING_BUFFERS
-                : VERSION;
+        return value.get(BUFFER) != null || newerPart() != null ? LASTING_BUFFERS : VERSION;
     }
 
-    private boolean hasNewerUri() {
-        return settings().uris().stream().anyMatch(ShovelUri::needsVersion7);
+    /** Describes a part of the definition that nodes of the first version refuse; null if there is none. */
+    private @Nullable String newerPart() {
+        if (settings().uris().stream().anyMatch(ShovelUri::needsVersion7)) {
+            return "a parameter of the shovel's URIs";
+        } else if (value.get(ShovelSettings.MANDATORY) != null) {
+            return "the shovel key " + ShovelSettings.MANDATORY;
+        }
+        String adjusted = new ShovelKeys(value).adjustedKey();
+        return adjusted == null ? null : "this value of " + adjusted;
     }
 
     static void requireSupported(ClusterRecord cluster) {

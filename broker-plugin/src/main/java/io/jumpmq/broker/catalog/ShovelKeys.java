@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * passwords.
  */
 final class ShovelKeys {
+    private static final String DELAY = "reconnect-delay";
+    private static final String PREFETCH = "src-prefetch-count";
     private static final int MAX_BYTES = 64 << 10;
     private static final int MAX_URIS = 16;
     private static final int MAX_PREFETCH = 65_535;
@@ -58,7 +60,7 @@ final class ShovelKeys {
                 new ShovelKeys(table("dest-publish-properties")).properties(),
                 flag("dest-add-forward-headers"),
                 flag("dest-add-timestamp-header"));
-        Long delay = number("reconnect-delay", MAX_DELAY_SECONDS);
+        Long delay = capped(DELAY, MAX_DELAY_SECONDS);
         requireNoOthers("shovel key");
         if (from.queue() == null && from.exchange() == null) {
             throw Policy.invalid("Must specify 'src-exchange' or 'src-queue'");
@@ -112,7 +114,7 @@ final class ShovelKeys {
         if (!isCount && !List.of("never", "queue-length").contains(deleteAfter.toString())) {
             throw Policy.invalid("src-delete-after must be never, queue-length or a number of messages");
         }
-        Long prefetch = number("src-prefetch-count", MAX_PREFETCH);
+        Long prefetch = capped(PREFETCH, MAX_PREFETCH);
         return new Source(
                 end,
                 table("src-consumer-args"),
@@ -184,6 +186,30 @@ final class ShovelKeys {
             throw Policy.invalid(key + " must be a whole number from 0 to " + max);
         }
         return value == null ? null : ((Number) value).longValue();
+    }
+
+    /** Takes any number that is not negative, as RabbitMQ does, rounds it up and limits it. */
+    private @Nullable Long capped(String key, long max) {
+        Object value = get(key);
+        if (value == null) {
+            return null;
+        } else if (value instanceof Number number && number.doubleValue() >= 0) {
+            return Math.min((long) Math.ceil(number.doubleValue()), max);
+        }
+        throw Policy.invalid(key + " must be a number that is not negative");
+    }
+
+    /** A key whose number is rounded or limited, which nodes of catalog version 6 refuse; null if there is none. */
+    @Nullable String adjustedKey() {
+        if (isAdjusted(DELAY, MAX_DELAY_SECONDS)) {
+            return DELAY;
+        }
+        return isAdjusted(PREFETCH, MAX_PREFETCH) ? PREFETCH : null;
+    }
+
+    private boolean isAdjusted(String key, long max) {
+        Object value = get(key);
+        return value != null && !isWhole(value, max);
     }
 
     private static boolean isWhole(Object value, long max) {

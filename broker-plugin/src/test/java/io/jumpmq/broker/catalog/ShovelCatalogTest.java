@@ -14,7 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class ShovelCatalogTest {
     private final CatalogUnderTest node = new CatalogUnderTest();
@@ -113,19 +117,27 @@ class ShovelCatalogTest {
         assertThat(ShovelBuffer.isName(shovel.bufferName())).isTrue();
     }
 
-    @Test
-    void aUriThatOlderNodesRefuseWaitsForTheirUpgrade() {
+    static Stream<Arguments> valuesThatOlderNodesRefuse() {
+        return Stream.of(
+                Arguments.of("dest-uri", "amqps://h.invalid?depth=2", "URIs"),
+                Arguments.of("reconnect-delay", 5.0, "reconnect-delay"),
+                Arguments.of("prefetch-count", 100_000L, "src-prefetch-count"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("valuesThatOlderNodesRefuse")
+    void aValueThatOlderNodesRefuseWaitsForTheirUpgrade(String key, Object given, String named) {
         ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
         Command admitOlder = new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), 6);
-        FieldTable value = shovel("a", "q").value().with("dest-uri", "amqps://h.invalid?depth=2");
+        FieldTable value = shovel("a", "q").value().with(key, given);
         Command declare = new Command.SetShovel(new Shovel(V, "a", "u", value));
         node.run(declare);
         assertThatThrownBy(() -> node.run(admitOlder)).hasMessageContaining("upgrade the node");
 
         node.run(new Command.DeleteShovel(V, "a"));
         node.run(admitOlder);
-        assertThatThrownBy(() -> node.run(declare)).hasMessageContainingAll("URIs", "finish the upgrade");
+        assertThatThrownBy(() -> node.run(declare)).hasMessageContainingAll(named, "finish the upgrade");
     }
 
     @Test

@@ -38,6 +38,14 @@ class ShovelSettingsTest {
         assertThat(settings.uris()).allMatch(uri -> uri.isLocal() && uri.vhost().equals("/"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 0, 65535", "0.5, 1, 1", "5.0, 5, 5", "100000, 86400, 65535", "1e30, 86400, 65535"})
+    void aDelayAndAPrefetchAreRoundedUpAndCapped(String number, int delaySeconds, int prefetch) {
+        ShovelSettings settings = settings("`reconnect-delay`: " + number + ", `src-prefetch-count`: " + number);
+        assertThat(settings.reconnectDelaySeconds()).isEqualTo(delaySeconds);
+        assertThat(settings.source().prefetch()).isEqualTo(prefetch);
+    }
+
     @Test
     void oldNamesMeanTheSameAsCurrentOnes() {
         String keys = "`SRCprefetch-count`: 7, `SRCdelete-after`: 3, `DESTadd-forward-headers`: true,"
@@ -93,8 +101,8 @@ class ShovelSettingsTest {
         `dest-publish-properties`: {`headers`: {}}         | headers' is not a supported publish property
         `dest-publish-properties`: {`expiration`: `soon`}  | expiration must be
         `src-delete-after`: -1                             | src-delete-after must be
-        `src-prefetch-count`: 65536                        | from 0 to 65535
-        `reconnect-delay`: 0.5                             | whole number
+        `src-prefetch-count`: `10`                         | src-prefetch-count must be a number
+        `reconnect-delay`: -0.5                            | reconnect-delay must be a number
         `src-predeclared`: `yes`                           | true or false
         `src-queue-args`: 1                                | must be an object
         `src-uri`: `http://u:secret@h`                     | is not a URI
