@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.LostOrder;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -83,6 +85,14 @@ class RetirementRelayTest extends SimulatedRing {
         assertThat(processed.stream().distinct()).hasSize(published);
         RetirementTest.assertInOrder(processed);
         assertThat(node.vhost().ringWaits().lostOrders(RING)).isEmpty();
+    }
+
+    private String obstacleOf(String queue) {
+        return leaderOf(queue).retirementProgress().obstacle();
+    }
+
+    private QueueLeader leaderOf(String queue) {
+        return node.broker().queues().localQueue(node.vhost().queue(queue).id());
     }
 
     private boolean isRetiring() {
@@ -192,12 +202,7 @@ class RetirementRelayTest extends SimulatedRing {
         moveTo("c");
         command(RingCommands.retire("a", "b"));
         run(2_000);
-        assertThat(node.broker()
-                        .queues()
-                        .localQueue(node.vhost().queue("a").id())
-                        .retirementProgress()
-                        .obstacle())
-                .contains("no consumer of the ring takes them");
+        assertThat(obstacleOf("a")).contains("no consumer of the ring takes them");
         run(4_000);
         assertThat(isRetiring()).isFalse();
         assertThat(node.vhost().queue("c").port().figures().ready()).isEqualTo(published);
@@ -236,6 +241,109 @@ class RetirementRelayTest extends SimulatedRing {
         ack(consumer, "good");
         ack(consumer, "newer");
         assertThat(node.vhost().queue("e").port().figures().ready()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void allQueuesThatWaitShareTheBacklog(Map<String, Object> kind) throws IOException {
+        start(Map.of(), kind, kind);
+        bind("c");
+        List.of("b", "c").forEach(queue -> serve(queue, 1));
+        publish(600);
+        work(8_000, false);
+        // Queue d takes the place of a, so it gets all of its keys, and b and c wait for d.
+        bind("d");
+        serve("d", 1);
+        command(RingCommands.retire("a"));
+        run(200);
+        assertThat(consumers)
+                .allSatisfy((queue, consumer) ->
+                        assertThat(consumer.held()).as(queue).hasSize(1));
+        work(1_000, true);
+        assertEndsInOrder();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"elastic", "quorum"})
+    void onlyTheRelayedMessageThatCrashesWorkersReachesTheDeliveryLimit(String type) throws IOException {
+        Map<String, Object> kind = Map.of(
+                "x-queue-type",
+                type,
+                "x-delivery-limit",
+                1,
+                "x-delayed-retry-type",
+                "all",
+                "x-delayed-retry-min",
+                100,
+                "x-dead-letter-exchange",
+                "",
+                "x-dead-letter-routing-key",
+                "e");
+        start(Map.of(), kind, kind);
+        moveTo("a");
+        List.of("first", "second", "fatal", "third", "fourth").forEach(body -> publisher.publish(body, body));
+        run(200);
+        moveTo("c");
+        command(RingCommands.retire("a"));
+        RingClient worker = connect().consume("c", 100);
+        int deaths = 0;
+        for (int step = 0; step < 100 && deaths < 10; step++) {
+            run(200);
+            if (worker.held().contains("fatal")) {
+                deaths++;
+                worker.close();
+                worker = connect().consume("c", 100);
+            } else if (!worker.held().isEmpty()) {
+                processed.add(worker.ack());
+            }
+        }
+        assertThat(processed).containsExactlyInAnyOrder("first", "second", "third", "fourth");
+        assertThat(deaths).isLessThanOrEqualTo(4);
+        RingClient deadLetters = consume("e");
+        run(200);
+        ack(deadLetters, "fatal");
+    }
+
+    @Test
+    void aRelayedMessageThatKeepsFailingIsListedAsStuckAndCanBeSkipped() throws IOException {
+        start(Map.of(), Map.of(), Map.of());
+        moveTo("a");
+        List.of("poison", "good").forEach(body -> publisher.publish(body, body));
+        run(200);
+        moveTo("c");
+        command(RingCommands.retire("a"));
+        RingClient consumer = connect().consume("c", 1);
+        for (int attempt = 0; attempt < 4; attempt++) {
+            run(200);
+            if (consumer.held().contains("good")) {
+                consumer.ack();
+            } else {
+                consumer.requeue();
+            }
+        }
+        run(200);
+        assertThat(leaderOf("a").keys().figures().stuckKeys()).isOne();
+        act("a", KeyOperations.Action.SKIP, "poison");
+        consumer.requeue();
+        run(5_000);
+        assertThat(consumer.held()).isEmpty();
+        assertThat(isRetiring()).isFalse();
+        assertThat(node.vhost().ringWaits().lostOrders(RING)).isEmpty();
+    }
+
+    @Test
+    void theObstacleNamesAConsumerThatHangsAndClosingItKeepsTheOrder() throws IOException {
+        start(Map.of(), Map.of(), Map.of());
+        RingClient hung = connect().consume("a", 100);
+        serve("b", 5);
+        publish(100);
+        bind("c");
+        serve("c", 5);
+        command(RingCommands.retire("a"));
+        work(5_000, true);
+        assertThat(obstacleOf("a")).contains("close the connection of a consumer that hangs");
+        hung.close();
+        assertEndsInOrder();
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.loop.Loop;
@@ -47,6 +48,7 @@ final class BacklogRelay implements BacklogDrain {
     private final Loop loop;
     private final QueueMailbox mailbox;
     private final MessageQueue core;
+    private final VirtualHost vhost;
     private final ConsistentHashRouter ring;
     private final Forwarder forwarder;
 
@@ -70,11 +72,17 @@ final class BacklogRelay implements BacklogDrain {
     private long heldBytes;
     private long relayed;
 
-    BacklogRelay(LeaderContext leader, MessageQueue core, Forwarder forwarder, ConsistentHashRouter ring) {
+    BacklogRelay(
+            LeaderContext leader,
+            MessageQueue core,
+            Forwarder forwarder,
+            VirtualHost vhost,
+            ConsistentHashRouter ring) {
         this.leader = leader;
         this.loop = leader.loop();
         this.mailbox = leader.mailbox();
         this.core = core;
+        this.vhost = vhost;
         this.ring = ring;
         this.forwarder = forwarder;
     }
@@ -119,21 +127,30 @@ final class BacklogRelay implements BacklogDrain {
                     .relay(
                             loop,
                             delivery,
+                            core.isRepeatedSuspect(delivery),
                             availability,
                             reply -> mailbox.send(loop, () -> answered(key, target, reply)));
         }
     }
 
-    /** The key's own queue, or another of the ring if that has declined; null if all have. */
+    /**
+     * The queue that is to relay a key; null if all have declined. The queues that a ring wait holds share the keys,
+     * because their consumers would otherwise be idle until the backlog is settled. The other keys go to their own
+     * queue, or to another if that has declined.
+     */
     private @Nullable QueueRecord targetOf(long key) {
-        QueueRecord owner = candidate(ring.state().destinationOf(key));
-        if (owner != null) {
-            return owner;
-        }
         RingState<RingMember> now = ring.state();
         if (now.epoch() != membersEpoch) {
             membersEpoch = now.epoch();
             members = List.copyOf(now.weights().keySet());
+        }
+        QueueRecord sharing = members.isEmpty() ? null : candidate(members.get(Math.floorMod(key, members.size())));
+        if (sharing != null && !vhost.ringWaits().awaitedBy(sharing.id()).isEmpty()) {
+            return sharing;
+        }
+        QueueRecord owner = candidate(now.destinationOf(key));
+        if (owner != null) {
+            return owner;
         }
         List<QueueRecord> others = members.stream()
                 .flatMap(member -> Stream.ofNullable(candidate(member)))

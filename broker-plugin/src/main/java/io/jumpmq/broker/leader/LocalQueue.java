@@ -479,13 +479,17 @@ public final class LocalQueue implements RunningQueue {
 
     @Override
     public void relay(
-            Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
+            Loop from,
+            Delivery delivery,
+            boolean isSuspect,
+            long availability,
+            Receiver<QueueReply<Optional<Settlement>>> answer) {
         Receiver<Optional<Settlement>> done = how -> loop.send(from, answer, new QueueReply.Answered<>(how));
         requests.ask(from, answer, () -> {
             if (transfers.mayBeReplaced(availability)) {
                 done.receive(Optional.empty());
             } else {
-                core.relay(delivery, done, loop.nowMillis());
+                core.relay(delivery, isSuspect, done, loop.nowMillis());
             }
         });
     }

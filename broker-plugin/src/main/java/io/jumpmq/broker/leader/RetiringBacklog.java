@@ -65,7 +65,7 @@ final class RetiringBacklog {
         if (drain == null && ring != null && way != Way.CONSUMERS) {
             drain = way == Way.MOVE
                     ? new BacklogMove(leader, core, forwarder, vhost, ring)
-                    : new BacklogRelay(leader, core, forwarder, ring);
+                    : new BacklogRelay(leader, core, forwarder, vhost, ring);
         }
         core.pauseConsumers(drain != null, leader.loop().nowMillis());
     }
@@ -141,8 +141,12 @@ final class RetiringBacklog {
         if (drain != null) {
             return drain.obstacle();
         }
-        return isAwaited()
-                ? "an earlier change of the ordered ring has not finished"
-                : "the ring has no queue; bind one";
+        if (!isAwaited()) {
+            return "the ring has no queue; bind one";
+        }
+        return core.figures().consumers() > 0
+                ? "other queues wait for its older messages, and its consumers have not settled them;"
+                        + " close the connection of a consumer that hangs"
+                : "an earlier change of the ordered ring has not finished";
     }
 }

@@ -240,7 +240,7 @@ public final class MessageQueue {
     }
 
     /** Passes another queue's delivery to a consumer; see {@code QueuePort.relay}. */
-    public void relay(Delivery delivery, Receiver<Optional<Settlement>> answer, long nowMillis) {
+    public void relay(Delivery delivery, boolean isSuspect, Receiver<Optional<Settlement>> answer, long nowMillis) {
         if (!relays.accepts()) {
             answer.receive(Optional.empty());
             return;
@@ -250,8 +250,13 @@ public final class MessageQueue {
         if (delivery.redelivered()) {
             entry.markPossiblyAcquired();
         }
-        relays.add(entry, answer, nowMillis);
+        relays.add(entry, isSuspect, answer, nowMillis);
         deliveries.deliverReady(nowMillis);
+    }
+
+    /** Whether an outstanding delivery's message is still suspected of crashing consumers after a second death. */
+    public boolean isRepeatedSuspect(Delivery delivery) {
+        return retries.suspects().isRepeated(delivery.position());
     }
 
     /** When an outstanding delivery's message expires; {@link QueueEntry#NEVER} if it does not. */

@@ -54,9 +54,27 @@ final class OrderReport {
                     + names(ring.path("full_queues")) + "\n");
         }
         if (!ring.path("waits").isEmpty()) {
-            text.append("'jumpmq ring release' ends the waits, but moved keys may then be processed out of order.\n");
+            text.append(remedies(ring))
+                    .append(
+                            "'jumpmq ring release' ends the waits, but moved keys may then be processed out of order.\n");
         }
         return text.isEmpty() ? "" : "\n" + text;
+    }
+
+    /** The ways to end the oldest wait in order. Empty if its queue is unreachable. */
+    private static String remedies(JsonNode ring) {
+        return ring.path("waits")
+                .valueStream()
+                .filter(wait -> !wait.path("chained").asBoolean() && wait.hasNonNull("messages"))
+                .findFirst()
+                .map(wait -> """
+                        If %s makes no progress, these remedies keep the order:
+                          it has no consumer   start one, or retire the queue with 'jumpmq ring drain --move'
+                          a consumer hangs     close its connection
+                          a message fails      find it with 'jumpmq queues stuck', and fix the cause or skip it
+                        """.formatted(
+                                RingReport.printable(wait.path("waits_for").asText())))
+                .orElse("");
     }
 
     /** Why a ring wait ended before the old queue had finished its messages, from an entry of {@code lost_order}. */

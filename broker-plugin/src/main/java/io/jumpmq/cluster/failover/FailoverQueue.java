@@ -324,8 +324,12 @@ public final class FailoverQueue implements QueuePort {
 
     @Override
     public void relay(
-            Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
-        route.port().relay(from, delivery, availability, answer);
+            Loop from,
+            Delivery delivery,
+            boolean isSuspect,
+            long availability,
+            Receiver<QueueReply<Optional<Settlement>>> answer) {
+        route.port().relay(from, delivery, isSuspect, availability, answer);
     }
 
     @Override

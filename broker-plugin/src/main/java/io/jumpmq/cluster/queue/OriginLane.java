@@ -219,9 +219,14 @@ final class OriginLane implements LaneHandler {
     }
 
     /** The queue's id is in the request's body, so that the leader's node reads the message in the lane's order. */
-    void relay(long queue, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
+    void relay(
+            long queue,
+            Delivery delivery,
+            boolean isSuspect,
+            long availability,
+            Receiver<QueueReply<Optional<Settlement>>> answer) {
         ByteBuf out = begin(Order.RELAY, 0);
-        out.writeLong(queue).writeLong(availability);
+        out.writeLong(queue).writeLong(availability).writeBoolean(isSuspect);
         out.writeInt(delivery.acquiredCount()).writeInt(delivery.deliveryCount());
         publishes.write(out, delivery.message());
         endRequest(out, answer, in -> in.readBoolean() ? Optional.of(Numbers.SETTLEMENTS.read(in)) : Optional.empty());

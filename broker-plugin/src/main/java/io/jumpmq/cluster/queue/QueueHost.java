@@ -339,6 +339,7 @@ final class QueueHost implements LaneHandler {
     private void relay(ByteBuf in) {
         LeaderPort leader = current(in.readLong());
         long availability = in.readLong();
+        boolean isSuspect = in.readBoolean();
         int acquired = in.readInt();
         int failed = in.readInt();
         Delivery delivery = new Delivery(publishes.read(in), 0, 0, acquired, failed);
@@ -346,6 +347,7 @@ final class QueueHost implements LaneHandler {
         leader.relay(
                 loop,
                 delivery,
+                isSuspect,
                 availability,
                 reply -> outbox.answer(requestId, reply, (out, settlement) -> {
                     out.writeBoolean(settlement.isPresent());

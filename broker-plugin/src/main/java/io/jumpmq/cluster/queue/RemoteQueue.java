@@ -266,12 +266,16 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public void relay(
-            Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
+            Loop from,
+            Delivery delivery,
+            boolean isSuspect,
+            long availability,
+            Receiver<QueueReply<Optional<Settlement>>> answer) {
         OriginLane lane = peer.lane(from);
         if (lane == null) {
-            unreachable.relay(from, delivery, availability, answer);
+            unreachable.relay(from, delivery, isSuspect, availability, answer);
         } else {
-            lane.relay(id, delivery, availability, answer);
+            lane.relay(id, delivery, isSuspect, availability, answer);
         }
     }
 

@@ -133,7 +133,11 @@ final class UnreachableQueue implements LeaderPort {
 
     @Override
     public void relay(
-            Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer) {
+            Loop from,
+            Delivery delivery,
+            boolean isSuspect,
+            long availability,
+            Receiver<QueueReply<Optional<Settlement>>> answer) {
         from.send(from, answer, new QueueReply.Answered<>(Optional.empty()));
     }
 

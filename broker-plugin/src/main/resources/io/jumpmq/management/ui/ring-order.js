@@ -106,6 +106,12 @@ export function waitsCard(view, ring) {
             h("p", { class: "problem" }, `At the length limit, with backpressure on publishers until the wait ends: ${someOf(ring.full_queues)}.`),
         ring.waits_omitted > 0 && h("p", { class: "muted" }, `And ${count(ring.waits_omitted)} more.`),
         h(
+            "p",
+            { class: "muted" },
+            "If a queue makes no progress, start a consumer or retire the queue, close the connection of a consumer that hangs, ",
+            "or free its stuck keys. These remedies keep the order, and a release does not.",
+        ),
+        h(
             "div",
             { class: "actions" },
             h("button", { type: "button", onclick: () => attempt(() => release(view, ring)) }, "Release…"),

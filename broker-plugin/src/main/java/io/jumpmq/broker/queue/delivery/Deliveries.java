@@ -70,6 +70,11 @@ public final class Deliveries implements Claimable {
         return retries.suspects().admit(consumer, entry, nowMillis);
     }
 
+    /** Holds a consumer back, because it is about to get a relayed message that is suspected of crashing consumers. */
+    void startTrial(QueueConsumer consumer, QueueEntry relayed, long nowMillis) {
+        retries.suspects().tryRelayed(consumer, relayed, nowMillis);
+    }
+
     /** Delivers a message that is not in the backlog. */
     public void deliver(QueueConsumer consumer, QueueEntry entry) {
         consumer.countDelivery();
@@ -115,7 +120,8 @@ public final class Deliveries implements Claimable {
         storage.consumed(entry);
         if (entry.relayed()) {
             relays.settled(entry, Settlement.ACK);
-        } else if (entry.redelivered()) {
+        }
+        if (entry.redelivered()) {
             retries.forget(entry);
         }
     }
@@ -124,6 +130,7 @@ public final class Deliveries implements Claimable {
     private boolean passesBack(QueueEntry entry, Settlement how) {
         if (entry.relayed()) {
             storage.discard(entry);
+            retries.forget(entry);
             relays.settled(entry, how);
         }
         return entry.relayed();
@@ -258,16 +265,24 @@ public final class Deliveries implements Claimable {
     public void requeue(List<Delivery> deliveries, Settlement how, long deliveryLimit, long nowMillis) {
         for (Delivery delivery : deliveries) {
             QueueEntry held = unacked.get(delivery.position(), delivery.attempt());
-            boolean wasFetched = held != null && held.consumer() == null;
+            Retries.Recipient recipient = recipientOf(held);
             QueueEntry entry = take(delivery);
             if (entry != null
                     && !passesBack(entry, how)
-                    && !retries.restore(entry, how, wasFetched, deliveryLimit, nowMillis)) {
+                    && !retries.restore(entry, how, recipient, deliveryLimit, nowMillis)) {
                 deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);
             }
         }
         feed.dropOverflow();
         deliverReady(nowMillis);
+    }
+
+    /** A queue's consumers are paused while it retires, and it then fetches its messages itself. */
+    private Retries.Recipient recipientOf(@Nullable QueueEntry held) {
+        if (held == null || held.consumer() != null) {
+            return Retries.Recipient.CONSUMER;
+        }
+        return consumers.isPaused() ? Retries.Recipient.RELAY : Retries.Recipient.GET;
     }
 
     public void annotate(Delivery delivery, MessageHeader header) {

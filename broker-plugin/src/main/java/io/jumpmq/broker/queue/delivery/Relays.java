@@ -21,7 +21,8 @@ public final class Relays {
     /** A message that no consumer has taken after this time is declined. */
     private static final long MAX_WAIT_MILLIS = 5_000;
 
-    private record Waiting(QueueEntry entry, Receiver<Optional<Settlement>> answer, long untilMillis) {}
+    private record Waiting(
+            QueueEntry entry, boolean isSuspect, Receiver<Optional<Settlement>> answer, long untilMillis) {}
 
     private final Feed feed;
     private final Consumers consumers;
@@ -44,9 +45,9 @@ public final class Relays {
         return consumers.count() > 0 && !consumers.isPaused();
     }
 
-    public void add(QueueEntry entry, Receiver<Optional<Settlement>> answer, long nowMillis) {
+    public void add(QueueEntry entry, boolean isSuspect, Receiver<Optional<Settlement>> answer, long nowMillis) {
         entry.markRelayed();
-        waiting.add(new Waiting(entry, answer, nowMillis + MAX_WAIT_MILLIS));
+        waiting.add(new Waiting(entry, isSuspect, answer, nowMillis + MAX_WAIT_MILLIS));
     }
 
     /** Delivers the waiting messages that a consumer can take, and declines those that can wait no longer. */
@@ -64,6 +65,9 @@ public final class Relays {
             } else if (consumer != null) {
                 each.remove();
                 delivered.put(next.entry.position(), next.answer);
+                if (next.isSuspect) {
+                    deliveries.startTrial(consumer, next.entry, nowMillis);
+                }
                 deliveries.deliver(consumer, next.entry);
             }
         }

@@ -143,10 +143,17 @@ public interface QueuePort extends CreditSource {
      * and despite its gate. This queue does not store the message, and applies none of its rules to it. It answers with
      * the consumer's settlement, or with none if no consumer has taken the message. It does not wait for a leader.
      *
+     * @param isSuspect whether the message may have crashed consumers. Its consumer then gets nothing more until it has
+     *     settled the message, as with a suspect of this queue
      * @param availability the version of the nodes' availability under which the sender leads its queue. An older one
      *     than this queue knows is declined, because that leader may have been replaced
      */
-    void relay(Loop from, Delivery delivery, long availability, Receiver<QueueReply<Optional<Settlement>>> answer);
+    void relay(
+            Loop from,
+            Delivery delivery,
+            boolean isSuspect,
+            long availability,
+            Receiver<QueueReply<Optional<Settlement>>> answer);
 
     // The queue as a whole.
 

@@ -30,6 +30,18 @@ public final class Retries {
     /** The memory of a stuck key, here and in the backlog, without its text. */
     public static final int KEY_BYTES = 280;
 
+    /** Who has received a delivery. */
+    public enum Recipient {
+        CONSUMER,
+        /**
+         * A {@code basic.get}. Tools also use that to inspect messages, so such a requeue without a delay does not list
+         * the key as stuck.
+         */
+        GET,
+        /** Another queue's consumer, because this queue retires. */
+        RELAY
+    }
+
     private static final Comparator<KeyState> BY_DUE_TIME =
             Comparator.<KeyState>comparingLong(state -> state.dueMillis).thenComparingLong(state -> state.id);
 
@@ -71,11 +83,8 @@ public final class Retries {
     /**
      * Counts a requeued delivery, and puts its message back into the backlog. Returns false instead if the message has
      * exceeded the delivery limit and must be dead-lettered.
-     *
-     * @param wasFetched whether it was delivered to a {@code basic.get}. Tools also use that to inspect messages, so
-     *     such a requeue without a delay does not list the key as stuck
      */
-    public boolean restore(QueueEntry entry, Settlement how, boolean wasFetched, long deliveryLimit, long nowMillis) {
+    public boolean restore(QueueEntry entry, Settlement how, Recipient recipient, long deliveryLimit, long nowMillis) {
         if (how == Settlement.RELEASE) {
             entry.markPossiblyAcquired();
             suspects.released(entry);
@@ -83,11 +92,11 @@ public final class Retries {
             return true;
         }
         RetrySettings retry = settings.retry();
-        boolean repeats = entry.redelivered() && !wasFetched;
+        boolean repeats = entry.redelivered() && recipient != Recipient.GET;
         entry.countReturn();
         if (!how.isDeathOfWorker() || !triesSuspects(deliveryLimit)) {
             suspects.forget(entry);
-        } else if (!suspects.accuse(entry, how, wasFetched)) {
+        } else if (!suspects.accuse(entry, how, recipient != Recipient.CONSUMER)) {
             restoreBlameless(entry);
             return true;
         }

@@ -104,12 +104,30 @@ public final class Suspects {
             }
             retrial = suspect;
         }
+        start(suspect, consumer, nowMillis);
+        return true;
+    }
+
+    /** Starts the trial of another queue's suspect, which this queue relays to a consumer that is not held back. */
+    public void tryRelayed(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
+        if (!consumer.noAck() && !trials.containsKey(consumer)) {
+            consumer.setHeldBack(true);
+            start(byPosition.computeIfAbsent(entry.position(), Suspect::new), consumer, nowMillis);
+        }
+    }
+
+    /** Whether the message at this position is a suspect in the second or a later round. */
+    public boolean isRepeated(long position) {
+        Suspect suspect = byPosition.get(position);
+        return suspect != null && suspect.round > 0;
+    }
+
+    private void start(Suspect suspect, QueueConsumer consumer, long nowMillis) {
         suspect.trial = Trial.ALONE;
         suspect.consumer = consumer;
         suspect.timeoutAtMillis = nowMillis + ALONE_MILLIS[suspect.round];
         trials.put(consumer, suspect);
         running.add(suspect);
-        return true;
     }
 
     /** Ends a delivery's trial, if it has one, however the consumer has settled it. */
@@ -141,8 +159,8 @@ public final class Suspects {
     /**
      * Notes that a worker has died while it held this message, and returns whether the message counts as the cause.
      *
-     * @param wasFetched whether the message went to a {@code basic.get}. The broker cannot make such a client take only
-     *     one message, so fetching a suspect always counts as a trial
+     * @param wasFetched whether the message went to a {@code basic.get} or was relayed. This queue cannot make such a
+     *     client take only one message, so fetching a suspect always counts as a trial
      */
     boolean accuse(QueueEntry entry, Settlement how, boolean wasFetched) {
         boolean wasSuspect = find(entry) != null;

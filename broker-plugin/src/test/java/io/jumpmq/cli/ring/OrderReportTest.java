@@ -1,0 +1,32 @@
+package io.jumpmq.cli.ring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.cli.common.Json;
+import org.junit.jupiter.api.Test;
+
+class OrderReportTest {
+    private static String report(String messagesOfA) throws Exception {
+        return OrderReport.waits(Json.MAPPER.readTree("""
+                {"ordered": true, "ordered_timeout": 30000, "waits": [
+                  {"queues": ["b"], "waits_for": "d", "epoch": 5, "messages": 80, "chained": true},
+                  {"queues": ["d"], "waits_for": "a", "epoch": 4, "messages": %s, "chained": false}]}
+                """.formatted(messagesOfA)));
+    }
+
+    @Test
+    void theRemediesThatKeepTheOrderNameTheHeadOfTheChainAndComeBeforeTheRelease() throws Exception {
+        assertThat(report("100"))
+                .containsSubsequence(
+                        "If a makes no progress",
+                        "jumpmq ring drain --move",
+                        "close its connection",
+                        "jumpmq queues stuck",
+                        "jumpmq ring release");
+    }
+
+    @Test
+    void theyAreLeftOutForAnUnreachableQueue() throws Exception {
+        assertThat(report("null")).contains("it is unreachable").doesNotContain("remedies");
+    }
+}
