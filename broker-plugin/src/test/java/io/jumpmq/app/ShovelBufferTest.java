@@ -101,6 +101,19 @@ class ShovelBufferTest {
     }
 
     @Test
+    void itDoesNotExpireWhileTheDestinationIsMissing() throws Exception {
+        declare(from("events", "#"));
+        site.publish("events", "k", 0, 20);
+        site.api
+                .put("policies/%2F/unused", "{\"pattern\": \"^shovel-\", \"definition\": {\"expires\": 50}}")
+                .expect(201);
+        site.queue("witness", Map.of("x-expires", 500));
+        await().until(() -> site.api.get("queues/%2F/witness").status() == 404);
+
+        assertThat(arrived(20)).isEqualTo(numbers(0, 20));
+    }
+
+    @Test
     void itKeepsItsBacklogThroughChangesOfKeyAndExchangeAndARestart(@TempDir Path data) throws Exception {
         stop();
         start(builder().dataDirectory(data));

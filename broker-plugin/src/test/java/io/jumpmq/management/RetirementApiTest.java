@@ -95,6 +95,19 @@ class RetirementApiTest {
     }
 
     @Test
+    void aRetiringQueueIsNotEmptyWhileItsMoveHoldsMessages() throws Exception {
+        String full = "{\"pattern\": \"new\", \"definition\": {\"max-length\": 0, \"overflow\": \"reject-publish\"}}";
+        api.put("policies/%2F/full", full).expect(201);
+        api.post(PATH, OLD).expect(200);
+        await().until(() -> channel.messageCount("old") == 0);
+
+        api.delete("queues/%2F/old?if-empty=true").expect(400);
+
+        api.delete("policies/%2F/full").expect(204);
+        await().until(() -> channel.messageCount("new") == 1);
+    }
+
+    @Test
     void badRequestsChangeNothing() {
         api.post(PATH, "{\"queues\": \"old\"}").expect(400);
         api.post(PATH, "{\"queues\": [\"old\", \"missing\"]}").expect(404);

@@ -49,6 +49,13 @@ public record ShovelBuffer(Shovel shovel, ShovelSettings.End source, VirtualHost
         return NAME.matcher(queue).matches();
     }
 
+    /** Whether a queue is the buffer of an existing shovel. Any thread may call it. */
+    public static boolean isInUse(QueueRecord queue, Catalog catalog) {
+        return isName(queue.name())
+                && catalog.shovels().stream()
+                        .anyMatch(shovel -> shovel.buffers(catalog).contains(queue));
+    }
+
     public String name() {
         return shovel.bufferName();
     }

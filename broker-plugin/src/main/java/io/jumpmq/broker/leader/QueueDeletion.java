@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingWait;
+import io.jumpmq.broker.catalog.ShovelBuffer;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
@@ -88,12 +89,20 @@ final class QueueDeletion {
     }
 
     /**
-     * Makes {@code ifEmpty} also count unacknowledged deliveries if the queue belongs to an ordered ring. A deletion
-     * moves the queue's keys to other queues at once, although consumers may still be processing its deliveries.
+     * Makes {@code ifEmpty} also count unacknowledged deliveries where a deletion would harm them:
+     *
+     * <ul>
+     * <li>On an ordered ring, it moves the queue's keys to other queues at once, although consumers may still be
+     *     processing its deliveries.
+     * <li>A retirement holds messages that wait for their destination, and that no client has received.
+     * </ul>
      */
-    private DeleteRequest keepingOrder(DeleteRequest request) {
+    private DeleteRequest protectingDeliveries(DeleteRequest request) {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
-        return request.ifEmpty() && vhost != null && vhost.hasOrderedKeys(queue)
+        if (!request.ifEmpty() || vhost == null) {
+            return request;
+        }
+        return vhost.hasOrderedKeys(queue) || vhost.retirements().of(queue) != null
                 ? request.countingDeliveries()
                 : request;
     }
@@ -122,7 +131,8 @@ final class QueueDeletion {
             answer.receive(new QueueReply.Unreachable<>());
             return;
         }
-        DeleteResult result = keepingOrder(request).check(core.stat(), core.unacknowledged(), queue.move() != null);
+        DeleteResult result =
+                protectingDeliveries(request).check(core.stat(), core.unacknowledged(), queue.move() != null);
         if (result.status() != Status.DELETED) {
             answer.receive(new QueueReply.Answered<>(result));
             return;
@@ -170,9 +180,7 @@ final class QueueDeletion {
     }
 
     private void deleteUnused(UnusedReason reason, Runnable then) {
-        if (!isOpen()
-                || !core.isUnused(reason)
-                || (reason == UnusedReason.EXPIRED && context.queues().isExpirySuspended())) {
+        if (!isOpen() || !core.isUnused(reason) || (reason == UnusedReason.EXPIRED && !mayExpire())) {
             then.run();
             return;
         }
@@ -182,6 +190,12 @@ final class QueueDeletion {
             }
             then.run();
         });
+    }
+
+    /** A shovel's buffer never expires, although it has no consumer until the shovel reaches its destination. */
+    private boolean mayExpire() {
+        return !context.queues().isExpirySuspended()
+                && !ShovelBuffer.isInUse(queue, context.commands().catalog());
     }
 
     private void deleteUnusedLater(UnusedReason reason, long delayMillis) {
