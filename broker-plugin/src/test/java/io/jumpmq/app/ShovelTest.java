@@ -150,6 +150,24 @@ class ShovelTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    void aShovelForTheQueueLengthEndsIfItsBacklogIsPurgedOrDeleted(boolean deletes) throws Exception {
+        site.queue("b", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+        site.publish("", "a", 0, 10);
+        declare(false, A_TO_B + ", 'src-delete-after': 'queue-length', 'src-prefetch-count': 1");
+        site.awaitStatus("state", "flow");
+
+        if (deletes) {
+            site.channel.queueDelete("a");
+        } else {
+            site.channel.queuePurge("a");
+            assertThat(site.take("b", 2)).containsExactly(0, 1);
+        }
+
+        awaitDeletion();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     void anUnroutableMessageWaitsUnlessTheAckModeAllowsLoss(boolean connects) throws Exception {
         String keys = "'src-queue': 'a', 'dest-exchange': 'amq.direct', 'dest-exchange-key': 'k'";
         site.queue("b", Map.of());

@@ -72,6 +72,12 @@ public interface Endpoint {
     /** Whether a resource alarm blocks publishing to this destination, or this source waits for memory. */
     boolean hasAlarm();
 
+    /**
+     * Runs an action later if this open source has no message left for the shovel. A source in another broker never
+     * runs it.
+     */
+    default void ifEmpty(Runnable action) {}
+
     /** Creates the transfer's source. It is called at most once, on an open source endpoint. */
     Transfer.Source source();
 

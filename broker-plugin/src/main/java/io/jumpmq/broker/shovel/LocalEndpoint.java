@@ -200,6 +200,11 @@ final class LocalEndpoint implements Endpoint {
     }
 
     @Override
+    public void ifEmpty(Runnable action) {
+        Objects.requireNonNull(source).ifEmpty(action);
+    }
+
+    @Override
     public Transfer.Source source() {
         return Objects.requireNonNull(source);
     }

@@ -354,18 +354,31 @@ final class Worker implements Transfer.Listener {
 
     /**
      * Refreshes the status periodically while the transfer holds messages. Otherwise the status would miss the messages
-     * that arrive from the source while the transfer cannot send any more.
+     * that arrive from the source while the transfer cannot send any more. A shovel that awaits the rest of its backlog
+     * counts as busy too.
      */
     private void refreshWhileBusy() {
-        if (!isRefreshDue && held() > 0) {
+        if (!isRefreshDue && (held() > 0 || awaitsBacklog())) {
             isRefreshDue = true;
-            loop.scheduleTick(
-                    () -> {
-                        isRefreshDue = false;
-                        changed();
-                    },
-                    REFRESH_MILLIS);
+            loop.scheduleTick(this::refresh, REFRESH_MILLIS);
         }
+    }
+
+    private void refresh() {
+        isRefreshDue = false;
+        if (awaitsBacklog()) {
+            // The rest of the backlog may have expired, been purged, or gone to other consumers.
+            source.endpoint().ifEmpty(() -> {
+                goal = forwarded();
+                end();
+            });
+        }
+        changed();
+    }
+
+    /** Whether the shovel ends with its source's initial backlog, and waits for the next message of it. */
+    private boolean awaitsBacklog() {
+        return settings.source().deletesAfterQueueLength() && transfer != null && source.isOpen && held() == 0;
     }
 
     private int held() {

@@ -7,10 +7,12 @@ import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.List;
@@ -35,6 +37,8 @@ public final class ConsumingSource implements Transfer.Source, Subscriber {
 
     /** The consumer's number; 0 while there is none. */
     private long consumer;
+
+    private boolean isCounting;
 
     // What open() has asked for.
     private long giveUpMillis;
@@ -79,6 +83,25 @@ public final class ConsumingSource implements Transfer.Source, Subscriber {
             stop(List.of(), () -> {});
         }
         retry.cancel();
+    }
+
+    /**
+     * Runs an action later if the queue has no ready message, and the running transfer holds none. Does nothing while an
+     * earlier call waits for the queue.
+     */
+    public void ifEmpty(Runnable action) {
+        if (!isCounting) {
+            isCounting = true;
+            port.stat(loop, reply -> {
+                isCounting = false;
+                if (transfer != null
+                        && transfer.held() == 0
+                        && reply instanceof QueueReply.Answered<QueueStat> stat
+                        && stat.value().ready() == 0) {
+                    action.run();
+                }
+            });
+        }
     }
 
     @Override
