@@ -6,7 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.Redrive;
 import io.jumpmq.broker.shovel.Shovels;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.SimulatedNetwork;
@@ -228,6 +233,44 @@ class TransferOrderTest extends ReplicationScenario {
         run(5_000);
 
         assertThat(ready(stable, "b")).isEqualTo(moved);
+    }
+
+    @Test
+    void aReplacedLeaderRedrivesNothingMore() {
+        declare(second, "a", QUORUM);
+        declare(stable, "b", QUORUM);
+        routeTo("a");
+        publish(1, 0);
+        QueueRecord dead = second.broker().vhost().queue("a");
+        QueuePort target = second.broker().vhost().queue("b").port();
+        QueueLeader old =
+                second.broker().broker().queues().localQueue(dead.site().id());
+        Loop loop = second.broker().broker().queues().loopOf(dead);
+        List<Redrive.Letter> letters = new ArrayList<>();
+        loop.submit(
+                leader -> leader.browse(
+                        loop,
+                        0,
+                        page -> page.orThrow(dead)
+                                .messages()
+                                .forEach(stored -> letters.add(new Redrive.Letter(stored, stored.message())))),
+                old);
+        run(100);
+
+        faults.isolate(second);
+        loop.submit(leader -> leader.redrive(loop, new Redrive(old, target, letters), reply -> {}), old);
+        run(100);
+        faults.pause(second);
+        faults.breakLanes(second, stable);
+        cluster.await(
+                "another leader",
+                () -> !stable.broker().vhost().queue("a").leaderNode().node().equals(second.id()));
+        faults.healNetwork();
+        faults.resume(second);
+        run(10_000);
+
+        assertThat(letters).hasSize(1);
+        assertThat(ready(stable, "b")).isZero();
     }
 
     @Test

@@ -155,6 +155,22 @@ class MoveTest {
     }
 
     @Test
+    void aMessageThatAnEarlierMoveHasLeftInOneOfItsQueuesIsFlaggedAsRedelivered() throws Exception {
+        channel.queueDeclare("healthy", true, false, false, null);
+        channel.queueBind("healthy", "x", "k.5");
+        publish("k.1", "k.2", "k.3", "k.4", "k.5");
+        move("{\"exchange\":\"x\",\"count\":10}");
+        drain("to");
+
+        move("{\"exchange\":\"x\",\"count\":10}");
+
+        assertThat(channel.basicGet("healthy", true).getEnvelope().isRedeliver())
+                .isFalse();
+        assertThat(channel.basicGet("healthy", true).getEnvelope().isRedeliver())
+                .isTrue();
+    }
+
+    @Test
     void theUserMustReadTheQueueAndWriteToTheExchange() throws Exception {
         publish("k.1", "k.2");
         api.put("users/bob", "{\"password\":\"b\",\"tags\":\"management\"}").expect(201);

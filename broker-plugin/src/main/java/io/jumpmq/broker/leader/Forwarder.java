@@ -75,6 +75,7 @@ final class Forwarder {
 
     private static final long PAUSE_MILLIS = 500;
 
+    private final LeaderContext leader;
     private final QueueContext context;
     private final Catalog catalog;
     private final MemoryBudget memory;
@@ -92,6 +93,7 @@ final class Forwarder {
     /** @param onCredit called on any thread when messages may be sent again */
     Forwarder(LeaderContext leader, Runnable onCredit) {
         this.onCredit = onCredit;
+        this.leader = leader;
         this.context = leader.node();
         this.catalog = context.commands().catalog();
         this.memory = context.memory();
@@ -172,6 +174,11 @@ final class Forwarder {
      */
     boolean maySend() {
         return !isPaused() && context.queues().isForwarding();
+    }
+
+    /** Whether another node leads the queue, or is about to. */
+    boolean isReplaced() {
+        return !leader.mayAct();
     }
 
     /**

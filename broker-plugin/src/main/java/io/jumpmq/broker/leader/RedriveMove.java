@@ -96,11 +96,6 @@ final class RedriveMove implements Transfer.Source, QueueTarget.Sender, Transfer
     public void start(Transfer started) {}
 
     @Override
-    public boolean keepsRedelivered() {
-        return false;
-    }
-
-    @Override
     public void request() {
         if (!isRequested) {
             isRequested = true;
@@ -133,7 +128,11 @@ final class RedriveMove implements Transfer.Source, QueueTarget.Sender, Transfer
     }
 
     @Override
-    public QueueTarget.Routed route(Delivery delivery, boolean isFirst) {
+    public QueueTarget.@Nullable Routed route(Delivery delivery, boolean isFirst) {
+        if (forwarder.isReplaced()) {
+            end(); // The next leader has the message, and may have redriven it already.
+            return null;
+        }
         QueuePort target = redrive.target();
         QueueRecord current = vhost.queue(target.name());
         if (current == null || !current.port().equals(target)) {

@@ -51,11 +51,6 @@ public final class FetchingSource implements Transfer.Source {
     }
 
     @Override
-    public boolean keepsRedelivered() {
-        return false;
-    }
-
-    @Override
     public void request() {
         isRequestedAgain = isFetching;
         if (!isFetching) {

@@ -48,14 +48,6 @@ public final class Transfer {
         void acknowledge(Delivery delivery);
 
         /**
-         * Whether a redelivered message is flagged as redelivered in its new queue too. That is right for a transfer
-         * that continues the work of a failed one, which may have sent the message already.
-         */
-        default boolean keepsRedelivered() {
-            return true;
-        }
-
-        /**
          * Stops offering messages, and requeues those that were not transferred.
          *
          * @param stopped to be run once the requeues and all acknowledgements have taken effect, or the source is lost
@@ -289,7 +281,7 @@ public final class Transfer {
 
         Flight(Delivery delivery) {
             this.delivery = delivery;
-            if (delivery.redelivered() && source.keepsRedelivered()) {
+            if (delivery.redelivered()) { // An earlier transfer may have sent it.
                 history.noteMayHaveArrived();
             }
         }
