@@ -22,6 +22,7 @@ import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.DamagedException;
 import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.format.Watermark;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegmentsTest;
 import io.jumpmq.store.raft.DiskRaftStore;
@@ -275,6 +276,8 @@ class ClusterDirectoryTest {
     @EnumSource
     void aRepairThatIsInterruptedAtAnyStepHasTheSameResultWhenItIsRunAgain(Loss loss) throws IOException {
         StoreDisks found = follower(7, 7);
+        // The store does not flush its watermark. If a power loss set it back, damage would pass for a torn write.
+        Watermark.read(found.messages()).create(found.messages());
         NodeId before = IncarnationFile.read(found.catalog()).node();
         inflict(loss, found);
         StoreDisks inOneGo = killed(found);
