@@ -12,6 +12,9 @@ import io.jumpmq.transport.shovel.RemoteEndpoint;
 import io.jumpmq.transport.shovel.ShovelMemory;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import java.util.Collections;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,14 +27,21 @@ final class ShovelWiring {
 
     static Shovels attach(JumpMq.Builder settings, Node node, Authenticator authenticator) {
         ShovelMemory memory = new ShovelMemory(node.memory());
-        Endpoint.Connector remote = (request, owner) -> connect(settings, node, memory, request, owner);
+        Set<Shovel> withOneConsumer = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+        Endpoint.Connector remote =
+                (request, owner) -> connect(settings, node, memory, withOneConsumer, request, owner);
         return Shovels.attach(
                 node.broker(),
                 new Shovels.Wiring(authenticator, remote, BasicFormat.INSTANCE, node::clusterName, ShovelWiring::log));
     }
 
     private static Endpoint connect(
-            JumpMq.Builder settings, Node node, ShovelMemory memory, Endpoint.Request request, Endpoint.Owner owner) {
+            JumpMq.Builder settings,
+            Node node,
+            ShovelMemory memory,
+            Set<Shovel> withOneConsumer,
+            Endpoint.Request request,
+            Endpoint.Owner owner) {
         if (!settings.shovelsConnect) {
             throw new AmqpException(
                     ReplyCode.NOT_ALLOWED,
@@ -47,7 +57,9 @@ final class ShovelWiring {
                 settings.connections.maxMessageBytes(),
                 node.memory().connections().maxBytes());
         return RemoteEndpoint.open(
-                request, owner, new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, Math.toIntExact(maxBytes), memory));
+                request,
+                owner,
+                new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, Math.toIntExact(maxBytes), memory, withOneConsumer));
     }
 
     private static void log(Shovel shovel, Status status) {

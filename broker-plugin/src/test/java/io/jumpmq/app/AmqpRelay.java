@@ -58,12 +58,13 @@ final class AmqpRelay implements AutoCloseable {
     private static void relay(DataInputStream broker, Filter filter, Socket client)
             throws IOException, InterruptedException {
         byte[] prefix = new byte[PREFIX_BYTES];
+        OutputStream out = client.getOutputStream();
         while (true) {
             broker.readFully(prefix);
             int rest = ByteBuffer.wrap(prefix).getInt(PREFIX_BYTES - Integer.BYTES) + 1;
             byte[] frame = ByteBuffer.allocate(PREFIX_BYTES + rest).put(prefix).array();
             broker.readFully(frame, PREFIX_BYTES, rest);
-            filter.pass(frame, client.getOutputStream());
+            filter.pass(frame, out);
         }
     }
 

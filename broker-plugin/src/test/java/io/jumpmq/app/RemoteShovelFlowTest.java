@@ -12,12 +12,15 @@ import com.rabbitmq.client.AMQP;
 import io.jumpmq.management.Api;
 import io.jumpmq.session.ConnectionSettings;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -274,6 +277,30 @@ class RemoteShovelFlowTest {
 
         await().until(() -> here.channel.messageCount("a") > 0);
         assertThat(here.takeUpTo("a", 2)).containsExactly(0, 2);
+    }
+
+    @Test
+    void aSourceThatAllowsOneConsumerPerChannelEndsTheConnectionOnlyOnce() throws Exception {
+        byte[] notAllowed = ByteBuffer.allocate(19)
+                .put((byte) AmqpRelay.METHOD)
+                .putShort((short) 0)
+                .putInt(11)
+                .putInt(10 << 16 | 50) // connection.close, without a text or a method.
+                .putShort((short) AMQP.NOT_ALLOWED)
+                .put(18, (byte) AMQP.FRAME_END)
+                .array();
+        Set<OutputStream> consuming = ConcurrentHashMap.newKeySet();
+        AmqpRelay relay = started(new AmqpRelay(therePort, (frame, client) -> {
+            boolean isSecondConsumer = AmqpRelay.isMethod(frame, 60, 21) && !consuming.add(client);
+            client.write(isSecondConsumer ? notAllowed : frame);
+        }));
+        there.queue("a", Map.of());
+        there.publish("", "a", 0, 20);
+
+        ShovelSite.declare(here.api, uri(relay.port()), "amqp://", A_TO_B);
+
+        assertThat(here.takeUpTo("b", 19)).containsExactlyElementsOf(numbers(0, 20));
+        assertThat(consuming).as("connections").hasSize(2);
     }
 
     @Test

@@ -5,6 +5,7 @@ import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.ShovelSettings;
 import io.jumpmq.broker.catalog.ShovelUri;
 import io.jumpmq.broker.loop.Timer;
@@ -21,6 +22,7 @@ import java.net.UnknownHostException;
 import java.nio.file.FileSystemException;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import javax.net.ssl.SSLException;
@@ -58,8 +60,9 @@ public final class RemoteEndpoint implements Endpoint {
      *
      * @param format the message format of AMQP 0-9-1
      * @param maxBodyBytes the size of the largest message that a source may deliver
+     * @param withOneConsumer the shovels whose source has refused a second consumer. Any thread may use the set
      */
-    public record Wiring(MessageFormat format, int maxBodyBytes, ShovelMemory memory) {}
+    public record Wiring(MessageFormat format, int maxBodyBytes, ShovelMemory memory, Set<Shovel> withOneConsumer) {}
 
     /**
      * The result of connecting.

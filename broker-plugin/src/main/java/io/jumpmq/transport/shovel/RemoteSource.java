@@ -1,5 +1,8 @@
 package io.jumpmq.transport.shovel;
 
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
@@ -9,12 +12,14 @@ import io.jumpmq.broker.shovel.Endpoint;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.PlainValues;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +56,7 @@ final class RemoteSource implements Transfer.Source {
     private static final int REDELIVERY_BYTES = 256;
 
     private final RemoteEndpoint endpoint;
+    private final Shovel shovel;
     private final Loop loop;
     private final OutgoingConnection connection;
     private final StreamPosition position;
@@ -105,7 +111,11 @@ final class RemoteSource implements Transfer.Source {
                 position);
         this.memory = memory;
         this.wiring = wiring;
-        this.prefetch = new Prefetch(request.settings().source().prefetch());
+        this.shovel = request.shovel();
+        this.prefetch = new Prefetch(
+                wiring.withOneConsumer().contains(shovel)
+                        ? 1
+                        : request.settings().source().prefetch());
     }
 
     @Override
@@ -190,7 +200,7 @@ final class RemoteSource implements Transfer.Source {
         int count = prefetch.count();
         int wanted = afterHeld == null && !accepted.isEmpty() ? prefetch.wanted(memory.shareBytes()) : count;
         if (isFull() && (wanted < count || (wanted > count && held.isEmpty() && isRequested))) {
-            connection.execute(() -> channel.setPrefetch(wanted));
+            connection.execute(() -> replaceConsumer(wanted));
             started(wanted);
         } else if (wanted > count && loop.nowMillis() >= nextWithholdingMillis) {
             withhold();
@@ -201,6 +211,23 @@ final class RemoteSource implements Transfer.Source {
         if (due != null && held.isEmpty()) {
             afterHeld = null;
             due.run();
+        }
+    }
+
+    /**
+     * Changes the prefetch, on the writer thread. A broker that allows only one consumer per channel closes the
+     * connection instead, which counts towards the delivery limit. The shovel then keeps a prefetch of 1.
+     */
+    private void replaceConsumer(int count) throws IOException, TimeoutException {
+        try {
+            channel.setPrefetch(count);
+        } catch (IOException e) {
+            if (e.getCause() instanceof ShutdownSignalException signal
+                    && signal.getReason() instanceof AMQP.Connection.Close close
+                    && close.getReplyCode() == AMQP.NOT_ALLOWED) {
+                wiring.withOneConsumer().add(shovel);
+            }
+            throw e;
         }
     }
 

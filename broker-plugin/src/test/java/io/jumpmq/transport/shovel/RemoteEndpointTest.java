@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -81,7 +82,8 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
         Endpoint.Request request = new Endpoint.Request(
                 loop, shovel, settings, true, settings.uris().get(0), isTakeover);
         ShovelMemory memory = new ShovelMemory(new MemoryBudget(1 << 20, 1 << 20, () -> {}));
-        RemoteEndpoint.Wiring wiring = new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, 1 << 20, memory);
+        RemoteEndpoint.Wiring wiring =
+                new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, 1 << 20, memory, ConcurrentHashMap.newKeySet());
         loop.submit(endpoint -> endpoint.complete(RemoteEndpoint.open(request, this, wiring)), endpoint);
     }
 
