@@ -166,6 +166,19 @@ class ShovelTest {
         awaitDeletion();
     }
 
+    @Test
+    void aSourceIsNotEmptyWhileItsShovelHoldsMessages() throws Exception {
+        site.queue("b", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+        site.publish("", "a", 0, 5);
+        declare(false, A_TO_B);
+        site.awaitReady("a", 0);
+
+        site.api.delete("queues/%2F/a?if-empty=true").expect(400);
+
+        assertThat(site.take("b", 5)).isEqualTo(numbers(0, 5));
+        await().until(() -> site.api.delete("queues/%2F/a?if-empty=true").status() == 204);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anUnroutableMessageWaitsUnlessTheAckModeAllowsLoss(boolean connects) throws Exception {

@@ -94,7 +94,7 @@ final class QueueDeletion {
      * <ul>
      * <li>On an ordered ring, it moves the queue's keys to other queues at once, although consumers may still be
      *     processing its deliveries.
-     * <li>A retirement holds messages that wait for their destination, and that no client has received.
+     * <li>A retirement or a shovel holds messages that wait for their destination, and that no client has received.
      * </ul>
      */
     private DeleteRequest protectingDeliveries(DeleteRequest request) {
@@ -102,7 +102,7 @@ final class QueueDeletion {
         if (!request.ifEmpty() || vhost == null) {
             return request;
         }
-        return vhost.hasOrderedKeys(queue) || vhost.retirements().of(queue) != null
+        return vhost.hasOrderedKeys(queue) || vhost.retirements().of(queue) != null || core.hasBusyShovel()
                 ? request.countingDeliveries()
                 : request;
     }

@@ -716,6 +716,11 @@ public final class MessageQueue {
         return unacked.count();
     }
 
+    /** Whether a shovel of this cluster has unacknowledged deliveries. */
+    public boolean hasBusyShovel() {
+        return consumers.hasBusyShovel();
+    }
+
     /** The single active or the exclusive consumer, if there is one. */
     public @Nullable QueueConsumer activeConsumer() {
         return consumers.active();

@@ -53,11 +53,19 @@ public final class Consumers {
      * cannot have it, or if it is a {@linkplain Subscription#SHOVEL_TAG_PREFIX shovel} that already has a consumer.
      */
     public boolean mayJoin(QueueConsumer consumer) {
-        if (consumer.tag().startsWith(Subscription.SHOVEL_TAG_PREFIX)
-                && all.stream().anyMatch(other -> other.tag().equals(consumer.tag()))) {
+        if (isShovel(consumer) && all.stream().anyMatch(other -> other.tag().equals(consumer.tag()))) {
             return false;
         }
         return singleActive ? !consumer.exclusive() : active() == null && (!consumer.exclusive() || all.isEmpty());
+    }
+
+    /** Whether a shovel of this cluster has unacknowledged deliveries. */
+    public boolean hasBusyShovel() {
+        return all.stream().anyMatch(consumer -> isShovel(consumer) && consumer.unacknowledged() > 0);
+    }
+
+    private static boolean isShovel(QueueConsumer consumer) {
+        return consumer.tag().startsWith(Subscription.SHOVEL_TAG_PREFIX);
     }
 
     /** Adds a consumer that {@linkplain #mayJoin may join}. */
