@@ -67,14 +67,20 @@ final class OrderReport {
                 .valueStream()
                 .filter(wait -> !wait.path("chained").asBoolean() && wait.hasNonNull("messages"))
                 .findFirst()
-                .map(wait -> """
-                        If %s makes no progress, these remedies keep the order:
-                          it has no consumer   start one, or retire the queue with 'jumpmq ring drain --move'
-                          a consumer hangs     close its connection
-                          a message fails      find it with 'jumpmq queues stuck', and fix the cause or skip it
-                        """.formatted(
-                                RingReport.printable(wait.path("waits_for").asText())))
+                .map(wait -> remedies(ring, wait.path("waits_for").asText()))
                 .orElse("");
+    }
+
+    private static String remedies(JsonNode ring, String queue) {
+        boolean isRetiring = ring.path("retirements")
+                .valueStream()
+                .anyMatch(retirement -> retirement.path("queue").asText().equals(queue));
+        return "If " + RingReport.printable(queue) + " makes no progress, these remedies keep the order:\n"
+                + (isRetiring
+                        ? "  a consumer hangs     close its connection; it may consume any queue of the ring\n"
+                        : "  it has no consumer   start one, or retire the queue with 'jumpmq ring drain --move'\n"
+                                + "  a consumer hangs     close its connection\n")
+                + "  a message fails      find it with 'jumpmq queues stuck', and fix the cause or skip it\n";
     }
 
     /** Why a ring wait ended before the old queue had finished its messages, from an entry of {@code lost_order}. */

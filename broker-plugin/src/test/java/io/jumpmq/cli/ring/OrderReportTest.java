@@ -6,17 +6,17 @@ import io.jumpmq.cli.common.Json;
 import org.junit.jupiter.api.Test;
 
 class OrderReportTest {
-    private static String report(String messagesOfA) throws Exception {
+    private static String report(String messagesOfA, String retiring) throws Exception {
         return OrderReport.waits(Json.MAPPER.readTree("""
-                {"ordered": true, "ordered_timeout": 30000, "waits": [
+                {"ordered": true, "ordered_timeout": 30000, "retirements": [{"queue": "%s"}], "waits": [
                   {"queues": ["b"], "waits_for": "d", "epoch": 5, "messages": 80, "chained": true},
                   {"queues": ["d"], "waits_for": "a", "epoch": 4, "messages": %s, "chained": false}]}
-                """.formatted(messagesOfA)));
+                """.formatted(retiring, messagesOfA)));
     }
 
     @Test
     void theRemediesThatKeepTheOrderNameTheHeadOfTheChainAndComeBeforeTheRelease() throws Exception {
-        assertThat(report("100"))
+        assertThat(report("100", "z"))
                 .containsSubsequence(
                         "If a makes no progress",
                         "jumpmq ring drain --move",
@@ -26,7 +26,12 @@ class OrderReportTest {
     }
 
     @Test
-    void theyAreLeftOutForAnUnreachableQueue() throws Exception {
-        assertThat(report("null")).contains("it is unreachable").doesNotContain("remedies");
+    void aRetiringQueueMayWaitForAConsumerOfAnotherQueue() throws Exception {
+        assertThat(report("100", "a")).contains("any queue of the ring").doesNotContain("ring drain");
+    }
+
+    @Test
+    void theRemediesAreLeftOutForAnUnreachableQueue() throws Exception {
+        assertThat(report("null", "z")).contains("it is unreachable").doesNotContain("remedies");
     }
 }
