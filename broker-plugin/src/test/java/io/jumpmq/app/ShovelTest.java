@@ -128,7 +128,8 @@ class ShovelTest {
         assertThat(site.take("b", 30)).isEqualTo(numbers(0, 30));
 
         declare(false, "'src-queue': 'full', 'dest-queue': 'b'");
-        assertThat(site.api.get("queues").json().findValuesAsText("name")).containsExactlyInAnyOrder("full", "b");
+        await().untilAsserted(() -> assertThat(site.api.get("queues").json().findValuesAsText("name"))
+                .containsExactlyInAnyOrder("full", "b"));
     }
 
     @ParameterizedTest
