@@ -12,6 +12,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Redrive;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.shovel.Shovels;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.SimulatedNetwork;
@@ -25,6 +26,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that shovels and retirements keep their order while queues refuse, routes change and nodes stall. */
 class TransferOrderTest extends ReplicationScenario {
@@ -235,42 +238,55 @@ class TransferOrderTest extends ReplicationScenario {
         assertThat(ready(stable, "b")).isEqualTo(moved);
     }
 
-    @Test
-    void aReplacedLeaderRedrivesNothingMore() {
+    /** Reads the queue "a" on the node that leads it, and returns an action that redrives these messages to "b". */
+    private Runnable prepareRedrive(ClusteredNode leading) {
+        QueueRecord dead = leading.broker().vhost().queue("a");
+        QueuePort target = leading.broker().vhost().queue("b").port();
+        QueueLeader reader =
+                leading.broker().broker().queues().localQueue(dead.site().id());
+        Loop loop = leading.broker().broker().queues().loopOf(dead);
+        List<Stored> stored = new ArrayList<>();
+        loop.submit(
+                leader -> leader.browse(
+                        loop, 0, page -> stored.addAll(page.orThrow(dead).messages())),
+                reader);
+        cluster.await("the dead letters", () -> !stored.isEmpty());
+        List<Redrive.Letter> letters = stored.stream()
+                .map(one -> new Redrive.Letter(one, one.message()))
+                .toList();
+        return () ->
+                loop.submit(leader -> leader.redrive(loop, new Redrive(reader, target, letters), reply -> {}), reader);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReplacedLeaderRedrivesNothingMoreAndItsSuccessorFlagsTheMessages(boolean pagesOut) {
         declare(second, "a", QUORUM);
         declare(stable, "b", QUORUM);
         routeTo("a");
-        publish(1, 0);
-        QueueRecord dead = second.broker().vhost().queue("a");
-        QueuePort target = second.broker().vhost().queue("b").port();
-        QueueLeader old =
-                second.broker().broker().queues().localQueue(dead.site().id());
-        Loop loop = second.broker().broker().queues().loopOf(dead);
-        List<Redrive.Letter> letters = new ArrayList<>();
-        loop.submit(
-                leader -> leader.browse(
-                        loop,
-                        0,
-                        page -> page.orThrow(dead)
-                                .messages()
-                                .forEach(stored -> letters.add(new Redrive.Letter(stored, stored.message())))),
-                old);
-        run(100);
+        publish(20, 1_000);
+        Runnable interrupted = prepareRedrive(second);
 
         faults.isolate(second);
-        loop.submit(leader -> leader.redrive(loop, new Redrive(old, target, letters), reply -> {}), old);
+        interrupted.run();
         run(100);
         faults.pause(second);
         faults.breakLanes(second, stable);
-        cluster.await(
-                "another leader",
-                () -> !stable.broker().vhost().queue("a").leaderNode().node().equals(second.id()));
+        QueueRecord dead = stable.broker().vhost().queue("a");
+        cluster.await("another leader", () -> !dead.leaderNode().node().equals(second.id()));
         faults.healNetwork();
         faults.resume(second);
         run(10_000);
-
-        assertThat(letters).hasSize(1);
         assertThat(ready(stable, "b")).isZero();
+
+        ClusteredNode successor = dead.leaderNode().node().equals(stable.id()) ? stable : third;
+        Runnable repeated = prepareRedrive(successor);
+        if (pagesOut) {
+            successor.broker().broker().queues().pageOut();
+            run(100);
+        }
+        repeated.run();
+        assertThat(consumeAll("b").redelivered).isEqualTo(published);
     }
 
     @Test

@@ -39,7 +39,6 @@ import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
-import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.retry.Retries;
@@ -278,11 +277,9 @@ public final class MessageQueue {
      * delivery. Returns null if the message is no longer ready.
      */
     public @Nullable Delivery take(LogListener.Stored stored, long nowMillis) {
-        int attempt = deliveries.claim(stored, null);
+        Delivery delivery = deliveries.take(stored, null);
         feed.followUp(deliveries, nowMillis);
-        return attempt == Resumed.REFUSED
-                ? null
-                : new Delivery(stored.message(), stored.position(), attempt, 0, 0, stored.bucket());
+        return delivery;
     }
 
     /** As {@link #settle}, for one acknowledgement. */

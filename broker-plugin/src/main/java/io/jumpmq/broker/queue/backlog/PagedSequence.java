@@ -168,8 +168,16 @@ public final class PagedSequence {
         return entry;
     }
 
-    private QueueEntry removePagedOut(LogListener.Stored stored) {
+    private QueueEntry pageIn(LogListener.Stored stored) {
         QueueEntry entry = pager.pageIn(stored, priorities.lowest());
+        if (entry.position() <= seen) {
+            entry.markPossiblyAcquired();
+        }
+        return entry;
+    }
+
+    private QueueEntry removePagedOut(LogListener.Stored stored) {
+        QueueEntry entry = pageIn(stored);
         pagedOutExpiresAtMillis = UNKNOWN;
         if (pager.count() == 0) {
             positions.clear();
@@ -416,11 +424,7 @@ public final class PagedSequence {
         for (LogListener.Stored stored : loaded.messages()) {
             reached = Math.max(reached, stored.position());
             if (belongs(last, stored.position(), stored.death() != null)) {
-                QueueEntry entry = pager.pageIn(stored, priorities.lowest());
-                if (entry.position() <= seen) {
-                    entry.markPossiblyAcquired();
-                }
-                hold(entry);
+                hold(pageIn(stored));
             }
         }
         for (LogListener.Unreadable unreadable : loaded.unreadable()) {

@@ -167,15 +167,21 @@ public final class Deliveries implements Claimable {
 
     @Override
     public int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer) {
+        Delivery delivery = take(stored, consumer);
+        return delivery == null ? Resumed.REFUSED : delivery.attempt();
+    }
+
+    /** Makes a stored message an unsettled delivery, wherever it is in the backlog. Returns null if it is not ready. */
+    public @Nullable Delivery take(LogListener.Stored stored, @Nullable QueueConsumer consumer) {
         QueueEntry entry = ready.remove(stored);
         if (entry == null) {
-            return Resumed.REFUSED;
+            return null;
         }
         ready.markSeen(entry);
         retries.recall(entry);
-        int attempt = hold(entry, consumer);
+        Delivery delivery = entry.delivery(hold(entry, consumer)).with(stored.message());
         memory.handedOut(entry);
-        return attempt;
+        return delivery;
     }
 
     @Override
