@@ -153,7 +153,7 @@ public final class OperatorChannel {
      */
     public CompletableFuture<Move.Outcome> move(QueueRecord queue, Move move) {
         CompletableFuture<Move.Outcome> done = new CompletableFuture<>();
-        onOwnerLoop(done, () -> new Moving(queue, move, done).transfer.start());
+        onOwnerLoop(done, () -> new Moving(queue, move, done).transfer.startWithOne());
         return done;
     }
 

@@ -146,6 +146,12 @@ public final class Transfer {
         resume();
     }
 
+    /** Starts as a {@link #retry} does, so that few messages are in flight if the first one fails. */
+    public void startWithOne() {
+        window = 1;
+        start();
+    }
+
     /** Sends the failed messages again, before all others. Does nothing unless the transfer has failed. */
     public void retry() {
         if (state == State.FAILED) {

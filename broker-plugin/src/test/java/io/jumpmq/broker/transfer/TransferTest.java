@@ -102,6 +102,15 @@ class TransferTest implements Transfer.Source, Transfer.Target, Transfer.Listene
     }
 
     @Test
+    void aTransferThatStartsWithOneMessageSendsNoOtherIfThatFails() {
+        transfer.startWithOne();
+        offer(1, 5);
+        fail(1, REFUSED);
+
+        assertThat(inFlight).isEmpty();
+    }
+
+    @Test
     void messagesWithAnOutdatedRouteAreSentAgainWithoutAFailure() {
         offer(1, 2);
         fail(1, STALE);
