@@ -191,6 +191,8 @@ public final class RemoteEndpoint implements Endpoint {
             return close.getReplyText();
         } else if (failure instanceof UnknownHostException) {
             return "unknown host";
+        } else if (failure instanceof TimeoutException) {
+            return "the broker did not answer in time";
         } else if (failure instanceof SSLException) {
             return "TLS failed: " + failure.getMessage();
         } else if (failure.getCause() != null && !(failure instanceof FileSystemException)) {
