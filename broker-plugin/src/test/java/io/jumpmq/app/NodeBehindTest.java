@@ -120,7 +120,7 @@ class NodeBehindTest {
         assertThat(routes).hasSizeGreaterThan(50).allSatisfy(route -> {
             String[] request = route.replace("{vhost}", vhost)
                     .replaceAll("\\{\\w+}", "new")
-                    .split(" ");
+                    .split(" ", -1);
             var response = RouterScenario.ask(behind.managementPort(), request[0], request[1], body);
             assertThat(response.body()).as(route).contains("no_quorum");
             assertThat(response.statusCode()).as(route).isEqualTo(503);

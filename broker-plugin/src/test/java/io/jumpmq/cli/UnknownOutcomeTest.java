@@ -15,7 +15,7 @@ class UnknownOutcomeTest {
     @ParameterizedTest
     @CsvSource({"delete_vhost v, 504, 75", "delete_vhost v, 0, 75", "delete_vhost v, 503, 69", "list_vhosts, 0, 69"})
     void onlyAChangeWithoutAResultHasAnUnknownOutcome(String verb, int status, int exitCode) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
             if (status != 0) {
                 exchange.sendResponseHeaders(status, -1);

@@ -76,7 +76,7 @@ final class ShovelOperator {
                     cluster.command(node, RingCommands.bind(node.broker(), FANOUT, DestinationKind.QUEUE, queue, ""));
                 }
             }
-            if (route != finite) {
+            if (!route.equals(finite)) {
                 cluster.command(node, route.drawDefinition(dice));
             }
             jobs.shovels(route.inlet(), route.outletNames());
@@ -131,7 +131,7 @@ final class ShovelOperator {
         switch (dice.below(3)) {
             case 0 -> restart(route);
             case 1 -> {
-                if (route != finite) {
+                if (!route.equals(finite)) {
                     nodes.ask(node, route.drawDefinition(dice), () -> counts.add("redefined shovels"));
                 }
             }
@@ -226,7 +226,7 @@ final class ShovelOperator {
             clients.await(
                     "shovel " + route.name() + " has moved every confirmed message",
                     () -> jobs.missingIn(route.outletNames()).isEmpty()
-                            && states(route).equals(route == finite ? List.of() : List.of(State.RUNNING)));
+                            && states(route).equals(route.equals(finite) ? List.of() : List.of(State.RUNNING)));
         }
     }
 

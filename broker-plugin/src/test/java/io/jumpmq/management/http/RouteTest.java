@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 
 /** A response has the status 504 if a change may have taken effect, and 503 if none has. */
 class RouteTest {
-    private static final Function<Call, Answer> INTERRUPTED_BY_A_STOP = call -> {
+    private static Answer interruptedByAStop(Call call) {
         Thread.currentThread().interrupt();
         return Call.await(new CompletableFuture<Answer>());
-    };
+    }
 
     @AfterEach
     void clearInterrupt() {
@@ -31,7 +31,7 @@ class RouteTest {
 
     @Test
     void aChangeThatAStopInterruptsHasAnUnknownOutcome() {
-        HttpError error = failure(Effect.RUNTIME, INTERRUPTED_BY_A_STOP);
+        HttpError error = failure(Effect.RUNTIME, RouteTest::interruptedByAStop);
         assertThat(error.status()).isEqualTo(504);
         assertThat(error.error()).isEqualTo("outcome_unknown");
         assertThat(error.reason()).startsWith("outcome unknown: the broker is shutting down");
@@ -39,7 +39,7 @@ class RouteTest {
 
     @Test
     void aReadThatAStopInterruptsIsUnavailable() {
-        HttpError error = failure(Effect.NONE, INTERRUPTED_BY_A_STOP);
+        HttpError error = failure(Effect.NONE, RouteTest::interruptedByAStop);
         assertThat(error.status()).isEqualTo(503);
         assertThat(error.error()).isEqualTo("stopping");
     }

@@ -137,7 +137,7 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
         }
 
         await().until(() -> answers.size() == 8);
-        nowMillis += Prefetch.SLOW_MILLIS + 1;
+        nowMillis = Prefetch.SLOW_MILLIS + 2;
         accept(answers, 8);
         answers.take();
         await().until(() -> channel.consumerCount("a") == 2);
