@@ -377,8 +377,11 @@ final class ReplicationStory extends Story {
         List<String> flushed = hasWiped ? List.of() : List.copyOf(cluster.flushed(queue, victim));
         if (queue.isQuorum && queue != deadLetters && !flushed.isEmpty()) {
             String message = pick(flushed);
-            if (cluster.ledger.confirmed().contains(message)) {
-                cluster.faults.damage(victim, message);
+            if (cluster.ledger.confirmed().contains(message)
+                    && cluster.faults.damage(victim, message)
+                    && victim.isUp()
+                    && oneIn(2)) {
+                cluster.faults.crash(victim); // An operator stops the node to repair it.
             }
         }
     }
