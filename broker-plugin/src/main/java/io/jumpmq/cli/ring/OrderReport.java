@@ -78,8 +78,10 @@ final class OrderReport {
         return "If " + RingReport.printable(queue) + " makes no progress, these remedies keep the order:\n"
                 + (isRetiring
                         ? "  a consumer hangs     close its connection; it may consume any queue of the ring\n"
-                        : "  it has no consumer   start one, or retire the queue with 'jumpmq ring drain --move'\n"
-                                + "  a consumer hangs     close its connection\n")
+                        : """
+                          it has no consumer   start one, or retire the queue with 'jumpmq ring drain --move'
+                          a consumer hangs     close its connection
+                        """)
                 + "  a message fails      find it with 'jumpmq queues stuck', and fix the cause or skip it\n";
     }
 
