@@ -80,13 +80,18 @@ class NodeBehindTest {
         String user = "{\"password\": \"p\", \"tags\": \"\"}";
         minority.put("queues/%2F/known", "{\"durable\": true}").expect(201);
         minority.put("global-parameters/setting", "{\"value\": 1}").expect(201);
+        minority.put("vhosts/closed", "{}").expect(201);
+        minority.delete("permissions/closed/guest").expect(204);
         isolateTheThirdNode();
+        majority.put("permissions/closed/guest", "{\"configure\": \".*\", \"write\": \"\", \"read\": \"\"}")
+                .expect(201);
         majority.put("global-parameters/setting", "{\"value\": 2}").expect(204);
         majority.put("users/new", user).expect(201);
         majority.put("vhosts/new", "{}").expect(201);
         majority.put("queues/new/new", "{\"durable\": true}").expect(201);
 
         minority.put("global-parameters/setting", "{\"value\": 1}").expect(503);
+        minority.put("queues/closed/q", "{}").expect(503);
         assertEveryChangingRouteRefuses("%2F");
         assertEveryChangingRouteRefuses("new");
         assertCommandsRefuse(

@@ -150,7 +150,7 @@ public final class ShovelParameters {
 
     static void requireManager(Call call) {
         if (!mayManage(call, call.visibleVhost().name())) {
-            throw HttpError.notAuthorised("User not authorised to access virtual host");
+            throw HttpError.noVhostAccess();
         }
     }
 

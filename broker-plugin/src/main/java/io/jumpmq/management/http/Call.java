@@ -186,7 +186,7 @@ public record Call(
             throw HttpError.notFound();
         }
         if (!sees(vhost)) {
-            throw HttpError.notAuthorised("User not authorised to access virtual host");
+            throw HttpError.noVhostAccess();
         }
         return vhost;
     }
@@ -198,7 +198,7 @@ public record Call(
             throw new HttpError(404, "not_found", "vhost_not_found");
         }
         if (!user.mayEnter(vhost.name())) {
-            throw HttpError.notAuthorised("User not authorised to access virtual host");
+            throw HttpError.noVhostAccess();
         }
         return vhost;
     }

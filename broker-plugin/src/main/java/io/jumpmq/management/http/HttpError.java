@@ -21,6 +21,7 @@ public final class HttpError extends RuntimeException {
     private static final int INSUFFICIENT_STORAGE = 507;
 
     private static final String OUTCOME_UNKNOWN = "outcome_unknown";
+    private static final String NO_VHOST_ACCESS = "User not authorised to access virtual host";
 
     /** A reason is limited in length, since it may quote the request and goes to the log and the client. */
     private static final int MAX_REASON = 4_096;
@@ -53,6 +54,11 @@ public final class HttpError extends RuntimeException {
         return new HttpError(UNAUTHORIZED, "not_authorised", reason);
     }
 
+    /** The user has no permissions in a virtual host. */
+    public static HttpError noVhostAccess() {
+        return notAuthorised(NO_VHOST_ACCESS);
+    }
+
     /**
      * The error for a request that was begun, but whose result never came. {@link #ofRead} and {@link #ofChange} turn it
      * into the response.
@@ -76,9 +82,14 @@ public final class HttpError extends RuntimeException {
                 : this;
     }
 
-    /** Whether this error says that an object, such as a queue or a virtual host, does not exist. */
+    /**
+     * Whether this error says that an object does not exist, such as a queue, a virtual host or the user's permissions
+     * in it.
+     */
     boolean isOfMissingObject() {
-        if (status == BAD_REQUEST) { // As in RabbitMQ, a publish to a missing exchange quotes the AMQP error.
+        if (status == UNAUTHORIZED) {
+            return reason().equals(NO_VHOST_ACCESS);
+        } else if (status == BAD_REQUEST) { // As in RabbitMQ, a publish to a missing exchange quotes the AMQP error.
             return reason().startsWith(NOT_FOUND + " NOT_FOUND");
         }
         return status == NOT_FOUND && (error.equals("not_found") || error.equals(notFound().error));
