@@ -10,7 +10,6 @@ import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.dedup.Exemption;
 import io.jumpmq.broker.queue.dedup.MessageId;
 import io.jumpmq.broker.queue.port.Delivery;
-import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.IdSource;
@@ -119,15 +118,6 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
                     "a node of an earlier release could discard it as a duplicate: finish the upgrade first");
         }
         return message;
-    }
-
-    static String whyNot(PublishOutcome outcome) {
-        return switch (outcome) {
-            case UNROUTABLE -> "no queue takes it from there";
-            case REFUSED -> "a queue refuses it: it is full";
-            case DELETED -> "its queue was deleted";
-            default -> "a queue cannot be reached, and may have it or not";
-        };
     }
 
     @Override

@@ -106,7 +106,7 @@ public final class OperatorChannel {
                     done.completeExceptionally(new QueueUnreachableException("a queue behind " + exchange));
                 } else if (outcome == PublishOutcome.REFUSED) {
                     done.completeExceptionally(
-                            new AmqpException(ReplyCode.PRECONDITION_FAILED, ExchangeTarget.whyNot(outcome)));
+                            new AmqpException(ReplyCode.PRECONDITION_FAILED, "a queue refuses it: it is full"));
                 } else {
                     done.complete(true);
                 }
