@@ -11,13 +11,14 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * Keeps {@code x-retire-after} from moving messages that no permitted user has asked to move. The broker retires a
- * queue in nobody's name, so there are three checks:
+ * Keeps {@code x-retire-after} from moving messages that no permitted user has asked to move. An automatic
+ * retirement has no user whose permissions the broker could check then, so there are three other checks:
  *
  * <ol>
- *   <li>Whoever binds a queue to a ring with the setting must be allowed to read it ({@code
+ *   <li>A user who binds a queue to a ring with the setting must be allowed to read it ({@code
  *       Authorization.requireJoining}).
- *   <li>Whoever gives a ring the setting by a policy must be allowed to retire each of its queues ({@link #requirePolicies}).
+ *   <li>A user who gives a ring the setting by a policy must be allowed to retire each of its queues ({@link
+ *       #requirePolicies}).
  *   <li>A binding does not record who made it, and it may be older than an administrator's policy. So the broker does
  *       not retire a queue if a user who could have bound it would gain its messages ({@link #objection}).
  * </ol>
