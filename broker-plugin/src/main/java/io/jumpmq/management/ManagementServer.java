@@ -389,9 +389,9 @@ public final class ManagementServer implements AutoCloseable {
                 return;
             }
             onWorker(exchange, call, () -> {
-                route.admitAfterCatchingUp(call);
+                Call admitted = route.admitAfterCatchingUp(call);
                 exchange.dispatch(exchange.getIoThread(), (HttpHandler)
-                        unused -> answering(exchange, () -> receive(exchange, route, call)));
+                        unused -> answering(exchange, () -> receive(exchange, route, admitted)));
             });
         };
     }

@@ -9,6 +9,10 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.cluster.link.FaultProxy;
 import io.jumpmq.management.Api;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Route;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.security.User;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -112,6 +116,22 @@ class NodeBehindTest {
         minority.delete("queues/new/new").expect(204);
         minority.delete("queues/new/new").expect(404);
         minority.put("queues/none/q", "{}").expect(404);
+    }
+
+    @Test
+    void aChangeIsCheckedAgainstThePermissionsThatItsUserHasAfterTheNodeHasCaughtUp() throws Exception {
+        Api majority = Api.of(nodes.get(0));
+        Node node = behind.running().node();
+        User atLogin = node.broker().catalog().user("guest");
+        Call call = new Call(
+                node.broker(), node.cluster(), atLogin, Map.of("vhost", "new"), Map.of(), name -> null, null, null);
+        Route route = new Route(Call::vhost, 0, false, Route.Effect.CATALOG, unused -> null);
+
+        majority.put("vhosts/new", "{}").expect(201);
+        assertThat(route.admitAfterCatchingUp(call).user().mayEnter("new")).isTrue();
+
+        majority.delete("users/guest").expect(204);
+        assertThatThrownBy(() -> route.answer(call)).hasMessageContaining("the user has been deleted");
     }
 
     private void assertEveryChangingRouteRefuses(String vhost) throws IOException {

@@ -231,14 +231,20 @@ public record Call(
     /**
      * Waits until this node's catalog has every change that the cluster has committed so far.
      *
-     * @throws HttpError 503 if the cluster cannot be asked
+     * @return a copy of this request with the tags and permissions that its user has now
+     * @throws HttpError 503 if the cluster cannot be asked, 401 if the user has been deleted
      */
-    void catchUp() {
+    Call caughtUp() {
         try {
             await(CatalogBarrier.catchUp(broker.commands()));
         } catch (HttpError e) {
             throw e.ofRead();
         }
+        Principal current = user instanceof User ? broker.catalog().user(user.name()) : user;
+        if (current == null) {
+            throw HttpError.notAuthorised("the user has been deleted");
+        }
+        return new Call(broker, cluster, current, path, query, headers, body, memory);
     }
 
     /**

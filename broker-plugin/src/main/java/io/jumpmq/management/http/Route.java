@@ -71,10 +71,11 @@ public record Route(
         return changes() && error.isOfMissingObject();
     }
 
-    /** Checks the gate against an up-to-date catalog. */
-    public void admitAfterCatchingUp(Call call) {
-        call.catchUp();
-        gate.accept(call);
+    /** Checks the gate against an up-to-date catalog, and returns the request with its user's current permissions. */
+    public Call admitAfterCatchingUp(Call call) {
+        Call current = call.caughtUp();
+        gate.accept(current);
+        return current;
     }
 
     /**
@@ -92,8 +93,7 @@ public record Route(
                 }
             }
         }
-        admitAfterCatchingUp(call);
-        return run(call);
+        return run(admitAfterCatchingUp(call));
     }
 
     private Answer run(Call call) {
