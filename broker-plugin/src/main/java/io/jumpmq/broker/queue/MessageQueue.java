@@ -402,14 +402,14 @@ public final class MessageQueue {
      * Stops or resumes all deliveries to consumers. They keep their unsettled deliveries, and {@link #get} still works.
      */
     public void pauseConsumers(boolean on, long nowMillis) {
-        if (on != consumers.isPaused()) {
-            consumers.setPaused(on);
+        if (on != areConsumersPaused()) {
+            consumers.setPaused(Consumers.Pause.RETIREMENT, on);
             deliveries.deliverReady(nowMillis);
         }
     }
 
     public boolean areConsumersPaused() {
-        return consumers.isPaused();
+        return consumers.isPaused(Consumers.Pause.RETIREMENT);
     }
 
     private void consumersLeft(long nowMillis) {

@@ -267,8 +267,7 @@ public final class QueueConsumer {
     }
 
     /**
-     * Stops or resumes deliveries to this consumer. Consumers are paused while their queue is drained into a ring's
-     * other queues.
+     * Stops or resumes deliveries to this consumer, because its queue delivers to none.
      */
     public void setPaused(boolean on) {
         isPaused = on;

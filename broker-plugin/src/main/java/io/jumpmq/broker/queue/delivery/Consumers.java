@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Subscription;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,6 +18,14 @@ public final class Consumers {
      * must not stop the queue.
      */
     public static final long CANCELLED_WAIT_MILLIS = 1000;
+
+    /** A reason for which no consumer gets a message. */
+    public enum Pause {
+        /** The queue retires, and fetches its messages itself. */
+        RETIREMENT,
+        /** The queue has used up the deliveries that it allows during an outage and the recovery from it. */
+        OUTAGE
+    }
 
     private final boolean singleActive;
 
@@ -39,7 +48,7 @@ public final class Consumers {
      */
     private final List<QueueConsumer> draining = new ArrayList<>();
 
-    private boolean isPaused;
+    private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
 
     private record Awaited(QueueConsumer consumer, long untilMillis) {}
 
@@ -70,7 +79,7 @@ public final class Consumers {
 
     /** Adds a consumer that {@linkplain #mayJoin may join}. */
     public void add(QueueConsumer consumer) {
-        consumer.setPaused(isPaused);
+        consumer.setPaused(!pauses.isEmpty());
         all.add(consumer);
         dispatcher.add(consumer);
     }
@@ -159,15 +168,16 @@ public final class Consumers {
         dispatcher.resume(consumer);
     }
 
-    /** Stops or resumes deliveries to all consumers. */
-    public void setPaused(boolean on) {
-        isPaused = on;
-        all.forEach(consumer -> consumer.setPaused(on));
-        all.forEach(dispatcher::resume);
+    /** Adds or removes a reason to stop all deliveries. They resume when no reason is left. */
+    public void setPaused(Pause reason, boolean on) {
+        if (on ? pauses.add(reason) : pauses.remove(reason)) {
+            all.forEach(consumer -> consumer.setPaused(!pauses.isEmpty()));
+            all.forEach(dispatcher::resume);
+        }
     }
 
-    public boolean isPaused() {
-        return isPaused;
+    public boolean isPaused(Pause reason) {
+        return pauses.contains(reason);
     }
 
     public int count() {

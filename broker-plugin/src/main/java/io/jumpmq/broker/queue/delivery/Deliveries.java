@@ -288,7 +288,7 @@ public final class Deliveries implements Claimable {
         if (held == null || held.consumer() != null) {
             return Retries.Recipient.CONSUMER;
         }
-        return consumers.isPaused() ? Retries.Recipient.RELAY : Retries.Recipient.GET;
+        return consumers.isPaused(Consumers.Pause.RETIREMENT) ? Retries.Recipient.RELAY : Retries.Recipient.GET;
     }
 
     public void annotate(Delivery delivery, MessageHeader header) {

@@ -42,7 +42,7 @@ public final class Relays {
     }
 
     private boolean isServed() {
-        return consumers.count() > 0 && !consumers.isPaused();
+        return consumers.count() > 0 && !consumers.isPaused(Consumers.Pause.RETIREMENT);
     }
 
     public void add(QueueEntry entry, boolean isSuspect, Receiver<Optional<Settlement>> answer, long nowMillis) {
