@@ -47,6 +47,8 @@ final class ConsumerLag {
     }
 
     boolean isBehind(MessageQueue queue, long nowMillis) {
-        return nowMillis < fastUntilMillis && queue.statistics().lagBytes() > MAX_LAG_BYTES;
+        return nowMillis < fastUntilMillis
+                && !queue.isPaused()
+                && queue.statistics().lagBytes() > MAX_LAG_BYTES;
     }
 }

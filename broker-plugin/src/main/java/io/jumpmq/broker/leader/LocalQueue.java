@@ -9,6 +9,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.WriteBehindLog;
 import io.jumpmq.broker.queue.port.Browsed;
@@ -30,6 +31,7 @@ import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
@@ -541,6 +543,29 @@ public final class LocalQueue implements RunningQueue {
     @Override
     public KeyOperations keys() {
         return new LocalKeys(core.keys(), loop, requests);
+    }
+
+    @Override
+    public void pauseDeliveries(Loop from, long durationMillis, Receiver<QueueReply<Boolean>> answer) {
+        requests.change(from, answer, () -> {
+            boolean wasRunning = !core.isPaused();
+            core.pause(QueueLimits.later(loop.nowMillis(), durationMillis), loop.nowMillis());
+            return wasRunning;
+        });
+    }
+
+    @Override
+    public void resumeDeliveries(Loop from, Receiver<QueueReply<Boolean>> answer) {
+        requests.change(from, answer, () -> {
+            boolean wasPaused = core.isPaused();
+            core.resume(loop.nowMillis());
+            return wasPaused;
+        });
+    }
+
+    @Override
+    public @Nullable PausePeriod pausePeriod() {
+        return core.pausePeriod();
     }
 
     @Override

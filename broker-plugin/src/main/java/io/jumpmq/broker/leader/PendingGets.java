@@ -32,7 +32,7 @@ final class PendingGets {
      */
     void answer() {
         for (Get get = waiting.peek(); get != null; get = waiting.peek()) {
-            if (queue.areConsumersPaused()) {
+            if (queue.isPaused() || queue.areConsumersPaused()) {
                 reply(new Fetched(null, queue.ready()));
             } else if (!get.noAck && queue.deliveryMemory().isThrottled() && queue.ready() > 0) {
                 reply(Fetched.OUT_OF_MEMORY);

@@ -25,6 +25,18 @@ record QueueRequests(Loop loop, QueueMailbox mailbox, QueueDeletion deletion, Sa
         }
     }
 
+    /** Runs a change on the queue's loop, unless the queue is being deleted, and answers once its effect is safe. */
+    <R> void change(Loop from, Receiver<QueueReply<R>> answer, Supplier<R> change) {
+        ask(from, answer, () -> {
+            if (deletion.isOpen()) {
+                R result = change.get();
+                answerWhenSafe(from, answer, () -> result);
+            } else {
+                loop.send(from, answer, new QueueReply.Unreachable<>());
+            }
+        });
+    }
+
     <R> void describe(Loop from, Receiver<QueueReply<R>> answer, Supplier<@Nullable R> description) {
         ask(from, answer, () -> {
             R value = deletion.isOpen() ? description.get() : null;

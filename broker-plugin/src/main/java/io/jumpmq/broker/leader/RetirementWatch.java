@@ -131,7 +131,7 @@ final class RetirementWatch {
         if (phase == Phase.MOVING && retirement != null && mayClose()) {
             propose(new Command.RaiseQueueEpoch(queue.vhost(), queue.name(), queue.id(), retirement.epoch() + 1));
         }
-        grants.throttle(retirement != null && backlog.isMoving() && throttles());
+        grants.throttle(retirement != null && backlog.isMoving() && !core.isPaused() && throttles());
     }
 
     /**
@@ -190,7 +190,7 @@ final class RetirementWatch {
         long now = loop.nowMillis();
         long left = backlog.size();
         pace.measure(backlog.moved(), left, left == 0 && !awaitsEarlierChange() && refusal == null, now);
-        if (!wasMoving) {
+        if (!wasMoving || core.isPaused()) {
             pace.allowBacklog(left); // Publishers are throttled only during a move.
         }
         String obstacle = pace.isStalled(now) ? obstacle() : null;
@@ -202,6 +202,8 @@ final class RetirementWatch {
         String ofBacklog = backlog.obstacle();
         if (refusal != null) {
             return "its next step was refused: " + refusal;
+        } else if (core.isPaused()) {
+            return "an operator has paused the queue; resume it";
         } else if (ofBacklog != null) {
             return ofBacklog;
         } else if (awaitsEarlierChange()) {
@@ -235,6 +237,7 @@ final class RetirementWatch {
                 && loop.nowMillis() - phaseMillis >= SETTLE_MILLIS
                 && !awaitsEarlierChange()
                 && !context.commands().isCutOff()
+                && !core.isPaused()
                 && !hasParkedMessages();
     }
 

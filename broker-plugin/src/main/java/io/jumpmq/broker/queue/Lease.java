@@ -23,11 +23,12 @@ final class Lease {
 
     /**
      * Restarts the lease, because the queue was used or its consumers have changed. The lease runs only while the queue
-     * has no consumers.
+     * has no consumers and is not paused by an operator.
      */
     void renew(long nowMillis) {
         hasExpired = false;
-        endMillis = consumers.count() == 0 ? QueueLimits.later(nowMillis, durationMillis) : QueueEntry.NEVER;
+        boolean isUnused = consumers.count() == 0 && !consumers.isPaused(Consumers.Pause.OPERATOR);
+        endMillis = isUnused ? QueueLimits.later(nowMillis, durationMillis) : QueueEntry.NEVER;
     }
 
     /** Cancels the lease, so that the queue never expires. */

@@ -44,6 +44,7 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
@@ -92,6 +93,7 @@ public final class MessageQueue {
     private final Deduplication window;
     private final Intake intake;
     private final Lease lease;
+    private final QueuePause pause;
     private final QueueStatistics statistics;
 
     private QueueSettings settings;
@@ -144,6 +146,7 @@ public final class MessageQueue {
         this.window = new Deduplication(settings.deduplication(), storage, output, counters);
         this.intake = new Intake(ready, gate, feed, deliveries, deadLetters, storage, output, counters, window);
         this.lease = new Lease(consumers);
+        this.pause = new QueuePause(storage.states(), consumers, lease);
         this.statistics = new QueueStatistics(
                 ready, unacked, consumers, deadLetters, forwarding, retries, overdue, storage, counters);
         deadLetters.adopt(settings);
@@ -229,9 +232,12 @@ public final class MessageQueue {
      * Fetches one message, regardless of any consumers.
      *
      * @param noAck whether the message counts as acknowledged at once; otherwise it stays until it is settled
-     * @return null if none is ready; {@link #awaitsLoad} tells whether one will be
+     * @return null if the queue is paused, or if none is ready; {@link #awaitsLoad} tells whether one will be
      */
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
+        if (isPaused()) {
+            return null;
+        }
         lease.renew(nowMillis);
         Delivery delivery = deliveries.get(noAck, nowMillis);
         feed.followUp(deliveries, nowMillis);
@@ -487,6 +493,32 @@ public final class MessageQueue {
     // The queue as a whole.
 
     /**
+     * Pauses the queue for an operator. Consumers keep their unsettled deliveries, and publishing continues.
+     *
+     * @param untilMillis when the queue resumes by itself, or {@link QueueEntry#NEVER}
+     */
+    public void pause(long untilMillis, long nowMillis) {
+        pause.begin(untilMillis, nowMillis);
+        deliveries.deliverReady(nowMillis); // Declines waiting relays, and ends AMQP 1.0 drains.
+    }
+
+    /** Ends an operator's pause of the queue, if there is one. Paused keys stay paused. */
+    public void resume(long nowMillis) {
+        pause.end(nowMillis);
+        deliveries.deliverReady(nowMillis);
+    }
+
+    /** Null unless an operator has paused the queue. Any thread may call it. */
+    public @Nullable PausePeriod pausePeriod() {
+        return pause.period();
+    }
+
+    /** Whether an operator has paused the queue. Any thread may call it. */
+    public boolean isPaused() {
+        return pause.period() != null;
+    }
+
+    /**
      * Applies new settings after a policy has changed. Messages that are in the queue keep their time to live.
      *
      * @throws IllegalArgumentException if a setting differs that is fixed when a queue is declared
@@ -541,6 +573,7 @@ public final class MessageQueue {
     private void close() {
         isClosed = true;
         lease.cancel();
+        pause.close();
         feed.close();
         retries.close();
         relays.close();
@@ -563,6 +596,7 @@ public final class MessageQueue {
 
     /** Runs the work that is due. Call it at {@link #nextDeadline} or later. */
     public void tick(long nowMillis) {
+        pause.tick(nowMillis);
         retries.release(nowMillis);
         ready.resume();
         forwarding.paging.pager.resume();
@@ -583,7 +617,7 @@ public final class MessageQueue {
         return Math.min(
                 Math.min(Math.min(lease.endMillis(), window.nextDeadline()), consumers.awaitedUntilMillis()),
                 Math.min(
-                        forwarding.retryAtMillis(),
+                        Math.min(forwarding.retryAtMillis(), pause.untilMillis()),
                         Math.min(retries.nextDueMillis(), Math.min(feed.nextDeadline(), relays.nextDeadline()))));
     }
 
@@ -594,7 +628,7 @@ public final class MessageQueue {
      * runs. It runs at once unless the queue's saved state, such as paused keys, must be read from the log.
      */
     public void recover(LogListener.Recovered recovered, long nowMillis, Runnable then) {
-        new QueueRecovery(storage, ready, feed, retries, deadLetters, window, output)
+        new QueueRecovery(storage, ready, feed, retries, deadLetters, window, pause, output)
                 .run(recovered, () -> isClosed, nowMillis, then);
     }
 

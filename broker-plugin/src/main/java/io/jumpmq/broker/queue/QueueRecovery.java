@@ -25,6 +25,7 @@ record QueueRecovery(
         Retries retries,
         DeadLettering deadLetters,
         Deduplication window,
+        QueuePause pause,
         QueueOutput output) {
     /** See {@link MessageQueue#recover}. */
     void run(LogListener.Recovered recovered, BooleanSupplier isClosed, long nowMillis, Runnable then) {
@@ -33,6 +34,7 @@ record QueueRecovery(
         IdRecovery ids = new IdRecovery(window, storage, nowMillis);
         Consumer<LogListener.Stored> states = this::stateRecovered;
         Runnable finish = () -> {
+            pause.restore(nowMillis);
             restore(recovered);
             then.run();
         };

@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * Implements {@code x-retire-after}: once a queue that this node leads has had no consumer for that long, it is
  * retired, that is, removed from its ring and emptied into the other queues. The time counts only while another queue
  * of the ring has a consumer. Otherwise, after an outage of all consumers, the first one to return would cause all
- * other queues to be retired. A retired queue is emptied again whenever messages have reached it. The node polls with
- * one timer, and only while a ring has the setting. This class runs on one event loop.
+ * other queues to be retired. Nor does it count while an operator has paused the queue. A retired queue is emptied
+ * again whenever messages have reached it. The node polls with one timer, and only while a ring has the setting. This
+ * class runs on one event loop.
  */
 public final class AbandonedQueues {
     /** The user name that a ring's history shows for these retirements. */
@@ -159,7 +160,10 @@ public final class AbandonedQueues {
             for (QueueRecord queue : Stream.concat(members.stream(), queuesOf(Retirements::allOf))
                     .toList()) {
                 RunningQueue leader = context.queues().running(queue);
-                if (leader != null && leader.figures().consumers() == 0 && !queue.isExclusive()) {
+                if (leader != null
+                        && leader.figures().consumers() == 0
+                        && leader.pausePeriod() == null
+                        && !queue.isExclusive()) {
                     Absence known = absences.get(queue);
                     long subscriptions = leader.subscriptions();
                     found.put(

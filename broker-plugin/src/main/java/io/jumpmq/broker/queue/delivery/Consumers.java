@@ -21,6 +21,8 @@ public final class Consumers {
 
     /** A reason for which no consumer gets a message. */
     public enum Pause {
+        /** An operator has paused the queue. */
+        OPERATOR,
         /** The queue retires, and fetches its messages itself. */
         RETIREMENT,
         /** The queue has used up the deliveries that it allows during an outage and the recovery from it. */

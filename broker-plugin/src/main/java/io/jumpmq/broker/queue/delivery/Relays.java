@@ -42,7 +42,9 @@ public final class Relays {
     }
 
     private boolean isServed() {
-        return consumers.count() > 0 && !consumers.isPaused(Consumers.Pause.RETIREMENT);
+        return consumers.count() > 0
+                && !consumers.isPaused(Consumers.Pause.RETIREMENT)
+                && !consumers.isPaused(Consumers.Pause.OPERATOR);
     }
 
     public void add(QueueEntry entry, boolean isSuspect, Receiver<Optional<Settlement>> answer, long nowMillis) {

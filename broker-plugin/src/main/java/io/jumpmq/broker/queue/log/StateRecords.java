@@ -62,11 +62,20 @@ public final class StateRecords {
 
     private void save(StateSlot slot, byte[] value, boolean persistent) {
         values.put(slot.number, value);
-        List<Long> earlier = records.entrySet().stream()
+        append(slot, value, persistent, positionsOf(slot));
+    }
+
+    /** Deletes a slot's value. The oldest record is deleted first, so that a crash cannot bring back an older value. */
+    public void clear(StateSlot slot) {
+        values.remove(slot.number);
+        positionsOf(slot).forEach(this::delete);
+    }
+
+    private List<Long> positionsOf(StateSlot slot) {
+        return records.entrySet().stream()
                 .filter(record -> record.getValue() == slot.number)
                 .map(Map.Entry::getKey)
                 .toList();
-        append(slot, value, persistent, earlier);
     }
 
     /** Adds a record that replaces those at the given positions, and returns its position. */

@@ -12,6 +12,9 @@ public enum StateSlot {
     /** The ids in the deduplication window, which are spread over many records. */
     IDS(4),
 
+    /** An operator's pause of the whole queue. */
+    QUEUE_PAUSE(5),
+
     /** The stamps by which a new leader recognizes publishes that other nodes resend. */
     STAMPS(9),
 

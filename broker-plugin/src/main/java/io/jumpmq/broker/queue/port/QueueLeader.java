@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.port;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
@@ -45,6 +46,20 @@ public interface QueueLeader extends LeaderPort, LogListener {
 
     /** Any thread may call it. */
     KeyOperations keys();
+
+    /**
+     * Stops all deliveries for an operator, and answers once the pause is safe, with whether it has only now begun. A
+     * queue that is already paused gets the new end. Any loop may call it.
+     *
+     * @param durationMillis the time after which the queue resumes by itself; {@link Long#MAX_VALUE} for never
+     */
+    void pauseDeliveries(Loop from, long durationMillis, Receiver<QueueReply<Boolean>> answer);
+
+    /** Ends an operator's pause, and answers once that is safe, with whether there was one. Any loop may call it. */
+    void resumeDeliveries(Loop from, Receiver<QueueReply<Boolean>> answer);
+
+    /** Null unless an operator has paused the queue. Any thread may call it. */
+    @Nullable PausePeriod pausePeriod();
 
     /**
      * An upper bound for the number of ready and unsettled messages that a ring wait still waits for: those that were
