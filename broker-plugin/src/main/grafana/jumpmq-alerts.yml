@@ -127,6 +127,14 @@ groups:
         annotations:
           summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has {{ $value | humanize }} ready messages and no members"
           description: "Start its consumers."
+      - alert: JumpMqConsumerHasNoPrefetchLimit
+        expr: max by (job, vhost, queue) (jumpmq_elastic_prefetched_without_limit_messages) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A consumer of queue {{ $labels.queue }} in {{ $labels.vhost }} has no prefetch limit, and delays {{ $value | humanize }} messages"
+          description: "No other consumer can get them. 'jumpmq queues members {{ $labels.queue }}' names it: set a prefetch limit, and close its connection if it hangs."
       - alert: JumpMqMembersFlap
         expr: sum by (job, vhost, queue) (changes(jumpmq_elastic_buckets_moved_total[10m])) > 2
         for: 30m
@@ -164,7 +172,7 @@ groups:
           severity: warning
         annotations:
           summary: "A member of queue {{ $labels.queue }} in {{ $labels.vhost }} has {{ $value | humanize }} ready messages"
-          description: "Keys never move because of load. 'jumpmq queues members {{ $labels.queue }}' names the member: restart it, lower its weight, or add consumers."
+          description: "'jumpmq queues members {{ $labels.queue }}' names the member, the cause and the remedy."
   - name: jumpmq-replication
     rules:
       - alert: JumpMqQuorumQueuesDown

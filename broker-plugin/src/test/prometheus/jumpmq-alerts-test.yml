@@ -205,6 +205,17 @@ tests:
       - expr: *firing
         eval_time: 17m
         exp_samples: [{labels: '{alertname="JumpMqElasticQueueHasNoMembers"}', value: 1}]
+  - name: a consumer without a prefetch limit may delay messages briefly
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_prefetched_without_limit_messages{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 500x3 0x5 500x10
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+      - expr: *firing
+        eval_time: 17m
+        exp_samples: [{labels: '{alertname="JumpMqConsumerHasNoPrefetchLimit"}', value: 1}]
   - name: a rolling restart of members is silent, and a restart loop is not
     interval: 1m
     input_series:

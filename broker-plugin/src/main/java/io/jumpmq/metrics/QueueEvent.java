@@ -67,7 +67,8 @@ public sealed interface QueueEvent {
                 case BATCH_ACKNOWLEDGEMENT ->
                     "has unused prefetch, but its keys wait for its acknowledgements."
                             + " If it acknowledges in batches, it has too few keys to fill one:"
-                            + " acknowledge each message, or set x-bucket-prefetch to 0.";
+                            + " acknowledge each message. A higher x-bucket-prefetch also fills the batch, but can cost"
+                            + " order: a thread pool or a requeue then reorders a key's messages.";
                 case SHARED_MEMBER_ID ->
                     "has several consumers, and only one of them receives messages."
                             + " Give each thread its own x-member-id, or none."
@@ -76,6 +77,15 @@ public sealed interface QueueEvent {
             return "Member '" + member + "' " + problem;
         }
     }
+
+    /** An elastic queue has had messages and no consumer for some seconds, or that has ended. */
+    record NoConsumers(boolean hasEnded) implements QueueEvent {}
+
+    /**
+     * Messages have waited for some seconds in the buffer of a member's consumer that has no prefetch limit, or that has
+     * ended.
+     */
+    record NoPrefetchLimit(String member, boolean hasEnded) implements QueueEvent {}
 
     /**
      * A delayed exchange's due messages wait for a destination. Reported at most once a minute.

@@ -124,8 +124,8 @@ class ElasticApiTest {
         assertThat(metric("needed_consumers")).isZero();
         scene.publish(1, KEYS);
         await().until(() -> metric("needed_consumers") == 1);
-        assertThat(members().at("/verdict/kind").asText()).isEqualTo("needs_consumers");
-        assertThat(run(0, "members QUEUE").out()).contains("The queue needs about 1 consumer.");
+        assertThat(members().at("/verdict/kind").asText()).isEqualTo("no_consumers");
+        assertThat(run(0, "members QUEUE").out()).contains("The queue has no consumers.");
     }
 
     @Test

@@ -33,6 +33,18 @@ public final class QueueEventLog {
                     crowded.source());
         } else if (event instanceof QueueEvent.ConsumerWarning warning) {
             ELASTIC.warn("{}: {}", queue, warning.text());
+        } else if (event instanceof QueueEvent.NoConsumers none && none.hasEnded()) {
+            ELASTIC.info("{}: messages no longer wait for a consumer to subscribe", queue);
+        } else if (event instanceof QueueEvent.NoConsumers) {
+            ELASTIC.warn("{} has messages, but no consumers. Start a consumer", queue);
+        } else if (event instanceof QueueEvent.NoPrefetchLimit unlimited && unlimited.hasEnded()) {
+            ELASTIC.info("{}: member '{}' no longer keeps messages from other consumers", queue, unlimited.member());
+        } else if (event instanceof QueueEvent.NoPrefetchLimit unlimited) {
+            ELASTIC.warn(
+                    "{}: member '{}' has no prefetch limit, so messages wait in its buffer, where no other consumer can"
+                            + " get them. Set a prefetch limit (basic.qos)",
+                    queue,
+                    unlimited.member());
         } else if (event instanceof QueueEvent.WaitTimedOut drain) {
             SERVER.warn(
                     "{}: ordered exchange '{}' no longer waits for queue '{}', which {} for {} ms (x-ordered-timeout);"

@@ -29,6 +29,7 @@ final class VerdictDocument {
         map.put("lag_milliseconds", verdict.lagMillis());
         map.put("member", verdict.member());
         map.put("bucket", verdict.bucket() < 0 ? null : verdict.bucket());
+        map.put("messages_prefetched_without_limit", verdict.prefetched());
         return map;
     }
 
@@ -42,6 +43,8 @@ final class VerdictDocument {
             case NEEDS_CONSUMERS ->
                 "The queue needs about " + verdict.neededConsumers()
                         + (verdict.neededConsumers() == 1 ? " consumer." : " consumers.");
+            case NO_CONSUMERS -> "The queue has no consumers.";
+            case NO_PREFETCH_LIMIT -> "Member " + member(verdict, now) + " has no prefetch limit.";
         };
     }
 
@@ -74,15 +77,32 @@ final class VerdictDocument {
     }
 
     private static String advice(Verdict verdict, Balance balance) {
-        String lag = String.format(Locale.ROOT, "The oldest message has waited %.1f s. ", verdict.lagMillis() / 1000.0);
+        String lag = lag(verdict);
         String useAuto = balance == Balance.AUTO ? "" : ", or set the policy key balance to auto";
         return switch (verdict.kind()) {
             case KEEPS_UP -> "";
             case HOT_KEY -> lag + "A key is never split: use a finer key or a faster consumer" + useAuto + ".";
-            case SLOW_MEMBER -> lag + "Check its consumer" + useAuto + ".";
+            case SLOW_MEMBER ->
+                lag + "Check its consumer" + useAuto + "."
+                        + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));
             case BUSY_MEMBER -> lag + "Wait for it to catch up" + useAuto + ".";
             case STUCK_KEYS -> "The other keys keep up. 'jumpmq queues stuck' lists the stuck ones.";
             case NEEDS_CONSUMERS -> lag + "Add consumers, or make them faster.";
+            case NO_CONSUMERS -> lag + "Start a consumer.";
+            case NO_PREFETCH_LIMIT -> lag + prefetchAdvice(verdict) + " If it hangs, close its connection.";
         };
+    }
+
+    private static String lag(Verdict verdict) {
+        return String.format(
+                Locale.ROOT,
+                "The oldest message has waited %.1f s%s. ",
+                verdict.lagMillis() / 1000.0,
+                verdict.lag().isSinceStart() ? " since the queue last restarted or changed its leader" : "");
+    }
+
+    private static String prefetchAdvice(Verdict verdict) {
+        return "It holds " + verdict.prefetched()
+                + " messages, which no other consumer can get: set a prefetch limit (basic.qos).";
     }
 }

@@ -48,6 +48,11 @@ final class ElasticMetrics {
                 "Consumers that the queue needs, without parked keys and at most its buckets with work",
                 figures.verdict().neededConsumers(),
                 labels);
+        families.gauge(
+                "elastic_prefetched_without_limit_messages",
+                "Messages that are delayed in the buffer of a consumer without a prefetch limit",
+                figures.verdict().prefetched(),
+                labels);
         families.counter(
                 "elastic_buckets_moved",
                 "Buckets that went from one member to another",

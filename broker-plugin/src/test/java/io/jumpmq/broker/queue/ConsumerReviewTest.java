@@ -61,6 +61,33 @@ class ConsumerReviewTest {
     }
 
     @Test
+    void aConsumerThatHasAcknowledgedSingleMessagesGetsNoAdviceOnBatchesWhenItHangs() {
+        join(250, 0);
+        for (int i = 0; i < 600; i++) {
+            test.publish(Letter.of("m").key("k" + i % 3));
+        }
+        test.acknowledge(test.channel.taken().get(0));
+        assertThat(review(9, 0)).isEmpty();
+    }
+
+    @Test
+    void aConsumerThatHangsAtOnceGetsNoAdviceOnBatchesIfAnotherAcknowledgesSingleMessages() {
+        RecordingChannel other = new RecordingChannel();
+        test.queue.add(new QueueConsumer(other, "other", false, false, 1, false, 0), test.now);
+        join(0, 0);
+        for (int i = 0; i < 600; i++) {
+            test.publish(Letter.of("m").key("k" + i % 30));
+        }
+        test.acknowledge(other.taken().get(0));
+        assertThat(review(9, 0)).isEmpty();
+    }
+
+    @Test
+    void theAdviceOnBatchesNamesItsPrice() {
+        assertThat(BATCHES.text()).contains("x-bucket-prefetch", "can cost order");
+    }
+
+    @Test
     void aMemberIdSharedByConsumersOfEqualPriorityIsReportedOnceIfItPersists() {
         ConsumerWarning shared = new ConsumerWarning(Kind.SHARED_MEMBER_ID, "w");
         join(1, 0);

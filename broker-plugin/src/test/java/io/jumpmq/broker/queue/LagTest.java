@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
@@ -14,12 +15,18 @@ import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
+import io.jumpmq.metrics.QueueEvent.NoConsumers;
+import io.jumpmq.metrics.QueueEvent.NoPrefetchLimit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests what counts as lag in an elastic queue. Lag makes {@code x-balance=auto} move buckets, and decides the {@link
@@ -37,8 +44,12 @@ class LagTest {
     }
 
     private QueueConsumer join(String id, RecordingChannel channel) {
+        return join(id, channel, 5);
+    }
+
+    private QueueConsumer join(String id, RecordingChannel channel, int prefetch) {
         QueueConsumer consumer = new QueueConsumer(
-                channel, new Subscription(id, false, false, 5, false, 0, new MemberOptions(id, 1, 0)));
+                channel, new Subscription(id, false, false, prefetch, false, 0, new MemberOptions(id, 1, 0)));
         test.queue.add(consumer, test.now);
         return consumer;
     }
@@ -71,6 +82,26 @@ class LagTest {
                 }
             }
             test.pass(99);
+        }
+    }
+
+    /** Publishes one message to each of this many of a member's buckets. */
+    private void publishFor(String member, int buckets) {
+        ElasticSnapshot now = snapshot();
+        Set<Integer> used = new HashSet<>();
+        while (used.size() < buckets) {
+            String key = "k" + keys++;
+            ElasticSnapshot.Bucket bucket = now.locate(key.getBytes(UTF_8));
+            if (member.equals(bucket.owner()) && used.add(bucket.number())) {
+                publish(key);
+            }
+        }
+    }
+
+    private void idle(int seconds) {
+        for (int second = 0; second < seconds; second++) {
+            test.pass(1_000);
+            test.queue.reviewConsumers(test.now);
         }
     }
 
@@ -139,10 +170,86 @@ class LagTest {
     }
 
     @Test
-    void aQueueWithoutConsumersNeedsOne() {
+    void aQueueWithoutConsumersSaysSoAndLogsItOnce() {
         publish("k");
-        test.queue.reviewConsumers(test.now);
-        assertThat(verdict().kind()).isEqualTo(Kind.NEEDS_CONSUMERS);
+        assertThat(verdict().kind()).isEqualTo(Kind.NO_CONSUMERS);
+        assertThat(verdict().neededConsumers()).isEqualTo(1);
+        idle(30);
+        joinWorking("a");
+        assertThat(verdict().kind()).isEqualTo(Kind.KEEPS_UP);
+        idle(30);
+        assertThat(test.output.events)
+                .filteredOn(NoConsumers.class::isInstance)
+                .containsExactly(new NoConsumers(false), new NoConsumers(true));
+    }
+
+    @Test
+    void withoutConsumersAMessageThatHasFailedHasItsTrueAge() {
+        QueueConsumer consumer = join("a", test.channel);
+        publish("k");
+        test.pass(1);
+        test.channel.taken().forEach(test::requeue);
+        test.queue.remove(consumer, test.now);
+        test.channel.taken().forEach(test::requeue);
+        idle(240);
+        assertThat(verdict().kind()).isEqualTo(Kind.NO_CONSUMERS);
+        assertThat(verdict().lag()).isEqualTo(new Verdict.Age(240_001, false));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 5", "1, 0", "4, 5"})
+    void aMemberWithFreeCapacityKeepsItsBucketsWhileAFewDeliveriesWait(int waiting, int prefetch) {
+        working.add(new RecordingChannel());
+        join("a", working.get(0), prefetch);
+        joinWorking("b");
+        run(5, test::acknowledge);
+        publishFor("a", waiting);
+        for (int second = 0; second < 20; second++) {
+            idle(1);
+            assertThat(verdict().kind()).isEqualTo(Kind.KEEPS_UP);
+        }
+        assertThatNoBucketHasMoved();
+    }
+
+    @Test
+    void aMemberWhoseOnlyPrefetchSlotWaitsLosesItsBuckets() {
+        working.add(new RecordingChannel());
+        join("a", working.get(0), 1);
+        joinWorking("b");
+        run(5, test::acknowledge);
+        publishFor("a", 1);
+        idle(30);
+        assertThat(snapshot().assignment().bucketsOf("a")).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, NO_PREFETCH_LIMIT", "50, SLOW_MEMBER"})
+    void aMemberThatHangsWithManyMessagesIsToldToSetAPrefetchLimitIfItHasNone(int prefetch, Kind kind) {
+        joinWorking("a");
+        join("hangs", test.channel, prefetch);
+        publishFor("hangs", 100);
+        for (int second = 0; second < 30; second++) {
+            run(1, test::acknowledge);
+            test.queue.reviewConsumers(test.now);
+        }
+        assertThat(verdict().kind()).isEqualTo(kind);
+        assertThat(verdict().member()).isEqualTo("hangs");
+        assertThat(verdict().neededConsumers()).isLessThanOrEqualTo(2);
+        assertThat(test.output.events)
+                .filteredOn(NoPrefetchLimit.class::isInstance)
+                .hasSize(prefetch == 0 ? 1 : 0);
+    }
+
+    @Test
+    void noConsumersAreRecommendedForMessagesThatAreAllInOneConsumersBuffer() {
+        join("a", test.channel, 0);
+        publishFor("a", 200);
+        for (Delivery delivery : test.channel.taken().subList(0, 100)) {
+            test.pass(100);
+            test.acknowledge(delivery);
+            test.queue.reviewConsumers(test.now);
+        }
+        assertThat(verdict().kind()).isEqualTo(Kind.NO_PREFETCH_LIMIT);
         assertThat(verdict().neededConsumers()).isEqualTo(1);
     }
 

@@ -21,8 +21,8 @@ class VerdictDocumentTest {
         List<Member> members = List.of(
                 new Member("worker", true, State.ACTIVE, 1, 1, List.of("first"), 8, 0, 0, 0),
                 new Member("amq.member-1", false, State.ACTIVE, 1, 1, List.of("second"), 8, 0, 0, 0));
-        ElasticFigures figures =
-                new ElasticFigures(2, 0, 0, 0, 0, 0, -1, List.of(), new Verdict(kind, 2, 0, member, -1));
+        ElasticFigures figures = new ElasticFigures(
+                2, 0, 0, 0, 0, 0, -1, List.of(), new Verdict(kind, 2, Verdict.Age.NONE, member, -1, 0));
         ElasticLoad load = new ElasticLoad(Balance.AUTO, Traffic.none(16), Map.of(), List.of());
         return VerdictDocument.of(new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load))
                 .get("summary");

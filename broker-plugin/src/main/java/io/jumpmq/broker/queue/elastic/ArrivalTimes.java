@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.elastic;
 
+import io.jumpmq.broker.queue.stats.Verdict.Age;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -49,10 +50,24 @@ public final class ArrivalTimes {
 
     /** How long ago a message arrived. */
     public long ageMillis(long position, long nowMillis) {
+        return age(position, nowMillis).millis();
+    }
+
+    /** As {@link #ageMillis}; {@link Age#NONE} for {@link PositionLine#NONE}. */
+    Age age(long position, long nowMillis) {
+        if (position == PositionLine.NONE || samples.isEmpty()) {
+            return Age.NONE;
+        }
         int index = samples.size() - 1;
         while (index > 0 && samples.get(index).position > position) {
             index--;
         }
-        return index < 0 ? 0 : nowMillis - samples.get(index).millis;
+        Sample sample = samples.get(index);
+        return new Age(nowMillis - sample.millis, sample.position < 0);
+    }
+
+    /** How long ago the newest message arrived. */
+    long quietMillis(long nowMillis) {
+        return samples.isEmpty() ? 0 : nowMillis - samples.get(samples.size() - 1).millis;
     }
 }

@@ -74,6 +74,8 @@ public final class ConsumerReview {
         List<ConsumerWarning> found = new ArrayList<>();
         Map<QueueConsumer, Integer> delivered = new HashMap<>();
         Map<QueueConsumer, String> batching = new HashMap<>();
+        boolean anyAcknowledgesEach =
+                members.present().stream().anyMatch(member -> member.pace.acknowledgesEachMessage());
         for (ElasticMember member : members.present()) {
             QueueConsumer active = member.active;
             if (active == null) {
@@ -83,7 +85,10 @@ public final class ConsumerReview {
             if (member.consumers.size() > 1 && member.consumers.get(1).priority() == active.priority()) {
                 found.add(new ConsumerWarning(Kind.SHARED_MEMBER_ID, member.id));
             }
-            if (mayAwaitBatch(active)) {
+            // A member that has acknowledged nothing yet probably runs the same program as the others.
+            boolean acknowledgesEach =
+                    member.pace.hasAcknowledged() ? member.pace.acknowledgesEachMessage() : anyAcknowledgesEach;
+            if (!acknowledgesEach && mayAwaitBatch(active)) {
                 batching.put(active, member.id);
             }
         }

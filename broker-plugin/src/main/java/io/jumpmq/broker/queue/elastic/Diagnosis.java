@@ -1,11 +1,14 @@
 package io.jumpmq.broker.queue.elastic;
 
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +42,7 @@ final class Diagnosis {
     private static final double ROUND_TRIPS = 4;
 
     private final LagMeter.Round round;
+    private final Balance balance;
     private final List<MemberLag> lagging;
 
     /**
@@ -47,7 +51,8 @@ final class Diagnosis {
      */
     private final Map<MemberLag, BucketLine> hot = new HashMap<>();
 
-    private Diagnosis(LagMeter.Round round) {
+    private Diagnosis(LagMeter.Round round, Balance balance) {
+        this.balance = balance;
         this.round = round;
         this.lagging = round.members().stream().filter(this::lags).toList();
         for (MemberLag lag : lagging) {
@@ -58,15 +63,15 @@ final class Diagnosis {
         }
     }
 
-    static Verdict of(LagMeter.Round round) {
-        return new Diagnosis(round).verdict();
+    static Verdict of(LagMeter.Round round, Balance balance) {
+        return new Diagnosis(round, balance).verdict();
     }
 
     private Verdict verdict() {
         int members = round.members().size();
         int needed = neededConsumers();
         if (members == 0) {
-            return verdict(needed > 0 ? Kind.NEEDS_CONSUMERS : Kind.KEEPS_UP, needed, null, -1);
+            return verdict(Kind.KEEPS_UP, needed, null, -1); // No member lags; LagControl reports that there is none.
         } else if (lagging.isEmpty() && !lags(round.unowned())) {
             // A consumer with a thread pool may be able to do more than was measured, so recommend no further consumers
             // while nothing lags.
@@ -75,9 +80,15 @@ final class Diagnosis {
         MemberLag worst = lagging.stream()
                 .max(Comparator.comparing((MemberLag lag) -> lag.isStalled).thenComparingLong(lag -> lag.millis))
                 .orElse(null);
-        if (worst != null && worst.isStalled) {
+        int prefetched = worst == null ? 0 : prefetchedWithoutLimit(worst);
+        if (worst != null && prefetched > 0) {
+            Kind kind = worst.member.isSlow && !worst.isStalled ? Kind.SLOW_MEMBER : Kind.NO_PREFETCH_LIMIT;
+            return new Verdict(kind, Math.min(needed, members), round.oldest(), worst.member.id, -1, prefetched);
+        } else if (worst != null && worst.isStalled) {
             return verdict(Kind.SLOW_MEMBER, Math.min(needed, members + 1), worst, -1);
-        } else if (worst == null || (needed > members && lagsWidely()) || hotKeysLeaveTooFewMembers()) {
+        } else if (worst == null
+                || (needed > members && lagsWidely())
+                || (!round.isAllDelivered() && hotKeysLeaveTooFewMembers())) {
             int more = Math.min(Math.max(needed, members + 1), round.bucketsWithWork());
             return verdict(Kind.NEEDS_CONSUMERS, more, null, -1);
         }
@@ -87,6 +98,28 @@ final class Diagnosis {
         return line != null
                 ? verdict(Kind.HOT_KEY, atMost, worst, line.number)
                 : verdict(worst.member.isSlow ? Kind.SLOW_MEMBER : Kind.BUSY_MEMBER, atMost, worst, -1);
+    }
+
+    /**
+     * How many messages a lagging member keeps from other consumers because it has no prefetch limit. Returns 0 if a
+     * limit would not shorten the delay: the member holds few messages, its buckets could not move, a hot key is the
+     * cause, or the other members are behind too and a further consumer would get work.
+     */
+    private int prefetchedWithoutLimit(MemberLag lag) {
+        QueueConsumer consumer = Objects.requireNonNull(lag.member.active);
+        boolean movesByLag = balance == Balance.AUTO || balance == Balance.FREE;
+        int movable = movesByLag ? lag.buffered : lag.bufferedForOthers;
+        boolean isCause = consumer.prefetch() == 0
+                && !consumer.needsCredit()
+                && movable > LagMeter.TOLERATED_MESSAGES
+                && (lag.isStalled || !hot.containsKey(lag))
+                && (round.isAllDelivered() || hasSpareMember(lag));
+        return isCause ? movable : 0;
+    }
+
+    /** Whether another member could do this one's work. If most members lag, the few that do not are not enough. */
+    private boolean hasSpareMember(MemberLag lag) {
+        return (lag.isStalled || !lagsWidely()) && round.members().stream().anyMatch(other -> !other.isBehind);
     }
 
     private boolean lags(MemberLag lag) {
@@ -159,7 +192,8 @@ final class Diagnosis {
 
     /**
      * Estimates how many consumers the load needs. One bucket can keep only one consumer busy. Until a message has been
-     * completed, the answer is the current number of consumers.
+     * completed, the answer is the current number of consumers. It is no higher while the consumers hold all messages,
+     * because a further one would get none.
      */
     private int neededConsumers() {
         double capacity = round.members().stream()
@@ -172,7 +206,9 @@ final class Diagnosis {
                 : all().flatMap(lag -> lag.lines.stream())
                         .mapToDouble(line -> Math.min(1, demandOf(line) / (UTILISATION * capacity)))
                         .sum();
-        return (int) Math.min(Math.max(1, Math.ceil(consumers)), round.bucketsWithWork());
+        double useful =
+                round.isAllDelivered() ? Math.min(consumers, round.members().size()) : consumers;
+        return (int) Math.min(Math.max(1, Math.ceil(useful)), round.bucketsWithWork());
     }
 
     private Stream<MemberLag> all() {
@@ -180,7 +216,6 @@ final class Diagnosis {
     }
 
     private Verdict verdict(Kind kind, int needed, @Nullable MemberLag cause, int bucket) {
-        long lagMillis = all().mapToLong(lag -> lag.millis).max().orElse(0);
-        return new Verdict(kind, needed, lagMillis, cause == null ? null : cause.member.id, bucket);
+        return new Verdict(kind, needed, round.oldest(), cause == null ? null : cause.member.id, bucket, 0);
     }
 }

@@ -46,6 +46,7 @@ public final class ElasticStatistics {
     }
 
     public static ElasticSnapshot snapshot(BucketBacklog ready, boolean hasStuckKeys, long nowMillis) {
+        ready.lag.refresh(nowMillis);
         Assignment assignment = ready.members.roster.assignment();
         IntFunction<@Nullable String> ownerOf = ready.buckets.isFree() ? bucket -> null : assignment::ownerOf;
         List<ElasticSnapshot.Bucket> buckets = new ArrayList<>(ready.buckets.size());

@@ -4,6 +4,9 @@ import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.Verdict;
+import io.jumpmq.broker.queue.stats.Verdict.Kind;
+import io.jumpmq.metrics.QueueEvent;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -14,17 +17,38 @@ import java.util.stream.Collectors;
  */
 public final class LagControl {
     final LagMeter meter;
+    private final Buckets buckets;
     private final ElasticMembers members;
+    private final ArrivalTimes arrivals;
+    private final VerdictEvents events;
+
+    /** The verdict of the last round. */
+    private Verdict measured = Verdict.IDLE;
+
     private volatile Verdict verdict = Verdict.IDLE;
 
-    LagControl(Buckets buckets, ElasticMembers members, ArrivalTimes arrivals) {
+    LagControl(Buckets buckets, ElasticMembers members, ArrivalTimes arrivals, Consumer<QueueEvent> events) {
         this.meter = new LagMeter(buckets, members, arrivals);
+        this.buckets = buckets;
         this.members = members;
+        this.arrivals = arrivals;
+        this.events = new VerdictEvents(events);
     }
 
-    /** The verdict of the last round, without regard to stuck keys. Any thread may call it. */
+    /** The verdict of the last {@link #refresh}, without regard to stuck keys. Any thread may call it. */
     Verdict verdict() {
         return verdict;
+    }
+
+    /** Updates the verdict with the states that need no measurement. */
+    void refresh(long nowMillis) {
+        long oldest = buckets.firstPosition();
+        if (oldest != PositionLine.NONE && members.present().stream().allMatch(member -> member.active == null)) {
+            int needed = Math.max(measured.neededConsumers(), buckets.byAge.isEmpty() ? 0 : 1);
+            verdict = Verdict.forWholeQueue(Kind.NO_CONSUMERS, needed, arrivals.age(oldest, nowMillis));
+        } else {
+            verdict = measured;
+        }
     }
 
     /** The next time at which {@link #balance} has work. */
@@ -46,11 +70,13 @@ public final class LagControl {
         }
     }
 
-    /** Updates the verdict, unless the queue's timer does that. To be called every few seconds. */
+    /** Ends a round, unless the queue's timer does that, and updates the verdict. To be called every few seconds. */
     public void review(UnackedMessages unacked, long nowMillis) {
         if (!mayMove() && meter.roundEndMillis(unacked) <= nowMillis) {
             endRound(unacked, nowMillis);
         }
+        refresh(nowMillis);
+        events.review(verdict, nowMillis);
     }
 
     private boolean mayMove() {
@@ -59,7 +85,8 @@ public final class LagControl {
 
     private LagMeter.Round endRound(UnackedMessages unacked, long nowMillis) {
         LagMeter.Round round = meter.endRound(unacked, nowMillis);
-        verdict = Diagnosis.of(round);
+        measured = Diagnosis.of(round, members.roster.balance());
+        refresh(nowMillis);
         return round;
     }
 }

@@ -3,10 +3,12 @@ package io.jumpmq.broker.queue.elastic;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stats.Verdict.Age;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +27,13 @@ final class LagMeter {
     /**
      * The tolerance is at least the time for this many messages. A member that keeps up seldom has that many waiting.
      */
-    private static final int TOLERATED_MESSAGES = 25;
+    static final int TOLERATED_MESSAGES = 25;
+
+    /**
+     * A consumer with free capacity may keep this many deliveries waiting, for example until a task's start time, and
+     * acknowledge no later one. If it ignores more, it is taken to hang.
+     */
+    private static final int MAX_WAITING_DELIVERIES = 8;
 
     /**
      * The tolerance is at least this multiple of the shortest processing time. This matters for consumers with thread
@@ -55,9 +63,17 @@ final class LagMeter {
      * @param unowned the lag of the buckets that none of these members owns
      * @param capacity the capacity of the median member; 0 until a message was completed
      * @param bucketsWithWork the number of buckets that had messages of keys that are not parked
+     * @param oldest the age of the oldest message that waits for a member, or for its bucket to get an owner
+     * @param isAllDelivered whether consumers hold all messages of keys that are not parked, and none has arrived lately
      */
     record Round(
-            List<MemberLag> members, MemberLag unowned, long toleranceMillis, double capacity, int bucketsWithWork) {}
+            List<MemberLag> members,
+            MemberLag unowned,
+            long toleranceMillis,
+            double capacity,
+            int bucketsWithWork,
+            Age oldest,
+            boolean isAllDelivered) {}
 
     private final Buckets buckets;
     private final ElasticMembers members;
@@ -127,6 +143,7 @@ final class LagMeter {
         }
         MemberLag unowned = new MemberLag(buckets.pool);
         buckets.forEach(line -> line.demand.isStuck = isStuck(line));
+        unacked.entries().forEach(entry -> countBuffered(entry, lags, nowMillis));
         unacked.entries().forEach(entry -> examine(entry, lags, nowMillis));
         // The messages that the first round finds may have been recovered from the log, so they do not count as
         // arrivals.
@@ -143,7 +160,16 @@ final class LagMeter {
         }
         updateTolerance(all, millis);
         all.forEach(lag -> judge(lag, nowMillis));
-        return new Round(all, unowned, toleranceMillis, capacity, bucketsWithWork);
+        long oldest = all.stream().mapToLong(lag -> lag.oldestPosition).reduce(unowned.oldestPosition, Math::min);
+        boolean isAllDelivered = buckets.byAge.isEmpty() && arrivals.quietMillis(nowMillis) > toleranceMillis;
+        return new Round(
+                all,
+                unowned,
+                toleranceMillis,
+                capacity,
+                bucketsWithWork,
+                arrivals.age(oldest, nowMillis),
+                isAllDelivered);
     }
 
     /** Whether a message was requeued more than once. A single requeue may only mean that its consumer disconnected. */
@@ -159,6 +185,14 @@ final class LagMeter {
         return line.isStopped() || buckets.isGated(line.headPosition()) || (head != null && hasFailed(head));
     }
 
+    private void countBuffered(QueueEntry entry, Map<ElasticMember, MemberLag> lags, long nowMillis) {
+        MemberLag holder = lags.get(ElasticMember.of(entry.consumer()));
+        if (holder != null && !holder.member.pace.hasPassed(nowMillis - KeyLookup.unsettledMillis(entry, nowMillis))) {
+            holder.buffered++;
+            holder.bufferedForOthers += buckets.ownerOf(buckets.line(entry.bucket())) == holder.member ? 0 : 1;
+        }
+    }
+
     private void examine(QueueEntry entry, Map<ElasticMember, MemberLag> lags, long nowMillis) {
         BucketLine line = buckets.line(entry.bucket());
         MemberLag holder = lags.get(ElasticMember.of(entry.consumer()));
@@ -168,12 +202,23 @@ final class LagMeter {
             if (holder != null) {
                 holder.hasPassedDelivery = true;
             }
-        } else if (hasFailed(entry)) {
+        } else if (hasFailed(entry) || (heldMillis > toleranceMillis && delaysOnlyItsBucket(holder, line))) {
             line.demand.isStuck = true;
         } else {
             holder.isAwaited = true;
             holder.waitsWith(line, entry.position());
         }
+    }
+
+    /**
+     * Whether a late delivery says nothing about its holder's speed, because the holder has free capacity and has
+     * ignored only a few deliveries. A holder that was also late with its last message, and so has a backlog, is slow.
+     */
+    private boolean delaysOnlyItsBucket(MemberLag holder, BucketLine line) {
+        return capacity > 0
+                && Objects.requireNonNull(holder.member.active).hasRoom()
+                && holder.buffered <= MAX_WAITING_DELIVERIES
+                && (line.count() == 0 || holder.member.pace.lastMillis() <= toleranceMillis);
     }
 
     /** Ends the round for each bucket, and adds its load and lag to its owner. Returns how many buckets had work. */
@@ -197,7 +242,7 @@ final class LagMeter {
     }
 
     private long age(long position, long nowMillis) {
-        return position == PositionLine.NONE ? 0 : arrivals.ageMillis(position, nowMillis);
+        return arrivals.ageMillis(position, nowMillis);
     }
 
     private double decay(long millis, int tolerances) {

@@ -46,6 +46,12 @@ final class MemberLag {
      */
     boolean hasPassedDelivery;
 
+    /** Its unsettled deliveries that are newer than any that it has acknowledged, so may be in its prefetch buffer. */
+    int buffered;
+
+    /** How many of those belong to buckets that another member owns. */
+    int bufferedForOthers;
+
     /** The position and the bucket of its oldest message. */
     long oldestPosition = PositionLine.NONE;
 

@@ -18,6 +18,9 @@ final class Pace {
      */
     private static final double CONCURRENT = 0.05;
 
+    /** A member acknowledges each message by itself if one of this many latest batches had only one message. */
+    private static final int RECENT_BATCHES = 20;
+
     private long acknowledgedMillis = Long.MIN_VALUE;
 
     /** When the most recently delivered of the acknowledged messages was delivered. */
@@ -28,6 +31,9 @@ final class Pace {
      * millisecond.
      */
     private long batchMillis;
+
+    /** One bit for each recent batch, the latest in the lowest bit. It is set if the batch had only one message. */
+    private int singleBatches;
 
     // The sums for the current round.
     private double roundWork;
@@ -52,6 +58,7 @@ final class Pace {
         double cost = demand.cost();
         long took = nowMillis - Math.max(acknowledgedMillis, deliveredMillis);
         batchMillis = nowMillis == acknowledgedMillis ? batchMillis : took;
+        singleBatches = nowMillis == acknowledgedMillis ? singleBatches & ~1 : (singleBatches << 1) | 1;
         if (isKnown() && batchSumMillis > 0) {
             demand.took(batchMillis * work / batchSumMillis);
         }
@@ -109,6 +116,19 @@ final class Pace {
 
     boolean isKnown() {
         return work >= MIN_WORK;
+    }
+
+    boolean hasAcknowledged() {
+        return acknowledgedMillis != Long.MIN_VALUE;
+    }
+
+    boolean acknowledgesEachMessage() {
+        return Integer.numberOfTrailingZeros(singleBatches) < RECENT_BATCHES;
+    }
+
+    /** The processing time of the message that it acknowledged last. */
+    long lastMillis() {
+        return batchMillis;
     }
 
     boolean isConcurrent() {

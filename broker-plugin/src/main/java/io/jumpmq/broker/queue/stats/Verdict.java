@@ -8,18 +8,26 @@ import org.jspecify.annotations.Nullable;
  *
  * @param neededConsumers about how many consumers of the typical speed the queue needs. Parked keys do not count, and
  *     it never exceeds the number of buckets that have messages
- * @param lagMillis the age of the oldest message that waits for a consumer, in the queue or in a prefetch buffer
- * @param member the member that is slow, is busy or has the hot key; else null
+ * @param lag the age of the oldest message that waits for a consumer, in the queue or in a prefetch buffer. Stuck keys
+ *     count only while the queue cannot deliver normally to any consumer
+ * @param member the member that is slow, is busy, lacks a prefetch limit or has the hot key; else null
  * @param bucket the bucket of the hot key; else -1
+ * @param prefetched how many messages that member's consumer keeps from other consumers because it has no prefetch
+ *     limit; 0 unless that causes a delay
  */
 public record Verdict(
-        Kind kind,
-        int neededConsumers,
-        long lagMillis,
-        @Nullable String member,
-        int bucket) {
+        Kind kind, int neededConsumers, Age lag, @Nullable String member, int bucket, int prefetched) {
     /** The verdict on a queue without messages. */
-    public static final Verdict IDLE = new Verdict(Kind.KEEPS_UP, 0, 0, null, -1);
+    public static final Verdict IDLE = new Verdict(Kind.KEEPS_UP, 0, Age.NONE, null, -1, 0);
+
+    /**
+     * How long a message has waited.
+     *
+     * @param isSinceStart whether the message is older, because the queue's leader found it in the log when it started
+     */
+    public record Age(long millis, boolean isSinceStart) {
+        public static final Age NONE = new Age(0, false);
+    }
 
     /** The possible verdicts. */
     public enum Kind {
@@ -32,7 +40,11 @@ public record Verdict(
         BUSY_MEMBER,
         /** The members keep up, but some keys fail, are paused or stay unacknowledged. */
         STUCK_KEYS,
-        NEEDS_CONSUMERS;
+        NEEDS_CONSUMERS,
+        /** The queue has messages, and no consumer. */
+        NO_CONSUMERS,
+        /** Messages wait in the buffer of a consumer without a prefetch limit, where no other consumer can get them. */
+        NO_PREFETCH_LIMIT;
 
         public String text() {
             return name().toLowerCase(Locale.ROOT);
@@ -44,6 +56,15 @@ public record Verdict(
      * a lag is more urgent.
      */
     public Verdict withStuckKeys() {
-        return kind == Kind.KEEPS_UP ? new Verdict(Kind.STUCK_KEYS, neededConsumers, lagMillis, null, -1) : this;
+        return kind == Kind.KEEPS_UP ? forWholeQueue(Kind.STUCK_KEYS, neededConsumers, lag) : this;
+    }
+
+    /** A verdict that names no member. */
+    public static Verdict forWholeQueue(Kind kind, int neededConsumers, Age lag) {
+        return new Verdict(kind, neededConsumers, lag, null, -1, 0);
+    }
+
+    public long lagMillis() {
+        return lag.millis;
     }
 }
