@@ -111,6 +111,10 @@ public sealed interface QueueEvent {
     /** A retirement has moved no message for ten seconds. */
     record RetirementStalled(String exchange, String obstacle, boolean defersBind) implements QueueEvent {}
 
+    /** A delivery of this key of an elastic queue has exceeded the consumer timeout, and was taken back. */
+    @SuppressWarnings("ArrayRecordComponent") // The key is never changed, and events are not compared.
+    record DeliveryTimedOut(byte[] key) implements QueueEvent {}
+
     /** A client has bound a retiring queue to its ring. The bind takes effect when the retirement ends. */
     record BindDeferred(String exchange) implements QueueEvent {}
 

@@ -17,13 +17,13 @@ import java.util.Set;
  * queues. It cancels the consumers first, so that they do not get the same messages again. See {@link QueuePort#close}.
  */
 public final class HandBack {
-    private record Closing(List<Long> consumers, List<Delivery> failed) {}
+    private record Closing(List<Long> consumers, List<Delivery> unsettled) {}
 
     private final Loop loop;
     private final Departure departure;
     private final Map<QueuePort, Closing> closings = new LinkedHashMap<>();
 
-    /** The deliveries that go back to their queues with a settlement other than {@link Settlement#REQUEUE}. */
+    /** The deliveries that go back to their queues with a settlement other than {@link Settlement#DEPARTURE}. */
     private final Returns returns = new Returns();
 
     private final Set<QueuePort> returnedTo = new LinkedHashSet<>();
@@ -38,8 +38,8 @@ public final class HandBack {
     }
 
     /** Adds a delivery that was sent to the client and is unsettled. See {@link Departure#reason}. */
-    public void unsettled(QueueRecord record, QueuePort queue, Delivery delivery, boolean isCancelled) {
-        add(queue, departure.reason(record, delivery, isCancelled), delivery);
+    public void unsettled(QueueRecord record, QueuePort queue, Delivery delivery) {
+        add(queue, departure.reason(record, delivery), delivery);
     }
 
     /** Adds a delivery that was never sent to the client, so that its return does not count as a failure. */
@@ -53,8 +53,8 @@ public final class HandBack {
     }
 
     private void add(QueuePort queue, Settlement how, Delivery delivery) {
-        if (how == Settlement.REQUEUE) {
-            closing(queue).failed.add(delivery);
+        if (how == Settlement.DEPARTURE) {
+            closing(queue).unsettled.add(delivery);
         } else {
             returns.add(queue, how, delivery);
             returnedTo.add(queue);
@@ -73,7 +73,7 @@ public final class HandBack {
     public void send(Runnable then) {
         Countdown left = new Countdown(closings.size() + returnedTo.size(), then);
         closings.forEach((queue, closing) ->
-                queue.close(loop, closing.consumers, closing.failed, departure.exit(), closed -> left.run()));
+                queue.close(loop, closing.consumers, closing.unsettled, departure.exit(), closed -> left.run()));
         returns.send(loop);
         returnedTo.forEach(queue -> queue.close(loop, List.of(), List.of(), departure.exit(), closed -> left.run()));
     }

@@ -88,6 +88,7 @@ public record EffectiveSetting(
             if (limit < Integer.MAX_VALUE) {
                 add(QueueOption.ON_DELIVERY_LIMIT.key(), settings.retry().pausesAtLimit() ? "pause" : "dead-letter");
             }
+            add(QueueOption.OUTAGE_DETECTION.key(), settings.retry().incidents().probesOutages());
             add("dead-letter-exchange", settings.deadLetterExchange());
             if (settings.deadLetterExchange() != null) {
                 String key = "dead-letter-strategy";

@@ -31,7 +31,7 @@ public final class IgnoredSettings {
             Set.of(STRATEGY, GroupSize.POLICY_KEY, withoutPrefix(GroupSize.TARGET), PlacementTag.POLICY_KEY);
 
     private static final Set<QueueOption> ELASTIC_OPTIONS =
-            EnumSet.of(QueueOption.BALANCE, QueueOption.ON_DELIVERY_LIMIT);
+            EnumSet.of(QueueOption.BALANCE, QueueOption.ON_DELIVERY_LIMIT, QueueOption.OUTAGE_DETECTION);
 
     private static final Set<String> QUEUE_ARGUMENTS = Stream.of(
                     QueueArguments.NAMES,

@@ -119,7 +119,9 @@ public final class QueueArguments {
             throw given.invalid("x-expires", "{value_zero,0}");
         }
         String exchange = deadLetterExchange == null ? policy.text("dead-letter-exchange") : deadLetterExchange;
-        OptionalInt deliveryLimit = deliveryLimit(exchange != null);
+        OptionalInt ownLimit = ownDeliveryLimit();
+        OptionalInt deliveryLimit =
+                ownLimit.isEmpty() && hasElasticType ? ElasticType.deliveryLimit(exchange != null) : ownLimit;
         Overflow overflow = overflow();
         return new QueueSettings(
                 quorum,
@@ -138,7 +140,7 @@ public final class QueueArguments {
                 given.truth("x-single-active-consumer"),
                 consumerTimeout(),
                 declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights) : null,
-                RetryArguments.settings(declared, policy, exchange != null),
+                RetryArguments.settings(declared, policy, exchange != null, ownLimit),
                 deduplication());
     }
 
@@ -154,11 +156,11 @@ public final class QueueArguments {
      * Returns the lower of the argument's and the policy's delivery limit. A negative value means unlimited: it yields
      * to a limit from the other source, but overrides the server's default.
      */
-    private OptionalInt deliveryLimit(boolean hasDeadLetterExchange) {
+    private OptionalInt ownDeliveryLimit() {
         OptionalLong argument = given.integer(DELIVERY_LIMIT);
         Long ofPolicy = policy.number(Policy.DELIVERY_LIMIT);
         if (argument.isEmpty() && ofPolicy == null) {
-            return hasElasticType ? ElasticType.deliveryLimit(hasDeadLetterExchange) : OptionalInt.empty();
+            return OptionalInt.empty();
         }
         long limit = EffectivePolicy.tighter(DELIVERY_LIMIT, argument.orElse(-1), ofPolicy == null ? -1 : ofPolicy);
         return OptionalInt.of(limit < 0 ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, limit));

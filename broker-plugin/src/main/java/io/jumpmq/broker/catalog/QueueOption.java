@@ -29,7 +29,8 @@ public enum QueueOption {
     RETRY_MIN("delayed-retry-min", Values.integers(0, MAX_MILLIS)),
     RETRY_MAX("delayed-retry-max", Values.integers(0, MAX_MILLIS)),
     RETRY_MULTIPLIER("delayed-retry-multiplier", Values.decimals(1, 1_000)),
-    ON_DELIVERY_LIMIT("on-delivery-limit", Values.words("dead-letter", "pause"));
+    ON_DELIVERY_LIMIT("on-delivery-limit", Values.words("dead-letter", "pause")),
+    OUTAGE_DETECTION("outage-detection", Values.booleans(), 7);
 
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that supports any of these arguments. */
     public static final int FIRST_VERSION = 5;
@@ -47,6 +48,10 @@ public enum QueueOption {
         static Values words(String... words) {
             return new Values(
                     "one of " + String.join(", ", words), text -> List.of(words).contains(text) ? text : null);
+        }
+
+        static Values booleans() {
+            return new Values("true or false", Map.<String, Object>of("true", true, "false", false)::get);
         }
 
         static Values names() {
@@ -110,10 +115,11 @@ public enum QueueOption {
         return "x-" + key;
     }
 
-    /** A {@link String}, {@link Long} or {@link Double}; null if the value is absent or invalid. */
+    /** A {@link String}, {@link Long}, {@link Double} or {@link Boolean}; null if the value is absent or invalid. */
     @Nullable Object parse(@Nullable Object given) {
         boolean isTextOrNumber = given instanceof String || given instanceof LongString || given instanceof Number;
-        return isTextOrNumber ? valid.parser.apply(String.valueOf(given)) : null;
+        Object value = isTextOrNumber || given instanceof Boolean ? valid.parser.apply(String.valueOf(given)) : null;
+        return isTextOrNumber || value instanceof Boolean ? value : null;
     }
 
     String whyInvalid(@Nullable Object given) {

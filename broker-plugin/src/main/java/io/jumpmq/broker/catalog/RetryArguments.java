@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.value.FieldTable;
 import java.util.Locale;
+import java.util.OptionalInt;
 
 /** Reads the options for delayed retries and for the delivery limit. */
 final class RetryArguments {
@@ -15,8 +16,12 @@ final class RetryArguments {
 
     private RetryArguments() {}
 
+    /** @param ownLimit the delivery limit that an argument or a policy sets; {@link Integer#MAX_VALUE} for unlimited */
     static RetrySettings settings(
-            Change.QueueDeclared declared, EffectivePolicy policy, boolean hasDeadLetterExchange) {
+            Change.QueueDeclared declared,
+            EffectivePolicy policy,
+            boolean hasDeadLetterExchange,
+            OptionalInt ownLimit) {
         FieldTable arguments = declared.arguments();
         boolean hasElasticType = ElasticType.isNamedIn(arguments);
         RetrySettings.Type type = QueueOption.RETRY_TYPE.value(arguments, policy) instanceof String word
@@ -39,7 +44,13 @@ final class RetryArguments {
         // The queue type elastic counts basic.nack as a failure, like basic.reject, but only with the retry type "all".
         // The retry types "failed" and "returned" depend on the difference between the two.
         boolean failsNacks = hasElasticType && type == RetrySettings.Type.ALL;
-        return new RetrySettings(type, min, max, multiplier, pauses, failsNacks);
+        // Users who have set a limit expect every failure to count towards it, unless they ask for outage detection.
+        boolean probes = QueueOption.OUTAGE_DETECTION.value(arguments, policy) instanceof Boolean isOn
+                ? isOn && declared.elastic()
+                : hasElasticType && ownLimit.orElse(Integer.MAX_VALUE) == Integer.MAX_VALUE;
+        RetrySettings.Incidents incidents = new RetrySettings.Incidents(
+                hasElasticType, hasElasticType && ownLimit.isEmpty(), probes, hasElasticType || probes);
+        return new RetrySettings(type, min, max, multiplier, pauses, failsNacks, floor, incidents);
     }
 
     /**

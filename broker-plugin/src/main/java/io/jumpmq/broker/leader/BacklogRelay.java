@@ -127,7 +127,7 @@ final class BacklogRelay implements BacklogDrain {
                     .relay(
                             loop,
                             delivery,
-                            core.isRepeatedSuspect(delivery),
+                            core.isSuspect(delivery),
                             availability,
                             reply -> mailbox.send(loop, () -> answered(key, target, reply)));
         }

@@ -137,10 +137,10 @@ public final class MessageQueue {
             this.feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
             this.ready = backlog;
         }
-        this.retries = new Retries(settings, ready, storage, consumers::resume);
+        this.retries = new Retries(settings, ready, storage, consumers, output);
         this.overdue = new OverdueDeliveries(ready, unacked, retries);
         this.deliveryMemory = new DeliveryMemory(unacked, consumers, storage);
-        this.relays = new Relays(feed, consumers);
+        this.relays = new Relays(feed, consumers, retries);
         this.deliveries = new Deliveries(
                 ready, feed, unacked, deliveryMemory, consumers, deadLetters, retries, relays, storage, counters);
         this.window = new Deduplication(settings.deduplication(), storage, output, counters);
@@ -259,9 +259,9 @@ public final class MessageQueue {
         deliveries.deliverReady(nowMillis);
     }
 
-    /** Whether an outstanding delivery's message is still suspected of crashing consumers after a second death. */
-    public boolean isRepeatedSuspect(Delivery delivery) {
-        return retries.suspects().isRepeated(delivery.position());
+    /** Whether an outstanding delivery's message is suspected of making consumers go away. */
+    public boolean isSuspect(Delivery delivery) {
+        return retries.suspects().isSuspect(delivery.position());
     }
 
     /** When an outstanding delivery's message expires; {@link QueueEntry#NEVER} if it does not. */
@@ -301,7 +301,7 @@ public final class MessageQueue {
         switch (how) {
             case ACK -> settled.forEach(delivery -> deliveries.acknowledge(delivery, nowMillis));
             case REJECT -> deliveries.reject(settled, nowMillis);
-            case REQUEUE, RELEASE, NACK, RETURN, ABANDON, SUSPECT, PRIME_SUSPECT ->
+            case REQUEUE, RELEASE, NACK, RETURN, DEPARTURE, TIMEOUT ->
                 deliveries.requeue(settled, how, deliveryLimit(), nowMillis);
             case DEFER -> settled.forEach(delivery -> deliveries.defer(delivery, nowMillis));
         }
@@ -398,7 +398,7 @@ public final class MessageQueue {
      */
     public void remove(List<QueueConsumer> leaving, List<Delivery> unacknowledged, long nowMillis) {
         boolean any = consumers.remove(leaving, true, nowMillis);
-        settle(unacknowledged.size() == 1 ? Settlement.ABANDON : Settlement.SUSPECT, unacknowledged, nowMillis);
+        settle(Settlement.DEPARTURE, unacknowledged, nowMillis);
         if (any) {
             consumersLeft(nowMillis);
         }

@@ -12,7 +12,8 @@ import java.util.List;
  * The constants of the protocol between origins and leaders. An instance of this record holds the wire codes of one
  * enum. Codes never change; a new value is appended.
  *
- * @param values the enum's values in the order of their codes, from 0
+ * @param values the enum's values in the order of their codes, from 0. A value with several codes is written with the
+ *     last
  */
 record Numbers<E extends Enum<E>>(List<E> values) {
     /**
@@ -34,8 +35,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     static final int OLDEST_PROTOCOL = 4;
 
     /**
-     * The current protocol version. Version 5 adds the settlements {@code ABANDON}, {@code SUSPECT} and {@code
-     * PRIME_SUSPECT}, which requeue the deliveries of a consumer that has died. Version 6 adds the
+     * The current protocol version. Version 5 adds three codes for the settlement {@code DEPARTURE}. A leader of that
+     * version blames every delivery with the first code, and never one with the second. Version 6 adds {@code TIMEOUT}, the
      * availability version to the publishes of transfers, and {@link Order#RELAY}.
      */
     static final int PROTOCOL = 6;
@@ -100,9 +101,10 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Settlement.DEFER,
             Settlement.NACK,
             Settlement.RETURN,
-            Settlement.ABANDON,
-            Settlement.SUSPECT,
-            Settlement.PRIME_SUSPECT));
+            Settlement.DEPARTURE,
+            Settlement.DEPARTURE,
+            Settlement.DEPARTURE,
+            Settlement.TIMEOUT));
 
     static final Numbers<PublishOutcome> PUBLISH_OUTCOMES = new Numbers<>(List.of(
             PublishOutcome.ACCEPTED,
@@ -124,7 +126,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             List.of(Status.DELETED, Status.IN_USE, Status.NOT_EMPTY, Status.MOVING, Status.NO_QUORUM, Status.IN_DOUBT));
 
     void write(ByteBuf out, E value) {
-        out.writeByte(values.indexOf(value));
+        out.writeByte(values.lastIndexOf(value));
     }
 
     E read(ByteBuf in) {

@@ -1,10 +1,14 @@
 package io.jumpmq.management.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.Assignment.Member;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -136,6 +140,12 @@ public final class QueueEventLog {
                     ended.exchange(),
                     ended.moved(),
                     ended.left());
+        } else if (event instanceof QueueEvent.DeliveryTimedOut late) {
+            ELASTIC.warn(
+                    "{}: a consumer has not settled a message of the key {} within the consumer timeout, so the queue has"
+                            + " taken it back. If its handler does not hang, raise x-consumer-timeout",
+                    queue,
+                    describe(late.key()));
         } else if (event instanceof QueueEvent.StateLost lost) {
             SERVER.warn(
                     "{}: cannot read the state record at position {}. No message is lost, but the queue may have"
@@ -143,6 +153,14 @@ public final class QueueEventLog {
                     queue,
                     lost.position());
         }
+    }
+
+    /** A key in the form in which the commands take it. */
+    private static String describe(byte[] key) {
+        String text = new String(key, UTF_8);
+        return Arrays.equals(text.getBytes(UTF_8), key)
+                ? "'" + text + "'"
+                : "--hex " + HexFormat.of().formatHex(key);
     }
 
     static String describe(QueueEvent.Reassigned event) {

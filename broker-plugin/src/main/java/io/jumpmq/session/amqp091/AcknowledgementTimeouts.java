@@ -1,6 +1,5 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
@@ -14,13 +13,13 @@ final class AcknowledgementTimeouts {
 
     private final ChannelMachine channel;
     private final OpenConnection connection;
-    private final UnackedDeliveries<Unacked> unacked;
+    private final ChannelSettling settling;
     private long nextLookMillis = NEVER;
 
-    AcknowledgementTimeouts(ChannelMachine channel, OpenConnection connection, UnackedDeliveries<Unacked> unacked) {
+    AcknowledgementTimeouts(ChannelMachine channel, OpenConnection connection, ChannelSettling settling) {
         this.channel = channel;
         this.connection = connection;
-        this.unacked = unacked;
+        this.settling = settling;
     }
 
     /** Starts the timeout of a new delivery. */
@@ -28,9 +27,16 @@ final class AcknowledgementTimeouts {
         nextLookMillis = Math.min(nextLookMillis, Math.min(nowMillis + LOOK_MILLIS, due(nowMillis, source)));
     }
 
-    private long due(long deliveredMillis, Unacked.Source source) {
+    private static long startOf(long tag, Unacked delivery) {
+        ChannelConsumer consumer = delivery.consumer();
+        return consumer == null
+                ? delivery.deliveredMillis()
+                : consumer.progress.startOf(tag, delivery.deliveredMillis());
+    }
+
+    private long due(long startMillis, Unacked.Source source) {
         long timeout = source.timeoutMillis(connection.context());
-        return timeout == 0 ? NEVER : deliveredMillis + timeout;
+        return timeout == 0 ? NEVER : startMillis + timeout;
     }
 
     /**
@@ -41,10 +47,10 @@ final class AcknowledgementTimeouts {
         if (nowMillis < nextLookMillis) {
             return;
         }
-        nextLookMillis = unacked.size() == 0 ? NEVER : nowMillis + LOOK_MILLIS;
+        nextLookMillis = settling.outstanding() == 0 ? NEVER : nowMillis + LOOK_MILLIS;
         Map<Long, Unacked> late = new LinkedHashMap<>();
-        unacked.forEach((tag, delivery) -> {
-            long due = delivery.isTakenBack() ? NEVER : due(delivery.deliveredMillis(), delivery.source());
+        settling.forEach((tag, delivery) -> {
+            long due = delivery.isTakenBack() ? NEVER : due(startOf(tag, delivery), delivery.source());
             if (due <= nowMillis) {
                 late.put(tag, delivery);
             }
@@ -56,6 +62,7 @@ final class AcknowledgementTimeouts {
     /**
      * Handles a delivery that has timed out by closing its channel. As in RabbitMQ, only the consumer is cancelled if
      * its queue is a quorum queue, the client supports cancel notifications, and the channel is not transactional.
+     * In the queue type elastic, a consumer that has settled later deliveries loses only this one.
      */
     private void timeOut(long tag, Unacked delivery) {
         if (!channel.isOpen() || delivery.isTakenBack()) {
@@ -64,6 +71,11 @@ final class AcknowledgementTimeouts {
         ChannelConsumer consumer = delivery.consumer();
         long timeout = delivery.source().timeoutMillis(connection.context());
         connection.context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
+        boolean isTransactional = channel.mode() instanceof TransactionMode;
+        if (consumer != null && consumer.progress.hasPassed(tag) && !isTransactional) {
+            settling.takeBack(tag, delivery);
+            return;
+        }
         connection
                 .context()
                 .listener()
@@ -73,10 +85,7 @@ final class AcknowledgementTimeouts {
                                 + delivery.queue() + " has not been acknowledged within " + timeout
                                 + " ms (delivery tag " + tag
                                 + "); to allow more time, raise consumer_timeout or the queue's x-consumer-timeout");
-        if (consumer != null
-                && delivery.queue().settings().quorum()
-                && connection.wantsCancels()
-                && !(channel.mode() instanceof TransactionMode)) {
+        if (consumer != null && delivery.queue().settings().quorum() && connection.wantsCancels() && !isTransactional) {
             channel.consuming().expel(consumer, Departure.timedOut(connection.context(), delivery.delivery()));
             return;
         }

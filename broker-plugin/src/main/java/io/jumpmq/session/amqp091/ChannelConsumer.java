@@ -10,8 +10,10 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConsumerInfo;
+import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.value.FieldTable;
 import java.util.OptionalLong;
 
@@ -67,14 +69,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     /** Whether the client has sent basic.cancel. */
     private boolean isStopping;
 
-    /** The number of deliveries written to the client. */
-    private long deliveryCount;
-
-    /**
-     * The highest delivery tag that the consumer has acknowledged or rejected without requeueing. The client
-     * application is assumed to have seen all earlier deliveries.
-     */
-    private long finishedTag;
+    final ConsumerProgress progress = new ConsumerProgress();
 
     /** Bytes written to the socket and not yet reported to the queue. */
     private int writtenBytes;
@@ -156,25 +151,17 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         return isStopping;
     }
 
-    boolean hadOneDelivery() {
-        return deliveryCount == 1;
-    }
-
-    void finished(long deliveryTag) {
-        finishedTag = Math.max(finishedTag, deliveryTag);
-    }
-
-    /** Whether this delivery may still have been in the client library's buffer, unseen by the application. */
-    boolean mayBeUnseen(long deliveryTag) {
-        return deliveryTag > finishedTag;
-    }
-
     /**
-     * Lowers the prefetch limit to 1 until {@link #resume}. This stops further deliveries while the consumer has an
-     * unsettled one.
+     * Adjusts the prefetch limit until {@link #resume}, while the channel holds back one of the consumer's rejects. The
+     * consumer gets one more delivery in its place, unless that could overtake the rejected message of the same key.
      */
-    void pause() {
-        queue.setPrefetch(loop, number, 1);
+    void holdReject() {
+        ElasticSettings elastic = queueRecord.settings().elastic();
+        if (elastic != null && elastic.bucketPrefetch() != 1) {
+            queue.setPrefetch(loop, number, 1);
+        } else if (prefetch == 1) {
+            queue.setPrefetch(loop, number, 2);
+        }
     }
 
     void resume() {
@@ -242,7 +229,6 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
      * #returnWindow}.
      */
     boolean wrote(int bytes) {
-        deliveryCount++;
         writtenBytes += bytes;
         return writtenBytes >= RETURN_AT_BYTES;
     }

@@ -209,7 +209,7 @@ final class ChannelConsuming {
         handBack.leave(consumer.queue(), consumer.number());
         settling.forEach((tag, unacked) -> {
             if (unacked.consumer() == consumer && !unacked.isTakenBack()) {
-                handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery(), true);
+                handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery());
                 prefetch.settledDelivery();
             }
         });
@@ -380,20 +380,6 @@ final class ChannelConsuming {
 
     // Closing.
 
-    /** See {@link Departure#include}. */
-    void includeIn(Departure departure) {
-        settling.forEach((tag, unacked) -> {
-            if (!unacked.isTakenBack()) {
-                departure.include(unacked.queue(), unacked.delivery(), isCancelled(unacked), unacked.deliveredMillis());
-            }
-        });
-    }
-
-    private boolean isCancelled(Unacked unacked) {
-        ChannelConsumer consumer = unacked.consumer();
-        return consumer != null && consumers.get(consumer.tag()) != consumer;
-    }
-
     /** Cancels the consumers, returns unacknowledged deliveries to their queues, and then runs {@code then}. */
     void close(Departure departure, Runnable then) {
         settling.rejects().fail();
@@ -403,7 +389,7 @@ final class ChannelConsuming {
             connection.ackBarrier().forget(unacked.queue());
             unacked.hold().release();
             if (!unacked.isTakenBack()) {
-                handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery(), isCancelled(unacked));
+                handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery());
             }
         });
         waiting.forEach(next -> {

@@ -183,7 +183,7 @@ final class ChannelMachine {
         } else if (method instanceof Method.ChannelFlow flow) {
             onFlow(flow);
         } else if (method instanceof Method.ChannelClose) {
-            closeAlone(Departure.closed(connection.context()), () -> {
+            close(Departure.ofClient(connection.context()), () -> {
                 if (connection.isOpen()) {
                     connection.remove(this);
                     send(new Method.ChannelCloseOk());
@@ -270,14 +270,9 @@ final class ChannelMachine {
             connection.fail(number, failure);
             return;
         }
-        closeAlone(departure, () -> {});
+        close(departure, () -> {});
         state = State.CLOSING;
         send(new Method.ChannelClose(failure.reply().code(), failure.replyText(), methodId >>> 16, methodId & 0xffff));
-    }
-
-    private void closeAlone(Departure departure, Runnable then) {
-        consuming.includeIn(departure);
-        close(departure, then);
     }
 
     /**

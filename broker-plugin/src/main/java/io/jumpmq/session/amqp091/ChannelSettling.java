@@ -28,7 +28,6 @@ final class ChannelSettling {
     private final Returns returns = new Returns();
     private final AcknowledgementTimeouts timeouts;
     private final HeldRejects rejects;
-    private final boolean rejectsBeforeCancel;
 
     ChannelSettling(
             ChannelMachine channel,
@@ -42,9 +41,8 @@ final class ChannelSettling {
         this.writer = writer;
         this.counters = counters;
         this.loop = channel.loop();
-        this.timeouts = new AcknowledgementTimeouts(channel, connection, unacked);
+        this.timeouts = new AcknowledgementTimeouts(channel, connection, this);
         this.rejects = new HeldRejects(channel, this);
-        this.rejectsBeforeCancel = connection.client().rejectsBeforeCancel();
     }
 
     HeldRejects rejects() {
@@ -165,14 +163,16 @@ final class ChannelSettling {
     }
 
     private void settle(long tag, Unacked delivery, Settlement said) {
-        Settlement how = meaning(tag, delivery, said);
+        Settlement how = meaning(delivery, said);
         ChannelConsumer consumer = delivery.consumer();
-        if (consumer != null && how.isFinal()) {
-            consumer.finished(tag);
+        if (consumer != null && delivery.queue().settings().retry().incidents().timesOutMessages()) {
+            consumer.progress.settled(tag, loop.nowMillis(), consumer.timeoutMillis(connection.context()));
         }
         if (channel.mode() instanceof TransactionMode transaction) {
             transaction.settle(tag, delivery, how);
-        } else if (consumer != null && how == Settlement.REQUEUE && rejectsBeforeCancel && mayBeUnseen(tag, delivery)) {
+        } else if (consumer != null
+                && how == Settlement.REQUEUE
+                && delivery.queue().settings().isolatesFailures()) {
             rejects.add(consumer, tag, delivery);
         } else {
             rejects.fail();
@@ -182,27 +182,22 @@ final class ChannelSettling {
 
     /**
      * Returns the settlement to apply in place of the one that the client sent. After basic.cancel, a client requeues
-     * its prefetched deliveries without having processed them, so that does not count as a failure. The exception is a
-     * client that cancels after a single delivery: it is polling, and processes the message after the cancel.
+     * its prefetched deliveries without having processed them, so that is part of its departure.
      */
-    private Settlement meaning(long tag, Unacked delivery, Settlement said) {
+    private static Settlement meaning(Unacked delivery, Settlement said) {
         ChannelConsumer consumer = delivery.consumer();
-        if (said.isFinal() || consumer == null || !consumer.isStopping()) {
-            return said;
-        }
-        boolean polls = consumer.hadOneDelivery() && !rejectsBeforeCancel;
-        return !polls && mayBeUnseen(tag, delivery) ? Settlement.RELEASE : said;
+        boolean isLeaving = consumer != null && consumer.isStopping();
+        return isLeaving && !said.isFinal() && delivery.queue().settings().isolatesFailures()
+                ? Settlement.DEPARTURE
+                : said;
     }
 
-    /**
-     * Whether requeueing this delivery need not count as a failure: it may still have been in the client library's
-     * buffer, and its queue distinguishes such deliveries from failed ones.
-     */
-    private static boolean mayBeUnseen(long tag, Unacked delivery) {
-        ChannelConsumer consumer = delivery.consumer();
-        return consumer != null
-                && consumer.mayBeUnseen(tag)
-                && delivery.queue().settings().isolatesFailures();
+    /** Returns one delivery that has timed out to its queue. Its tag stays valid, and settling it has no effect. */
+    void takeBack(long tag, Unacked overdue) {
+        unacked.replace(tag, overdue.takenBack());
+        returns.settle(loop, overdue.port(), Settlement.TIMEOUT, overdue.delivery());
+        prefetch.settledDelivery();
+        settled();
     }
 
     private static AmqpException unknownTag(long tag) {
@@ -238,7 +233,7 @@ final class ChannelSettling {
         if (!requeue) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "requeue=false");
         }
-        takeAll((tag, delivery) -> settleNow(tag, delivery, meaning(tag, delivery, Settlement.NACK)));
+        takeAll((tag, delivery) -> settleNow(tag, delivery, meaning(delivery, Settlement.NACK)));
         settled();
     }
 }

@@ -116,7 +116,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         }
         // Stop decoding, so that a second connection.close is not answered before the deliveries are requeued.
         suspend();
-        leave(Departure.closed(context()), () -> {
+        leave(Departure.ofClient(context()), () -> {
             send(0, new Method.ConnectionCloseOk());
             resume();
         });
@@ -175,7 +175,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     public void onClosed() {
         ConnectionState left = state();
         become(new ConnectionState.Closed());
-        left.closeChannels(Departure.failed(context()), () -> {});
+        left.closeChannels(Departure.ofClient(context()), () -> {});
         memory().release();
         left.release(() -> {});
     }
@@ -214,7 +214,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     /** Closes this connection after an allocation for it has failed, so that other connections can continue. */
     void outOfMemory(OutOfMemoryError failure) {
         // Free the connection's memory first, because the steps below need some.
-        state().closeChannels(Departure.failed(context()), () -> {});
+        state().closeChannels(Departure.ofClient(context()), () -> {});
         memory().release();
         context().listener().failed("out of memory for this connection's traffic: " + failure.getMessage());
         try {

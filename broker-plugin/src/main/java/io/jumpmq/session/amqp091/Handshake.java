@@ -48,15 +48,6 @@ sealed interface Handshake extends ConnectionState {
             return "py-amqp".equals(String.valueOf(properties().get("product")));
         }
 
-        /**
-         * Whether the client rejects its prefetched deliveries just before basic.cancel. Other clients return them
-         * afterwards.
-         */
-        boolean rejectsBeforeCancel() {
-            return "Pika Python Client Library"
-                    .equals(String.valueOf(properties().get("product")));
-        }
-
         boolean wants(String capability) {
             return properties().get("capabilities") instanceof FieldTable capabilities
                     && Boolean.TRUE.equals(capabilities.get(capability));

@@ -3,19 +3,15 @@ package io.jumpmq.session.amqp091;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.port.Settlement;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Delays a consumer's rejects until it is clear whether they report failures, or only hand back prefetched messages
- * before basic.cancel (an orderly stop). This is for clients that {@linkplain Handshake.Client#rejectsBeforeCancel
- * reject their prefetched deliveries before they cancel}. Such a client sends those rejects in the order of the tags,
- * with no other frame in between. They follow each other closely, but may arrive in separate socket reads.
- *
- * <p>The consumer gets no deliveries meanwhile, because they could overtake a rejected message of the same key. Belongs
- * to its connection's loop.
+ * before basic.cancel (an orderly stop). Some clients, such as pika, send those rejects before the cancel: in the order of
+ * the tags, with no other frame in between. They follow each other closely, but may arrive in separate socket reads.
+ * Belongs to its connection's loop.
  */
 final class HeldRejects {
     /** The longest pause between two frames of an orderly stop. */
@@ -49,7 +45,7 @@ final class HeldRejects {
         if (consumer == null) {
             consumer = from;
             firstMillis = loop.nowMillis();
-            from.pause();
+            from.holdReject();
         }
         held.put(tag, delivery);
         timer.cancel();
@@ -61,41 +57,24 @@ final class HeldRejects {
      * stopping the consumer.
      */
     void fail() {
-        ChannelConsumer paused = consumer;
-        if (paused != null) {
-            settle(held, Settlement.REQUEUE);
-            end();
-            paused.resume();
+        if (consumer != null) {
+            consumer.resume();
+            end(Settlement.REQUEUE);
         }
     }
 
-    /**
-     * Handles basic.cancel. The consumer's held rejects are requeued without counting a failure, because the
-     * application had not seen those deliveries. There is one exception: if a delivery between two rejected ones is
-     * still unsettled, the application is assumed to be processing it. It has then seen the earlier deliveries, so
-     * their rejects count as failures.
-     */
+    /** Handles basic.cancel. The consumer's held rejects are part of its departure. */
     void onCancel(ChannelConsumer cancelled) {
-        if (cancelled != consumer) {
+        if (cancelled == consumer) {
+            end(Settlement.DEPARTURE);
+        } else {
             fail();
-            return;
         }
-        long newest = held.lastKey();
-        settling.forEach((tag, kept) -> {
-            if (kept.consumer() == cancelled && tag < newest) {
-                settle(held.headMap(tag), Settlement.REQUEUE);
-            }
-        });
-        settle(held, Settlement.RELEASE);
-        end();
     }
 
-    private void settle(Map<Long, Unacked> some, Settlement how) {
-        some.forEach((tag, delivery) -> settling.settleNow(tag, delivery, how));
-        some.clear();
-    }
-
-    private void end() {
+    private void end(Settlement how) {
+        held.forEach((tag, delivery) -> settling.settleNow(tag, delivery, how));
+        held.clear();
         consumer = null;
         timer.cancel();
         settling.settled();

@@ -200,7 +200,6 @@ final class OpenConnection extends Admitted implements ConnectionState {
         }
         channels.clear();
         lastChannel = null;
-        closing.forEach(channel -> channel.consuming().includeIn(departure));
         Countdown left = new Countdown(closing.size(), then);
         for (ChannelMachine channel : closing) {
             channel.close(departure, left);

@@ -28,6 +28,13 @@ record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliv
     /** The source of a basic.get delivery. */
     record Fetching(QueueRecord queueRecord, QueuePort queue) implements Source {}
 
+    /** Replaces the source of a delivery that the broker has requeued while its consumer continues. */
+    private record TakenBack(QueueRecord queueRecord, QueuePort queue) implements Source {}
+
+    Unacked takenBack() {
+        return new Unacked(new TakenBack(queue(), port()), delivery, deliveredMillis, hold);
+    }
+
     QueueRecord queue() {
         return source.queueRecord();
     }
@@ -42,10 +49,10 @@ record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliv
     }
 
     /**
-     * Whether the broker has already requeued the delivery because its consumer timed out. A later settlement is
+     * Whether the broker has already requeued the delivery because it, or its consumer, has timed out. A later settlement is
      * ignored.
      */
     boolean isTakenBack() {
-        return source instanceof ChannelConsumer consumer && consumer.isExpelled();
+        return source instanceof TakenBack || (source instanceof ChannelConsumer consumer && consumer.isExpelled());
     }
 }

@@ -88,7 +88,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     /** Releases the connection's resources, and closes the socket once all pending output has been sent. */
     @Override
     public void close() {
-        close(Departure.failed(context()));
+        close(Departure.ofClient(context()));
     }
 
     private void close(Departure departure) {
@@ -122,7 +122,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     @Override
     public void onClosed() {
         memory().release();
-        end().release(Departure.failed(context()), () -> {});
+        end().release(Departure.ofClient(context()), () -> {});
     }
 
     // Heartbeats.

@@ -16,6 +16,7 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ConsumerInfo;
+import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.HandBack;
@@ -72,6 +73,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private final LinkCredit credit;
     private final MaxMessageSize maxMessageSize;
     private final OptionalLong ownTimeoutMillis;
+    private final ConsumerProgress progress = new ConsumerProgress();
 
     /** Whether deliveries are sent pre-settled. */
     private final boolean presettled;
@@ -87,7 +89,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private String lastExchange = "";
 
     private byte[] lastBeforeBody = {};
-    private int nextTag;
+    private long nextTag;
     private int writtenBytes;
     private boolean closed;
 
@@ -109,7 +111,8 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     /**
      * What the broker remembers about an unsettled delivery. It is stored as the context of Proton's delivery object.
      */
-    private record Unsettled(Delivery delivery, long sinceMillis, long parkedBefore, HeldDeliveries.Hold hold) {}
+    private record Unsettled(
+            long tag, Delivery delivery, long sinceMillis, long parkedBefore, HeldDeliveries.Hold hold) {}
 
     /** A delivery that is to be written when the client can take it. */
     record Waiting(ConsumingLink link, Delivery delivery) {
@@ -239,6 +242,9 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     private void onSettled(Unsettled unsettled, Settlement how) {
+        if (record.settings().retry().incidents().timesOutMessages()) {
+            progress.settled(unsettled.tag, loop.nowMillis(), timeoutMillis());
+        }
         if (how != Settlement.RETURN || !record.settings().isolatesFailures()) {
             returnReleased(isStopping);
             settle(unsettled, how);
@@ -250,9 +256,9 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         released.add(unsettled);
     }
 
-    private void returnReleased(boolean isOrderlyStop) {
+    private void returnReleased(boolean isLeaving) {
         if (!released.isEmpty()) {
-            released.forEach(one -> settle(one, isOrderlyStop ? Settlement.RELEASE : Settlement.RETURN));
+            released.forEach(one -> settle(one, isLeaving ? Settlement.DEPARTURE : Settlement.RETURN));
             released.clear();
             session.settled();
         }
@@ -265,11 +271,12 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
     /**
      * Stores the annotations of a modified outcome for the next consumer or the dead letter. Only quorum queues keep
-     * them.
+     * them all.
      */
     private void annotate(Delivery delivery, Map<?, ?> annotations) {
-        if (record.settings().quorum() && !annotations.isEmpty()) {
-            queue.annotate(loop, delivery, Notes.on(delivery.message().header(), annotations));
+        Map<Object, Object> kept = Notes.keptBy(record.settings(), annotations, loop.nowMillis());
+        if (!kept.isEmpty()) {
+            queue.annotate(loop, delivery, Notes.on(delivery.message().header(), kept));
         }
     }
 
@@ -387,7 +394,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         }
         session.counters().delivered(record.settings().quorum(), presettled, delivery.redelivered());
         org.apache.qpid.proton.engine.Delivery out = link.delivery(
-                ByteBuffer.allocate(Integer.BYTES).putInt(nextTag++).array());
+                ByteBuffer.allocate(Integer.BYTES).putInt((int) nextTag++).array());
         link.sendNoCopy(encoded);
         if (presettled) {
             out.settle();
@@ -397,6 +404,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         } else {
             session.connection().ackBarrier().delivered(record);
             out.setContext(new Unsettled(
+                    nextTag,
                     delivery.withoutBody(),
                     loop.nowMillis(),
                     session.connection().ackBarrier().parkedSoFar(),
@@ -435,19 +443,29 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         credit.wrote();
     }
 
-    /** Closes the link, which requeues its deliveries, if the oldest one has exceeded the consumer timeout. */
+    /**
+     * Takes back the deliveries that have exceeded the consumer timeout. Unless the consumer has settled later ones, it
+     * closes the link, which requeues all its deliveries.
+     */
     @Override
     public void onTick(long nowMillis) {
         long timeout = timeoutMillis();
-        if (timeout > 0
+        while (timeout > 0
                 && link.head() != null
                 && link.head().getContext() instanceof Unsettled oldest
-                && nowMillis - oldest.sinceMillis > timeout) {
+                && nowMillis - progress.startOf(oldest.tag, oldest.sinceMillis) > timeout) {
             session.connection().context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
-            throw new DeliveryTimeoutException(
-                    oldest.delivery,
-                    "a message from " + record + " has not been settled within " + timeout
-                            + " ms; to allow more time, raise consumer_timeout or the queue's x-consumer-timeout");
+            if (!progress.hasPassed(oldest.tag)) {
+                throw new DeliveryTimeoutException(
+                        oldest.delivery,
+                        "a message from " + record + " has not been settled within " + timeout
+                                + " ms; to allow more time, raise consumer_timeout or the queue's x-consumer-timeout");
+            }
+            link.head().disposition(Released.getInstance());
+            link.head().settle();
+            settle(oldest, Settlement.TIMEOUT);
+            session.settled();
+            session.connection().flushLater();
         }
     }
 
@@ -456,11 +474,6 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     // Closing.
-
-    @Override
-    public void includeIn(Departure departure) {
-        forEachUnsettled(ours -> departure.include(record, ours.delivery, true, ours.sinceMillis));
-    }
 
     private void forEachUnsettled(Consumer<Unsettled> visitor) {
         for (var delivery = link.head(); delivery != null; delivery = delivery.next()) {
@@ -474,13 +487,13 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     @Override
     public void close(Departure departure, Runnable then) {
         closed = true;
-        returnReleased(departure.isOrderly());
+        returnReleased(true);
         HandBack handBack = new HandBack(loop, departure);
         handBack.leave(queue, number);
         forEachUnsettled(ours -> {
             session.connection().ackBarrier().forget(record);
             ours.hold.release();
-            handBack.unsettled(record, queue, ours.delivery, true);
+            handBack.unsettled(record, queue, ours.delivery);
         });
         for (Waiting waiting : session.takeWaiting(this)) {
             session.connection().machine().memory().keep(-waiting.heldBytes());

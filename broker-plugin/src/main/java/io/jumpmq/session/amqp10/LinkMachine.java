@@ -47,9 +47,6 @@ interface LinkMachine {
         session().detached(this, closed);
     }
 
-    /** See {@link Departure#include}. */
-    default void includeIn(Departure departure) {}
-
     /** Releases the link's resources, and then runs {@code then}. */
     default void close(Departure departure, Runnable then) {
         then.run();

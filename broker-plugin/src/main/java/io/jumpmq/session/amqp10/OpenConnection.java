@@ -181,14 +181,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     private void onClose(Close close) {
         context().listener().closing("client closed the connection");
         engine.receive(0, close);
-        machine.close(departure(close.getError()), this::sayClose);
-    }
-
-    /** Classifies the client's close of a link, session or connection as orderly or failed, by its error field. */
-    Departure departure(@Nullable ErrorCondition error) {
-        return error == null || error.getCondition() == null
-                ? Departure.closed(context())
-                : Departure.failed(context());
+        machine.close(Departure.ofClient(context()), this::sayClose);
     }
 
     private void requireMayBegin(Begin begin) {
@@ -453,7 +446,6 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         gate().stop(admission());
         List<SessionMachine> left = sessions();
         Countdown closed = new Countdown(left.size() + 1, () -> releaseConnection(then));
-        left.forEach(session -> session.includeIn(departure));
         left.forEach(session -> session.close(departure, closed));
         closed.run();
     }

@@ -147,7 +147,7 @@ final class SessionMachine {
         connection.context().listener().channelFailed(number, failure.replyText());
         session.setCondition(Conditions.of(failure));
         session.close();
-        closeAlone(Departure.after(connection.context(), failure), () -> {});
+        close(Departure.after(connection.context(), failure), () -> {});
         connection.flushLater();
     }
 
@@ -186,7 +186,6 @@ final class SessionMachine {
 
     private void end(LinkMachine link, ErrorCondition why, Departure departure) {
         if (links.remove(link)) {
-            link.includeIn(departure);
             link.close(departure, () -> {});
             refuse(link.link(), why);
         }
@@ -280,9 +279,7 @@ final class SessionMachine {
     /** Handles the client's detach, and answers it once the link's deliveries are back in the queue. */
     void detached(LinkMachine machine, boolean closed) {
         links.remove(machine);
-        Departure departure = connection.departure(machine.link().getRemoteCondition());
-        machine.includeIn(departure);
-        machine.close(departure, connection.awaited(() -> {
+        machine.close(Departure.ofClient(connection.context()), connection.awaited(() -> {
             if (closed) {
                 machine.link().close();
             } else {
@@ -408,21 +405,11 @@ final class SessionMachine {
 
     /** Handles the client's end frame, which either ends the session or answers the broker's end. */
     void onEnd() {
-        closeAlone(connection.departure(session.getRemoteCondition()), connection.awaited(() -> {
+        close(Departure.ofClient(connection.context()), connection.awaited(() -> {
             session.close();
             session.free();
             connection.remove(this);
         }));
-    }
-
-    /** See {@link Departure#include}. */
-    void includeIn(Departure departure) {
-        links.forEach(link -> link.includeIn(departure));
-    }
-
-    private void closeAlone(Departure departure, Runnable then) {
-        includeIn(departure);
-        close(departure, then);
     }
 
     /** Closes the links, returns unsettled deliveries to their queues, and then runs {@code then}. */

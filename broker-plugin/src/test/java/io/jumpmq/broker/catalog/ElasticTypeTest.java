@@ -51,7 +51,15 @@ class ElasticTypeTest {
         assertThat(settings.quorum()).isTrue();
         assertThat(settings.elastic().balance()).isEqualTo(Balance.AUTO);
         assertThat(settings.retry())
-                .isEqualTo(new RetrySettings(RetrySettings.Type.ALL, 1_000, 300_000, 2, true, true));
+                .isEqualTo(new RetrySettings(
+                        RetrySettings.Type.ALL,
+                        1_000,
+                        300_000,
+                        2,
+                        true,
+                        true,
+                        0,
+                        new RetrySettings.Incidents(true, true, true, true)));
         assertThat(settings.deliveryLimit()).hasValue(Integer.MAX_VALUE);
         assertThat(settings.overflow()).isEqualTo(QueueSettings.Overflow.REJECT_PUBLISH);
         assertThat(settings.deduplication())

@@ -243,7 +243,7 @@ final class ElasticModel {
             acknowledged(one.item);
         } else {
             addReady(one.item); // A rejected message also counts as ready, until the queue dead-letters it.
-            if (how.isDeathOfWorker()) {
+            if (how == Settlement.DEPARTURE) {
                 retries.returned(one.item, isGuilty ? Settlement.REQUEUE : Settlement.RELEASE, nowMillis);
             } else if (how != Settlement.REJECT) {
                 retries.returned(one.item, how, nowMillis);

@@ -589,10 +589,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             queue.remove(consumer, now);
         } else {
             List<Unsettled> returned = heldBy(one -> one.consumer() == consumer && percent(90));
-            queue.remove(
-                    List.of(consumer),
-                    settleInModel(returned.size() == 1 ? Settlement.ABANDON : Settlement.SUSPECT, returned),
-                    now);
+            queue.remove(List.of(consumer), settleInModel(Settlement.DEPARTURE, returned), now);
         }
         counts.add(MEMBERSHIP);
         afterCall(consumer.tag() + " left");

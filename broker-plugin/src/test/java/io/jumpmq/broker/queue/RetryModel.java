@@ -78,7 +78,7 @@ final class RetryModel {
         Item item = one.item();
         Trial trial = trials.get(one.consumer());
         boolean wasTried = trial != null && trial.item == item && trials.remove(one.consumer(), trial);
-        if (!how.isDeathOfWorker()) {
+        if (how != Settlement.DEPARTURE) {
             if (how == Settlement.DEFER) {
                 item.isDeferred = true;
             } else if (how != Settlement.RELEASE) {
@@ -88,12 +88,12 @@ final class RetryModel {
         }
         Integer round = suspects.putIfAbsent(item, 0);
         boolean wasFetched = round != null && (one.consumer() == null || item.isDeferred);
-        if (how == Settlement.ABANDON || !(wasTried || wasFetched)) {
-            return how == Settlement.ABANDON;
+        if (!(wasTried || wasFetched)) {
+            return false;
         }
         boolean isConclusive = round >= (wasFetched || trial.untilMillis > nowMillis ? 1 : 2);
         suspects.put(item, isConclusive ? round : round + 1);
-        return isConclusive && how == Settlement.PRIME_SUSPECT;
+        return isConclusive;
     }
 
     void returned(Item item, Settlement how, long nowMillis) {

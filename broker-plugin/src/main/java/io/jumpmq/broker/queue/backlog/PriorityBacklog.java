@@ -157,6 +157,15 @@ public final class PriorityBacklog implements Backlog {
         parked.add(entry);
     }
 
+    /** Parks the head. A message that is not in the backlog is parked by {@link #restoreParked}. */
+    @Override
+    public void park(long position) {
+        QueueEntry head = head();
+        if (head != null && head.position() == position) {
+            restoreParked(take());
+        }
+    }
+
     @Override
     public void unpark(long position) {
         if (parked != null) {

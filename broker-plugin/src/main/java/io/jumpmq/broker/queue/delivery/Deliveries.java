@@ -63,16 +63,11 @@ public final class Deliveries implements Claimable {
     }
 
     /**
-     * Whether a consumer may get this ready message now. If so, the caller must deliver it. If not, the consumer is
-     * held back, because the message is suspected of crashing consumers and must be delivered alone later.
+     * Whether a consumer may get this ready message now. If so, the caller must deliver it. If not, the message is
+     * suspected of making consumers go away, and either it is parked or the consumer is held back.
      */
     public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
-        return retries.suspects().admit(consumer, entry, nowMillis);
-    }
-
-    /** Holds a consumer back, because it is about to get a relayed message that is suspected of crashing consumers. */
-    void startTrial(QueueConsumer consumer, QueueEntry relayed, long nowMillis) {
-        retries.suspects().tryRelayed(consumer, relayed, nowMillis);
+        return retries.admit(consumer, entry, nowMillis);
     }
 
     /** Delivers a message that is not in the backlog. */
@@ -83,6 +78,7 @@ public final class Deliveries implements Claimable {
         consumer.sent(delivery.message().footprint());
         memory.delivered(consumer);
         consumers.served(consumer);
+        retries.delivered(consumer);
         consumer.endpoint().deliver(consumer, delivery);
     }
 
@@ -130,8 +126,7 @@ public final class Deliveries implements Claimable {
     private boolean passesBack(QueueEntry entry, Settlement how) {
         if (entry.relayed()) {
             storage.discard(entry);
-            retries.forget(entry);
-            relays.settled(entry, how);
+            relays.settled(entry, retries.passBack(entry, how));
         }
         return entry.relayed();
     }
@@ -157,7 +152,7 @@ public final class Deliveries implements Claimable {
     private void detach(QueueEntry entry) {
         QueueConsumer consumer = entry.detach();
         if (consumer != null) {
-            retries.suspects().endTrial(entry);
+            retries.suspects().settled(consumer);
             memory.settled(consumer);
         }
         consumers.resume(consumer);
@@ -221,6 +216,7 @@ public final class Deliveries implements Claimable {
         release(delivery, entry);
         if (entry != null) {
             counters.countAcknowledgement();
+            retries.acknowledged(entry, nowMillis);
             consumed(entry);
         }
         deliverAfter(delivery, entry, nowMillis);
@@ -269,13 +265,12 @@ public final class Deliveries implements Claimable {
 
     /** Puts messages back in their places, and resumes deliveries only after all of them are back. */
     public void requeue(List<Delivery> deliveries, Settlement how, long deliveryLimit, long nowMillis) {
+        int older = 0;
         for (Delivery delivery : deliveries) {
-            QueueEntry held = unacked.get(delivery.position(), delivery.attempt());
-            Retries.Recipient recipient = recipientOf(held);
+            Retries.Recipient recipient = recipientOf(unacked.get(delivery.position(), delivery.attempt()));
             QueueEntry entry = take(delivery);
-            if (entry != null
-                    && !passesBack(entry, how)
-                    && !retries.restore(entry, how, recipient, deliveryLimit, nowMillis)) {
+            Retries.Requeue requeue = new Retries.Requeue(how, recipient, older++, deliveries.size(), deliveryLimit);
+            if (entry != null && !passesBack(entry, how) && !retries.restore(entry, requeue, nowMillis)) {
                 deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);
             }
         }
@@ -294,6 +289,7 @@ public final class Deliveries implements Claimable {
     public void annotate(Delivery delivery, MessageHeader header) {
         QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
         if (entry != null && !entry.relayed()) {
+            retries.annotating(entry, header);
             unacked.update(entry, annotated -> storage.annotate(annotated, feed.unlabelled(header)));
         }
     }

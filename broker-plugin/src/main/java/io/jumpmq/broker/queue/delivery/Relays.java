@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.retry.Retries;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -21,19 +22,20 @@ public final class Relays {
     /** A message that no consumer has taken after this time is declined. */
     private static final long MAX_WAIT_MILLIS = 5_000;
 
-    private record Waiting(
-            QueueEntry entry, boolean isSuspect, Receiver<Optional<Settlement>> answer, long untilMillis) {}
+    private record Waiting(QueueEntry entry, Receiver<Optional<Settlement>> answer, long untilMillis) {}
 
     private final Feed feed;
     private final Consumers consumers;
+    private final Retries retries;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
 
     /** The answers for the unsettled deliveries, by position. */
     private final Map<Long, Receiver<Optional<Settlement>>> delivered = new HashMap<>(0);
 
-    public Relays(Feed feed, Consumers consumers) {
+    public Relays(Feed feed, Consumers consumers, Retries retries) {
         this.feed = feed;
         this.consumers = consumers;
+        this.retries = retries;
     }
 
     /** Whether {@link #add} may be called. */
@@ -49,7 +51,10 @@ public final class Relays {
 
     public void add(QueueEntry entry, boolean isSuspect, Receiver<Optional<Settlement>> answer, long nowMillis) {
         entry.markRelayed();
-        waiting.add(new Waiting(entry, isSuspect, answer, nowMillis + MAX_WAIT_MILLIS));
+        if (isSuspect) {
+            retries.suspects().addRelayed(entry);
+        }
+        waiting.add(new Waiting(entry, answer, nowMillis + MAX_WAIT_MILLIS));
     }
 
     /** Delivers the waiting messages that a consumer can take, and declines those that can wait no longer. */
@@ -63,13 +68,11 @@ public final class Relays {
             QueueConsumer consumer = isDeclined ? null : feed.receiverOfRelayed(next.entry);
             if (isDeclined) {
                 each.remove();
+                retries.forget(next.entry);
                 next.answer.receive(Optional.empty());
-            } else if (consumer != null) {
+            } else if (consumer != null && deliveries.admit(consumer, next.entry, nowMillis)) {
                 each.remove();
                 delivered.put(next.entry.position(), next.answer);
-                if (next.isSuspect) {
-                    deliveries.startTrial(consumer, next.entry, nowMillis);
-                }
                 deliveries.deliver(consumer, next.entry);
             }
         }

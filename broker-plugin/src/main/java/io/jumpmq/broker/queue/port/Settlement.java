@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.port;
 
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 
 /**
@@ -12,9 +13,7 @@ public enum Settlement {
     /** It is dead-lettered, or dropped. */
     REJECT,
     /**
-     * The consumer reports that processing has failed. The message returns to its place, and is delivered again. It is
-     * also used for the deliveries of a closed channel, unless the queue works out which delivery has crashed the
-     * consumer.
+     * The consumer reports that processing has failed. The message returns to its place, and is delivered again.
      */
     REQUEUE,
     /**
@@ -27,32 +26,22 @@ public enum Settlement {
      * follows.
      */
     DEFER,
-    /**
-     * The consumer requeues the message without saying whether processing has failed, or lets the delivery time out.
-     */
+    /** The consumer requeues the message without saying whether processing has failed. */
     NACK,
     /** The consumer requeues the message, and says that processing has not failed. The redelivery may be delayed. */
     RETURN,
-    /** The consumer's channel closed while it held only this delivery, so the message counts as failed. */
-    ABANDON,
     /**
-     * The consumer's channel closed while it held several deliveries, any of which may have crashed the consumer's
-     * process.
+     * The consumer has gone away, by a crash or in order, or hands the message back because it is stopping. A queue
+     * that {@linkplain QueueSettings#isolatesFailures isolates failures} counts a failure only if it finds that this
+     * message was the cause.
      */
-    SUSPECT,
-    /** As {@link #SUSPECT}, for the delivery that is most likely to have crashed the consumer. */
-    PRIME_SUSPECT;
+    DEPARTURE,
+    /** The delivery has exceeded the consumer timeout. It counts as a {@link #NACK} does. */
+    TIMEOUT;
 
-    /**
-     * Whether a message that is requeued in this way counts as failed. For {@link #SUSPECT} and {@link #PRIME_SUSPECT},
-     * a queue may first deliver the message alone, to find out whether it caused the crash.
-     */
+    /** Whether a message that is requeued in this way counts as failed, unless its queue finds it blameless. */
     public boolean isFailure(RetrySettings retry) {
-        return this == NACK ? retry.countsNacks() : this == REQUEUE || isDeathOfWorker();
-    }
-
-    public boolean isDeathOfWorker() {
-        return this == ABANDON || this == SUSPECT || this == PRIME_SUSPECT;
+        return this == NACK || this == TIMEOUT ? retry.countsNacks() : this == REQUEUE || this == DEPARTURE;
     }
 
     /** Whether the message leaves its queue. */

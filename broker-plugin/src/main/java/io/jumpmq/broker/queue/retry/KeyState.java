@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue.retry;
 
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -8,8 +10,10 @@ import org.jspecify.annotations.Nullable;
 public final class KeyState {
     public static final long NO_MESSAGE = -1;
 
-    // Special values of dueMillis: the key has no retry delay, or it is paused at the delivery limit.
+    // Special values of dueMillis: the key has no retry delay, waits for the end of an outage, or is paused at the
+    // delivery limit.
     static final long NOT_DELAYED = Long.MIN_VALUE;
+    static final long AFTER_OUTAGE = Long.MAX_VALUE - 1;
     static final long AT_LIMIT = Long.MAX_VALUE;
 
     final long id;
@@ -27,6 +31,19 @@ public final class KeyState {
 
     /** Whether the message's last requeue did not count as a failure. */
     boolean isUncounted;
+
+    /** How the message was last requeued; null if that is not known. */
+    @Nullable Settlement lastOutcome;
+
+    /** How many of the message's deliveries have timed out, outside an outage. */
+    int timeouts;
+
+    /** Whether a consumer has chosen {@link #dueMillis}, so that only an operator can bring it forward. */
+    boolean isDueByChoice;
+
+    // For the Outage: the queue's number of successes at the message's first failure, or -1 before that.
+    long successesAtFirstFailure = -1;
+    boolean hasFailedInOutage;
 
     KeyState(long id, byte[] key, long sinceMillis) {
         this.id = id;
@@ -58,12 +75,51 @@ public final class KeyState {
         return position;
     }
 
+    /** How the failing message was last requeued; null if there is none, or an earlier leader has requeued it. */
+    public @Nullable Settlement lastOutcome() {
+        return lastOutcome;
+    }
+
+    /** Whether its retry waits for the end of an outage, or for its turn as a probe. */
+    public boolean awaitsEndOfOutage() {
+        return dueMillis == AFTER_OUTAGE;
+    }
+
+    /** Whether its message is a suspect that has not failed, and waits for its trial or is in it. */
+    public boolean awaitsTrial() {
+        return lastOutcome == Settlement.DEPARTURE && isUncounted;
+    }
+
+    /** Makes the message at this position the failing one. */
+    void follow(long newPosition) {
+        if (position != newPosition) {
+            position = newPosition;
+            acquiredCount = 0;
+            deliveryCount = 0;
+            delays = 0;
+            timeouts = 0;
+            isUncounted = false;
+            lastOutcome = null;
+            successesAtFirstFailure = -1;
+            hasFailedInOutage = false;
+        }
+    }
+
+    /** Notes the counts of a message that a consumer has requeued, and makes it the failing one. */
+    void requeued(QueueEntry entry, Settlement how, boolean hasFailed) {
+        follow(entry.position());
+        acquiredCount = entry.acquiredCount();
+        deliveryCount = entry.deliveryCount();
+        isUncounted = !hasFailed;
+        lastOutcome = how;
+    }
+
     boolean isDelayed() {
         return dueMillis != NOT_DELAYED;
     }
 
     boolean isScheduled() {
-        return isDelayed() && dueMillis != AT_LIMIT;
+        return isDelayed() && dueMillis < AFTER_OUTAGE;
     }
 
     public boolean isPaused() {
@@ -75,7 +131,7 @@ public final class KeyState {
     }
 
     public StuckKey describe(@Nullable String holder, int waiting, int waitingAtMost, long nowMillis) {
-        StuckKey.State failing = delays > 0 ? StuckKey.State.RETRYING : StuckKey.State.REDELIVERED;
+        StuckKey.State failing = delays > 0 || isDelayed() ? StuckKey.State.RETRYING : StuckKey.State.REDELIVERED;
         return new StuckKey(
                 key,
                 isPaused() ? StuckKey.State.PAUSED : failing,

@@ -1,8 +1,11 @@
 package io.jumpmq.broker.queue.retry;
 
+import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
@@ -11,20 +14,15 @@ import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stored.LogListener;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
-import java.util.List;
+import io.jumpmq.metrics.QueueEvent;
 import java.util.Map;
-import java.util.TreeSet;
-import java.util.function.Consumer;
+import java.util.SplittableRandom;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a requeued message is delivered again, and remembers the keys that fail or are paused. A key is parked
- * in the {@link Backlog} exactly while it is delayed or paused. A pause at the delivery limit is implemented as an
- * endless delay. Reasons: {@code docs/decisions/0018-retries.md}.
+ * Decides when a requeued message is delivered again, and what the attempt costs it. {@link Suspects} decides that
+ * for a departure, and {@link Outage} recognises when no message is to blame. Reasons: {@code docs/decisions/0018-retries.md}.
  */
 public final class Retries {
     /** The memory of a stuck key, here and in the backlog, without its text. */
@@ -42,139 +40,261 @@ public final class Retries {
         RELAY
     }
 
-    private static final Comparator<KeyState> BY_DUE_TIME =
-            Comparator.<KeyState>comparingLong(state -> state.dueMillis).thenComparingLong(state -> state.id);
+    /**
+     * The circumstances of a requeue.
+     *
+     * @param older how many older deliveries of the same client are requeued with this one
+     * @param count how many are requeued together
+     */
+    public record Requeue(Settlement how, Recipient recipient, int older, int count, long deliveryLimit) {}
+
+    /** What an unsuccessful attempt costs its message. */
+    private enum Cost {
+        /** The attempt does not count towards the delivery limit. */
+        RETURN,
+        FAILURE,
+        /** The attempt does not count, and the retry waits for the end of an outage. */
+        WAIT_FOR_SERVICE,
+        /** The message has reached the delivery limit, and its key waits for an operator. */
+        PAUSE,
+        DEAD_LETTER
+    }
+
+    /** A suspect that waits for its trial is offered again after this time, if its turn has not come. */
+    private static final long SET_ASIDE_MILLIS = 1_000;
+
+    /** Each hang may cost a consumer or one of its threads, so a message gets fewer timeouts than other failures. */
+    private static final int MAX_TIMEOUTS = 2;
 
     private final Backlog ready;
     private final QueueStorage storage;
-    private final PauseRecords pauses;
+    private final KeyTable keys;
+    private final QueueOutput output;
     private final Suspects suspects;
+    private final Outage outage = new Outage();
+    private final OutageThrottle throttle;
+    private final ChosenTimes chosenTimes = new ChosenTimes();
 
-    /** The stuck keys by id, the oldest first. */
-    private final Map<Long, KeyState> stuck = new LinkedHashMap<>();
-
-    private final TreeSet<KeyState> scheduled = new TreeSet<>(BY_DUE_TIME);
     private QueueSettings settings;
-    private long footprint;
-    private int pausedKeys;
-    private long oldestSinceMillis = QueueEntry.NEVER;
-    private long nextDueMillis = QueueEntry.NEVER;
 
-    /** @param resume receives each consumer that may take messages again */
-    public Retries(QueueSettings settings, Backlog ready, QueueStorage storage, Consumer<QueueConsumer> resume) {
-        this.suspects = new Suspects(resume);
+    public Retries(
+            QueueSettings settings, Backlog ready, QueueStorage storage, Consumers consumers, QueueOutput output) {
+        this.throttle = new OutageThrottle(consumers);
+        this.output = output;
         this.settings = settings;
         this.ready = ready;
         this.storage = storage;
-        this.pauses = new PauseRecords(storage.states(), settings.durable());
+        this.keys = new KeyTable(ready, new PauseRecords(storage.states(), settings.durable()));
+        this.suspects = new Suspects(consumers::resume, keys);
     }
 
     /** Applies new settings. They shorten the delays that exceed the new maximum. */
     public void adopt(QueueSettings next, long nowMillis) {
         settings = next;
         long latestMillis = nowMillis + (next.retry().isEnabled() ? next.retry().maxMillis() : 0);
-        while (!scheduled.isEmpty() && scheduled.last().dueMillis > latestMillis) {
-            setDue(scheduled.last(), latestMillis);
+        keys.shortenDelays(latestMillis);
+        if (!next.retry().incidents().probesOutages()) {
+            stopProbes();
         }
     }
 
-    // Messages.
+    // Deliveries.
+
+    /** See {@code Deliveries.admit}. */
+    public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
+        Suspects.Admission admission = suspects.admit(consumer, entry, nowMillis);
+        if (admission == Suspects.Admission.SET_ASIDE && !entry.relayed()) {
+            KeyState state = stateOf(entry, nowMillis);
+            if (state.position != entry.position()) {
+                state.follow(entry.position());
+                state.lastOutcome = Settlement.DEPARTURE;
+                state.isUncounted = true;
+            }
+            delay(state, entry, nowMillis + SET_ASIDE_MILLIS);
+            keys.awaitTurn(state, consumer);
+        }
+        return admission == Suspects.Admission.DELIVER;
+    }
+
+    /** Counts a delivery to a consumer against the limit that applies during and after an outage. */
+    public void delivered(QueueConsumer consumer) {
+        if (consumer.noAck()) {
+            outage.succeeded(null);
+            stopProbes();
+        }
+        throttle.delivered();
+    }
+
+    /** Notes a success. After an outage, all retries become due. */
+    public void acknowledged(QueueEntry entry, long nowMillis) {
+        outage.succeeded(entry.redelivered() ? failureOf(entry) : null);
+        if (throttle.isProbing()) {
+            throttle.beginRecovery(nowMillis);
+            keys.releaseWithheld();
+            keys.shortenDelays(nowMillis);
+        }
+    }
+
+    private void stopProbes() {
+        throttle.stop();
+        keys.releaseWithheld();
+    }
+
+    /** Notes the time for the retry, if a consumer chooses one by the annotations of a delivery that it requeues. */
+    public void annotating(QueueEntry entry, MessageHeader annotated) {
+        chosenTimes.note(entry, annotated);
+    }
+
+    // Requeued messages.
 
     /**
      * Counts a requeued delivery, and puts its message back into the backlog. Returns false instead if the message has
      * exceeded the delivery limit and must be dead-lettered.
      */
-    public boolean restore(QueueEntry entry, Settlement how, Recipient recipient, long deliveryLimit, long nowMillis) {
-        if (how == Settlement.RELEASE) {
+    public boolean restore(QueueEntry entry, Requeue requeue, long nowMillis) {
+        long chosenMillis = chosenTimes.take(entry);
+        if (isBlameless(entry, requeue)) {
             entry.markPossiblyAcquired();
-            suspects.released(entry);
-            restoreBlameless(entry);
+            storage.requeued(entry, false);
+            ready.restore(entry);
             return true;
         }
-        RetrySettings retry = settings.retry();
-        boolean repeats = entry.redelivered() && recipient != Recipient.GET;
-        entry.countReturn();
-        if (!how.isDeathOfWorker() || !triesSuspects(deliveryLimit)) {
-            suspects.forget(entry);
-        } else if (!suspects.accuse(entry, how, recipient != Recipient.CONSUMER)) {
-            restoreBlameless(entry);
-            return true;
+        KeyState state = stateOf(entry, nowMillis);
+        // Only a message that times out or is requeued repeatedly is listed as stuck if it does not wait.
+        boolean isListed = state.position == entry.position()
+                || ((requeue.how == Settlement.TIMEOUT || (entry.redelivered() && requeue.recipient != Recipient.GET))
+                        && keys.all().size() <= KeyOperations.MAX_PARKED_KEYS);
+        if (state.position == KeyState.NO_MESSAGE || entry.position() < state.position) {
+            state.follow(entry.position());
         }
-        boolean failed = how.isFailure(retry);
-        if (failed) {
-            entry.countFailure();
-        }
-        boolean isOverLimit = failed && entry.deliveryCount() > deliveryLimit;
-        if (isOverLimit && !retry.pausesAtLimit()) {
+        Cost cost = count(entry, state, requeue, nowMillis);
+        if (cost == Cost.DEAD_LETTER) {
             return false;
         }
+        boolean failed = cost == Cost.FAILURE || cost == Cost.PAUSE;
         storage.requeued(entry, failed && settings.countsDeliveries());
-        if (retry.delays(failed) || isOverLimit) {
-            delay(entry, failed, isOverLimit, nowMillis);
+        boolean waits = cost == Cost.PAUSE
+                || cost == Cost.WAIT_FOR_SERVICE
+                || chosenMillis != ChosenTimes.NONE
+                || settings.retry().delays(failed);
+        // A key that is already delayed for an earlier message keeps that delay.
+        if (state.position == entry.position() || (waits && !state.isDelayed())) {
+            state.requeued(entry, requeue.how, failed);
+            if (waits) {
+                park(state, entry, cost, chosenMillis, nowMillis);
+            } else if (!isListed) {
+                keys.forgetMessage(state);
+            }
+        }
+        if (waits) {
             ready.restoreParked(entry);
         } else {
-            if (repeats) {
-                noteRedelivery(entry, failed, nowMillis);
-            }
             ready.restoreBehind(entry);
         }
         return true;
     }
 
-    /**
-     * Whether messages that are {@linkplain Suspects suspected} of crashing a consumer are delivered alone. That costs
-     * throughput, so it is done only if a failure causes a delay or counts towards a delivery limit.
-     */
-    private boolean triesSuspects(long deliveryLimit) {
-        return settings.isolatesFailures() && (settings.retry().isEnabled() || deliveryLimit < Integer.MAX_VALUE);
+    /** Counts an unsuccessful attempt for its message, and as evidence of an outage. */
+    private Cost count(QueueEntry entry, KeyState state, Requeue requeue, long nowMillis) {
+        RetrySettings retry = settings.retry();
+        boolean isTimeout = requeue.how == Settlement.TIMEOUT && settings.elastic() != null;
+        if (isTimeout) {
+            output.report(new QueueEvent.DeliveryTimedOut(state.key));
+        }
+        boolean countsTimeout = isTimeout && retry.incidents().limitsTimeouts() && state.position == entry.position();
+        boolean isLastTimeout = countsTimeout && state.timeouts + 1 >= MAX_TIMEOUTS;
+        boolean isFailure = requeue.how.isFailure(retry);
+        boolean isLastFailure = isFailure && entry.deliveryCount() >= requeue.deliveryLimit;
+        entry.countReturn();
+        if (requeue.recipient == Recipient.CONSUMER && isInOutage(state, isLastTimeout || isLastFailure, nowMillis)) {
+            return Cost.WAIT_FOR_SERVICE;
+        }
+        state.timeouts += countsTimeout ? 1 : 0;
+        if (isFailure) {
+            entry.countFailure();
+        }
+        if (!isLastFailure && !isLastTimeout) {
+            return isFailure ? Cost.FAILURE : Cost.RETURN;
+        }
+        // Timeouts reach a limit that nobody has set, so they must not drop a message.
+        boolean wouldDropUnasked = !isLastFailure && settings.deadLetterExchange() == null;
+        return retry.pausesAtLimit() || wouldDropUnasked ? Cost.PAUSE : Cost.DEAD_LETTER;
     }
 
-    private void restoreBlameless(QueueEntry entry) {
-        storage.requeued(entry, false);
-        ready.restore(entry);
+    private void park(KeyState state, QueueEntry entry, Cost cost, long chosenMillis, long nowMillis) {
+        RetrySettings retry = settings.retry();
+        if (cost == Cost.PAUSE) {
+            keys.setDue(state, KeyState.AT_LIMIT);
+        } else if (chosenMillis != ChosenTimes.NONE) {
+            delay(state, entry, Math.max(chosenMillis, nowMillis + retry.floorMillis()));
+            state.isDueByChoice = true;
+        } else if (cost == Cost.WAIT_FOR_SERVICE) {
+            keys.setDue(state, KeyState.AFTER_OUTAGE);
+        } else {
+            double chance = new SplittableRandom(state.id + state.position + state.delays).nextDouble();
+            long delayMillis = retry.delayMillis(state.deliveryCount, state.delays++);
+            delay(state, entry, nowMillis + retry.withJitter(delayMillis, chance));
+        }
+    }
+
+    /** Whether a delivery returns at no cost, because the broker takes it back, or it has not caused a departure. */
+    private boolean isBlameless(QueueEntry entry, Requeue requeue) {
+        boolean isDeparture = requeue.how == Settlement.DEPARTURE && settings.isolatesFailures();
+        if (isDeparture && requeue.older < Suspects.MAX_PER_DEPARTURE) {
+            return !suspects.departed(entry, requeue.count == 1, requeue.recipient != Recipient.CONSUMER);
+        } else if (isDeparture || requeue.how == Settlement.RELEASE) {
+            suspects.released(entry);
+            return true;
+        }
+        suspects.forget(entry);
+        return false;
+    }
+
+    /** Counts a failed attempt as evidence of an outage, and returns whether the queue is only sending probes. */
+    private boolean isInOutage(KeyState state, boolean isLastAttempt, long nowMillis) {
+        if (settings.elastic() != null) {
+            boolean probes = settings.retry().incidents().probesOutages();
+            outage.failed(state, probes && (isLastAttempt || throttle.isRecovering()), nowMillis);
+            if (probes && outage.isOn() && !throttle.isProbing()) {
+                throttle.beginProbes(Outage.CERTAIN_FAILURES - outage.failures(), nowMillis);
+            }
+        }
+        return throttle.isProbing();
+    }
+
+    /** No delay lasts beyond the message's expiry. */
+    private void delay(KeyState state, QueueEntry entry, long dueMillis) {
+        keys.setDue(state, Math.min(dueMillis, entry.expiresAtMillis()));
+    }
+
+    /**
+     * Forgets a relayed message that returns to its own queue, and returns the settlement for that queue. There, the
+     * departure of a suspect's consumer is a failure, so it is reported only if it happened during the trial.
+     */
+    public Settlement passBack(QueueEntry entry, Settlement how) {
+        boolean isUntried = how == Settlement.DEPARTURE
+                && suspects.isSuspect(entry.position())
+                && !suspects.departed(entry, false, false);
+        forget(entry);
+        return isUntried ? Settlement.RELEASE : how;
     }
 
     public Suspects suspects() {
         return suspects;
     }
 
-    /**
-     * Delays a requeued message's key, or pauses it at the delivery limit. A key that is already delayed for an earlier
-     * message keeps that delay. No delay lasts beyond the message's expiry.
-     */
-    private void delay(QueueEntry entry, boolean failed, boolean isAtLimit, long nowMillis) {
-        KeyState state = stateOf(idOf(entry), ready.keyOf(entry.message()), nowMillis);
-        if (!state.isDelayed() || entry.position() <= state.position) {
-            follow(state, entry, failed);
-            long dueMillis = nowMillis + settings.retry().delayMillis(entry.deliveryCount(), state.delays++);
-            setDue(state, isAtLimit ? KeyState.AT_LIMIT : Math.min(dueMillis, entry.expiresAtMillis()));
-        }
+    /** The time of the first failure of an outage; {@link QueueEntry#NEVER} if there is none. Any thread may call it. */
+    public long outageSinceMillis() {
+        return outage.sinceMillis();
     }
 
-    /** Lists the key of a repeatedly requeued message as stuck, for operators. */
-    private void noteRedelivery(QueueEntry entry, boolean failed, long nowMillis) {
-        long id = idOf(entry);
-        if (stuck.size() < KeyOperations.MAX_PARKED_KEYS || stuck.containsKey(id)) {
-            KeyState state = stateOf(id, ready.keyOf(entry.message()), nowMillis);
-            if (state.position == KeyState.NO_MESSAGE || (!state.isDelayed() && entry.position() <= state.position)) {
-                follow(state, entry, failed);
-            }
-        }
-    }
-
-    private static void follow(KeyState state, QueueEntry entry, boolean failed) {
-        if (state.position != entry.position()) {
-            state.position = entry.position();
-            state.delays = 0;
-        }
-        state.acquiredCount = entry.acquiredCount();
-        state.deliveryCount = entry.deliveryCount();
-        state.isUncounted = !failed;
+    /** Whether an outage has just ended, and the queue still limits its deliveries. Any thread may call it. */
+    public boolean isRecovering() {
+        return throttle.isRecovering();
     }
 
     /** Restores a message's delivery counts just before it is delivered. They are lost if the message was paged out. */
     public void recall(QueueEntry entry) {
-        suspects.recall(entry);
         KeyState state = failureOf(entry);
         if (state != null) {
             entry.raiseCounts(state.acquiredCount, state.deliveryCount);
@@ -184,31 +304,29 @@ public final class Retries {
     /** Forgets a message that has left the queue, so that its key no longer waits for it. */
     public void forget(QueueEntry entry) {
         suspects.forget(entry);
+        chosenTimes.take(entry);
         KeyState state = failureOf(entry);
         if (state != null) {
-            forgetMessage(state);
+            keys.forgetMessage(state);
         }
     }
 
     /** Forgets all messages whose positions match the predicate. */
     public void forget(LongPredicate hasLeft) {
         suspects.forget(hasLeft);
-        stuck.values().stream()
+        keys.all().values().stream()
                 .filter(state -> hasLeft.test(state.position))
                 .toList()
-                .forEach(this::forgetMessage);
-    }
-
-    private void forgetMessage(KeyState state) {
-        state.position = KeyState.NO_MESSAGE;
-        state.acquiredCount = 0;
-        state.isUncounted = false;
-        setDue(state, KeyState.NOT_DELAYED);
+                .forEach(keys::forgetMessage);
     }
 
     private @Nullable KeyState failureOf(QueueEntry entry) {
-        KeyState state = stuck.isEmpty() ? null : stuck.get(idOf(entry));
+        KeyState state = keys.all().isEmpty() ? null : keys.all().get(idOf(entry));
         return state != null && state.position == entry.position() ? state : null;
+    }
+
+    private KeyState stateOf(QueueEntry entry, long nowMillis) {
+        return keys.stateOf(idOf(entry), ready.keyOf(entry.message()), nowMillis);
     }
 
     private long idOf(QueueEntry entry) {
@@ -218,49 +336,52 @@ public final class Retries {
     // Timers.
 
     public long nextDueMillis() {
-        return Math.min(nextDueMillis, suspects.nextTimeoutMillis());
+        return Math.min(keys.nextDueMillis(), Math.min(suspects.nextTimeoutMillis(), throttle.nextStepMillis()));
     }
 
-    /**
-     * Ends the retry delays that are due, and times out the deliveries of messages that are suspected of crashing a
-     * consumer.
-     */
+    /** Ends the retry delays that are due. During an outage, it only lets a probe through from time to time. */
     public void release(long nowMillis) {
         suspects.timeOut(nowMillis);
-        while (!scheduled.isEmpty() && nextDueMillis <= nowMillis) {
-            setDue(scheduled.first(), KeyState.NOT_DELAYED);
+        keys.endDelays(nowMillis, throttle.isProbing());
+        if (throttle.step(nowMillis)) {
+            keys.releaseProbe();
+        }
+        if (throttle.isProbing() && keys.all().isEmpty()) { // The failing messages have been removed.
+            outage.end();
+            stopProbes();
         }
     }
 
     // Operators: see KeyOperations.Action.
 
     public Outcome retry(long id) {
-        KeyState state = stuck.get(id);
+        KeyState state = keys.all().get(id);
         if (state == null || !state.isParked()) {
             return Outcome.NOT_PARKED;
         } else if (state.isPausedByOperator) {
             return Outcome.PAUSED;
         }
-        setDue(state, KeyState.NOT_DELAYED);
+        keys.setDue(state, KeyState.NOT_DELAYED);
+        throttle.allowOne();
         return Outcome.DONE;
     }
 
     public Outcome pause(long id, byte[] key, long nowMillis) {
-        KeyState known = stuck.get(id);
+        KeyState known = keys.all().get(id);
         if ((known == null || !known.isParked()) && ready.parked().keys() >= KeyOperations.MAX_PARKED_KEYS) {
             return Outcome.TOO_MANY_KEYS;
         }
-        KeyState state = stateOf(id, key, nowMillis);
-        set(state, state.dueMillis, true);
+        KeyState state = keys.stateOf(id, key, nowMillis);
+        keys.set(state, state.dueMillis, true);
         return Outcome.DONE;
     }
 
     public Outcome resume(long id) {
-        KeyState state = stuck.get(id);
+        KeyState state = keys.all().get(id);
         if (state == null || !state.isPaused()) {
             return Outcome.NOT_PARKED;
         }
-        set(state, KeyState.NOT_DELAYED, false);
+        keys.set(state, KeyState.NOT_DELAYED, false);
         return Outcome.DONE;
     }
 
@@ -268,106 +389,33 @@ public final class Retries {
 
     /** Restores a key's pause from a record in the log. */
     public void recovered(LogListener.Stored record) {
-        pauses.recovered(record);
+        keys.recovered(record);
     }
 
-    /**
-     * Applies the recovered pause records, once the backlog has recovered. A pause at the delivery limit ends if its
-     * message is gone.
-     */
+    /** Applies the recovered pause records, once the backlog has recovered. */
     public void restorePauses() {
-        for (PauseRecords.Pause pause : pauses.all()) {
-            KeyState state = stateOf(pause.id(), pause.key(), pause.sinceMillis());
-            if (pause.position() == KeyState.NO_MESSAGE) {
-                apply(state, state.dueMillis, true);
-            } else if (ready.hasRecovered(pause.id(), pause.position())) {
-                state.position = pause.position();
-                state.acquiredCount = pause.attempts();
-                apply(state, KeyState.AT_LIMIT, state.isPausedByOperator);
-            }
-        }
-        List.copyOf(stuck.values()).forEach(this::save);
-    }
-
-    // Maintaining the map of stuck keys.
-
-    private KeyState stateOf(long id, byte[] key, long nowMillis) {
-        KeyState state = stuck.get(id);
-        if (state == null) {
-            state = new KeyState(id, key, nowMillis);
-            stuck.put(id, state);
-            footprint += KEY_BYTES + state.key.length;
-            oldestSinceMillis = Math.min(oldestSinceMillis, nowMillis);
-        }
-        return state;
-    }
-
-    private void setDue(KeyState state, long dueMillis) {
-        set(state, dueMillis, state.isPausedByOperator);
-    }
-
-    private void set(KeyState state, long dueMillis, boolean isPausedByOperator) {
-        apply(state, dueMillis, isPausedByOperator);
-        save(state);
-    }
-
-    /**
-     * Sets a key's delay and pause, and parks or unparks it in the backlog. Every delay and pause begins and ends here.
-     */
-    private void apply(KeyState state, long dueMillis, boolean isPausedByOperator) {
-        boolean wasParked = state.isParked();
-        boolean wasPaused = state.isPaused();
-        scheduled.remove(state);
-        state.dueMillis = dueMillis;
-        state.isPausedByOperator = isPausedByOperator;
-        if (state.isScheduled()) {
-            scheduled.add(state);
-        }
-        nextDueMillis = scheduled.isEmpty() ? QueueEntry.NEVER : scheduled.first().dueMillis;
-        pausedKeys += Boolean.compare(state.isPaused(), wasPaused);
-        if (state.isParked() && !wasParked) {
-            ready.park(state.id);
-        } else if (wasParked && !state.isParked()) {
-            ready.unpark(state.id);
-        }
-    }
-
-    /** Stores a key's pauses in the log, and forgets the key if it is no longer stuck. */
-    private void save(KeyState state) {
-        pauses.update(state);
-        if (!state.isParked() && state.position == KeyState.NO_MESSAGE) {
-            stuck.remove(state.id);
-            footprint -= KEY_BYTES + state.key.length;
-            oldestSinceMillis = stuck.isEmpty()
-                    ? QueueEntry.NEVER
-                    : stuck.values().iterator().next().sinceMillis;
-        }
+        keys.restorePauses();
     }
 
     /** Called when the queue is deleted, or stops on this node. */
     public void close() {
         suspects.close();
-        stuck.clear();
-        scheduled.clear();
-        footprint = 0;
-        pausedKeys = 0;
-        oldestSinceMillis = QueueEntry.NEVER;
-        nextDueMillis = QueueEntry.NEVER;
+        keys.clear();
+        outage.end();
+        throttle.stop();
     }
 
     /** The stuck keys by id, the oldest first. */
     public Map<Long, KeyState> stuck() {
-        return Collections.unmodifiableMap(stuck);
+        return keys.all();
     }
 
     public long footprint() {
-        return footprint + suspects.footprint();
+        return keys.footprint() + suspects.footprint();
     }
 
     /** Returns the statistics of stuck keys. Any thread may call it, and the values may be slightly stale. */
     public StuckFigures figures() {
-        Backlog.Parked parked = ready.parked();
-        return new StuckFigures(
-                stuck.size(), parked.keys(), pausedKeys, parked.messages(), parked.heldBuckets(), oldestSinceMillis);
+        return keys.figures();
     }
 }

@@ -2,153 +2,160 @@ package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
-import io.jumpmq.broker.queue.port.Settlement;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the message that crashes consumer processes (<i>workers</i>). When a worker dies, each of its unsettled
- * messages becomes a <i>suspect</i>, and is next delivered alone in a <i>trial</i>: its consumer gets nothing more
- * until it has settled that message. If a worker dies again, it then holds only that delivery.
+ * Finds the message that makes consumers go away. A message that was unsettled at two departures is a <i>suspect</i>.
+ * The queue gives one suspect at a time a <i>trial</i>: it waits until a consumer has settled everything else, and then
+ * sends it only that message. A departure during the trial is the message's failure; no other departure is.
  *
- * <p>A worker may have other consumers, too, whose messages could be the cause. So suspects whose worker died during
- * their trial go into a further <i>round</i> of trials, in which the whole queue runs only one trial at a time.
- *
- * <p>A consumer that acknowledges in batches would never settle a single message, so a trial has a timeout. The timeout
- * grows with each round, for messages that take long to crash their worker.
+ * <p>Trials cost throughput, and the departures may have had another cause. So a trial, and the search through all
+ * suspects, have a time limit. It grows with each further departure.
  */
 public final class Suspects {
-    /** The timeout of a trial, by round. */
-    private static final long[] ALONE_MILLIS = {5_000, 30_000, 300_000};
+    /** Clients process deliveries roughly in order, so a departure counts only for this many, the oldest. */
+    public static final int MAX_PER_DEPARTURE = 256;
 
-    private static final int LAST_ROUND = ALONE_MILLIS.length - 1;
-    private static final int SUSPECT_BYTES = 104;
+    private static final int DEPARTURES_OF_SUSPECT = 2;
 
-    /** Whether a suspect has been on trial since it was last requeued, and whether that trial timed out. */
+    /** The time limits after two, three, four and more departures. */
+    private static final long[] LIMIT_MILLIS = {5_000, 20_000, 80_000, 300_000};
+
+    private static final int MAX_DEPARTURES = DEPARTURES_OF_SUSPECT + LIMIT_MILLIS.length - 1;
+    private static final int SUSPECT_BYTES = 88;
+
+    /** Whether a consumer may get a message now. */
+    enum Admission {
+        DELIVER,
+        /** The consumer is held back until it has settled its other deliveries. */
+        HOLD_CONSUMER,
+        /** The message must wait for its trial, and let other messages pass. */
+        SET_ASIDE
+    }
+
+    /** How a suspect was last delivered. */
     private enum Trial {
         NONE,
         ALONE,
-        TIMED_OUT
+        /** It was delivered alone, but the consumer has kept it beyond the time limit, and may get others again. */
+        TIMED_OUT,
+        /** The consumer did not settle its other deliveries, as one that acknowledges in batches does not. */
+        AMONG_OTHERS
     }
 
     private static final class Suspect {
-        final long position;
-        int round;
-
-        /**
-         * How often the message was delivered and requeued. It is kept here because paging the message out loses it.
-         */
-        int acquiredCount;
-
+        int departures;
         Trial trial = Trial.NONE;
-        long timeoutAtMillis;
 
-        /** The consumer that has the message on trial; null if there is none. */
-        @Nullable QueueConsumer consumer;
+        /** Whether it gets a trial even after the search has ended. */
+        boolean isAlwaysTried;
 
-        Suspect(long position) {
-            this.position = position;
+        long limitMillis() {
+            return LIMIT_MILLIS[departures - DEPARTURES_OF_SUSPECT];
         }
+    }
+
+    /** Told when a suspect that was set aside should be offered again. */
+    interface Turns {
+        /** A consumer is ready for the suspect at this position. */
+        void ready(long position);
+
+        /** A trial on this consumer has ended, so that another may begin. */
+        void next(QueueConsumer consumer);
     }
 
     private final Consumer<QueueConsumer> resume;
+    private final Turns turns;
+
+    /** The messages that were unsettled at one departure or more. */
     private final Map<Long, Suspect> byPosition = new HashMap<>();
 
-    /**
-     * The unsettled trials, by consumer. One that has timed out stays here until it is settled. Meanwhile its consumer
-     * starts no other trial, and so can receive enough messages to acknowledge a batch.
-     */
-    private final Map<QueueConsumer, Suspect> trials = new HashMap<>();
+    /** The suspect whose trial is being prepared or is running; null if there is none. */
+    private @Nullable Suspect current;
 
-    /** The trials that have not timed out. Their consumers are held back. */
-    private final TreeSet<Suspect> running =
-            new TreeSet<>(Comparator.<Suspect>comparingLong(suspect -> suspect.timeoutAtMillis)
-                    .thenComparingLong(suspect -> suspect.position));
+    private long currentPosition;
 
-    /** The running trial of a second or later round, of which there is at most one; null if there is none. */
-    private @Nullable Suspect retrial;
+    /** The consumers that get nothing now: the one with the current suspect, or those that are preparing for it. */
+    private final List<QueueConsumer> held = new ArrayList<>(0);
 
-    /**
-     * The consumers that are held back until the {@link #retrial} ends, because their next message needs such a trial
-     * too.
-     */
-    private final List<QueueConsumer> awaitingRetrial = new ArrayList<>();
+    /** The number of their unsettled deliveries when the time limit last began. */
+    private int unsettled;
+
+    private long timeoutAtMillis = QueueEntry.NEVER;
+
+    /** From this time on, suspects are delivered like other messages. The first trial after a departure sets it. */
+    private long searchEndMillis = QueueEntry.NEVER;
 
     /** @param resume receives each consumer that is no longer held back */
-    Suspects(Consumer<QueueConsumer> resume) {
+    Suspects(Consumer<QueueConsumer> resume, Turns turns) {
         this.resume = resume;
+        this.turns = turns;
     }
 
-    /**
-     * Returns whether a consumer may get this message now, and starts a trial if it is a suspect. If so, the caller
-     * must deliver it. If not, the consumer is held back.
-     */
-    public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
+    /** Decides whether a consumer may get this message now. If so, the caller must deliver it. */
+    Admission admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
         Suspect suspect = find(entry);
-        if (suspect == null || consumer.noAck() || trials.containsKey(consumer)) {
-            return true;
+        if (suspect == null || consumer.noAck() || (suspect != current && !needsTrial(suspect, nowMillis))) {
+            return Admission.DELIVER;
+        } else if (current != null && current != suspect) {
+            return Admission.SET_ASIDE;
         }
+        boolean isNew = current == null;
+        boolean isIdle = consumer.unacknowledged() == 0;
+        if (isIdle) {
+            letAllGo();
+            suspect.trial = Trial.ALONE;
+            searchEndMillis = Math.min(searchEndMillis, nowMillis + suspect.limitMillis());
+        }
+        current = suspect;
+        currentPosition = entry.position();
         consumer.setHeldBack(true);
-        if (suspect.round > 0) {
-            if (retrial != null) {
-                awaitingRetrial.add(consumer);
-                return false;
-            }
-            retrial = suspect;
-        }
-        start(suspect, consumer, nowMillis);
-        return true;
+        held.add(consumer);
+        unsettled = unsettledOfHeld();
+        timeoutAtMillis = nowMillis + suspect.limitMillis();
+        return isIdle ? Admission.DELIVER : isNew ? Admission.SET_ASIDE : Admission.HOLD_CONSUMER;
     }
 
-    /** Starts the trial of another queue's suspect, which this queue relays to a consumer that is not held back. */
-    public void tryRelayed(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
-        if (!consumer.noAck() && !trials.containsKey(consumer)) {
-            consumer.setHeldBack(true);
-            start(byPosition.computeIfAbsent(entry.position(), Suspect::new), consumer, nowMillis);
-        }
+    private boolean needsTrial(Suspect suspect, long nowMillis) {
+        return suspect.departures >= DEPARTURES_OF_SUSPECT
+                && suspect.trial == Trial.NONE
+                && (suspect.isAlwaysTried || nowMillis < searchEndMillis);
     }
 
-    /** Whether the message at this position is a suspect in the second or a later round. */
-    public boolean isRepeated(long position) {
-        Suspect suspect = byPosition.get(position);
-        return suspect != null && suspect.round > 0;
+    private int unsettledOfHeld() {
+        return held.stream().mapToInt(QueueConsumer::unacknowledged).sum();
     }
 
-    private void start(Suspect suspect, QueueConsumer consumer, long nowMillis) {
-        suspect.trial = Trial.ALONE;
-        suspect.consumer = consumer;
-        suspect.timeoutAtMillis = nowMillis + ALONE_MILLIS[suspect.round];
-        trials.put(consumer, suspect);
-        running.add(suspect);
-    }
-
-    /** Ends a delivery's trial, if it has one, however the consumer has settled it. */
-    public void endTrial(QueueEntry entry) {
-        Suspect suspect = find(entry);
-        if (suspect != null && suspect.consumer != null) {
-            stop(suspect);
-            trials.remove(suspect.consumer);
-            suspect.consumer = null;
+    /** Notes that a delivery no longer occupies its consumer, however it was settled. */
+    public void settled(QueueConsumer consumer) {
+        if (current == null || consumer.unacknowledged() > 0 || !held.contains(consumer)) {
+            return;
+        } else if (current.trial == Trial.ALONE) {
+            end();
+        } else {
+            held.remove(consumer);
+            letGo(consumer);
+            turns.ready(currentPosition);
         }
     }
 
-    private void stop(Suspect suspect) {
-        if (running.remove(suspect)) {
-            letGo(Objects.requireNonNull(suspect.consumer));
-        }
-        if (retrial == suspect) {
-            retrial = null;
-            awaitingRetrial.forEach(this::letGo);
-            awaitingRetrial.clear();
-        }
+    private void end() {
+        List<QueueConsumer> freed = List.copyOf(held);
+        current = null;
+        timeoutAtMillis = QueueEntry.NEVER;
+        letAllGo();
+        freed.stream().findFirst().ifPresent(turns::next);
+    }
+
+    private void letAllGo() {
+        held.forEach(this::letGo);
+        held.clear();
     }
 
     private void letGo(QueueConsumer consumer) {
@@ -157,51 +164,66 @@ public final class Suspects {
     }
 
     /**
-     * Notes that a worker has died while it held this message, and returns whether the message counts as the cause.
+     * Notes that a message was unsettled at a departure, and returns whether that is its failure.
      *
-     * @param wasFetched whether the message went to a {@code basic.get} or was relayed. This queue cannot make such a
-     *     client take only one message, so fetching a suspect always counts as a trial
+     * @param isOnly whether the client had no other unsettled delivery of this queue
+     * @param wasFetched whether the message went to a {@code basic.get} or was relayed, so that this queue could not
+     *     give it a trial
      */
-    boolean accuse(QueueEntry entry, Settlement how, boolean wasFetched) {
-        boolean wasSuspect = find(entry) != null;
-        Suspect suspect = byPosition.computeIfAbsent(entry.position(), Suspect::new);
-        Trial trial = wasFetched && wasSuspect ? Trial.ALONE : suspect.trial;
-        suspect.trial = Trial.NONE;
-        suspect.acquiredCount = entry.acquiredCount();
-        if (how == Settlement.ABANDON) {
-            return true;
-        } else if (trial == Trial.NONE) {
-            return false;
-        } else if (suspect.round < (trial == Trial.ALONE ? 1 : LAST_ROUND)) {
-            suspect.round++;
-            return false;
+    boolean departed(QueueEntry entry, boolean isOnly, boolean wasFetched) {
+        Suspect suspect = byPosition.computeIfAbsent(entry.position(), unused -> new Suspect());
+        Trial trial = wasFetched && suspect.departures >= DEPARTURES_OF_SUSPECT ? Trial.TIMED_OUT : suspect.trial;
+        boolean hasFailed = trial == Trial.ALONE
+                || (trial == Trial.TIMED_OUT && isOnly)
+                || (trial != Trial.NONE && suspect.departures == MAX_DEPARTURES);
+        released(entry);
+        if (!hasFailed) {
+            suspect.departures = Math.min(MAX_DEPARTURES, suspect.departures + 1);
+            searchEndMillis = suspect.departures < DEPARTURES_OF_SUSPECT ? searchEndMillis : QueueEntry.NEVER;
+        } else if (!suspect.isAlwaysTried) {
+            suspect.isAlwaysTried = true;
+            searchEndMillis = Long.MIN_VALUE;
         }
-        return how == Settlement.PRIME_SUSPECT;
+        return hasFailed;
     }
 
-    /** Discards the result of a trial, because the broker itself has requeued the message. */
+    /** Discards the result of a message's trial, because the message is ready again. */
     void released(QueueEntry entry) {
         Suspect suspect = find(entry);
         if (suspect != null) {
+            if (suspect == current) {
+                end();
+            }
             suspect.trial = Trial.NONE;
         }
     }
 
-    void recall(QueueEntry entry) {
-        Suspect suspect = find(entry);
-        if (suspect != null) {
-            entry.raiseCounts(suspect.acquiredCount, 0);
+    public boolean isSuspect(long position) {
+        Suspect suspect = byPosition.get(position);
+        return suspect != null && suspect.departures >= DEPARTURES_OF_SUSPECT;
+    }
+
+    /** Adds a retiring queue's suspect, which this queue relays. It gets one trial, with the longest time limit. */
+    public void addRelayed(QueueEntry entry) {
+        Suspect suspect = new Suspect();
+        suspect.departures = MAX_DEPARTURES;
+        suspect.isAlwaysTried = true;
+        byPosition.put(entry.position(), suspect);
+    }
+
+    /** Stops suspecting a message, because it has left the queue or a consumer has requeued it and stayed. */
+    void forget(QueueEntry entry) {
+        if (!byPosition.isEmpty()) {
+            released(entry);
+            byPosition.remove(entry.position());
         }
     }
 
-    /** Stops suspecting a message, because it has left the queue or a consumer has requeued it without dying. */
-    void forget(QueueEntry entry) {
-        Suspect suspect = byPosition.isEmpty() ? null : byPosition.remove(entry.position());
-        assert suspect == null || suspect.consumer == null : "a trial outlasts its suspect";
-    }
-
     void forget(LongPredicate hasLeft) {
-        byPosition.values().removeIf(suspect -> suspect.consumer == null && hasLeft.test(suspect.position));
+        if (current != null && hasLeft.test(currentPosition)) {
+            end();
+        }
+        byPosition.keySet().removeIf(hasLeft::test);
     }
 
     private @Nullable Suspect find(QueueEntry entry) {
@@ -209,14 +231,25 @@ public final class Suspects {
     }
 
     long nextTimeoutMillis() {
-        return running.isEmpty() ? QueueEntry.NEVER : running.first().timeoutAtMillis;
+        return timeoutAtMillis;
     }
 
+    /** Ends the current trial, or its preparation, if the consumers have settled nothing within the time limit. */
     void timeOut(long nowMillis) {
-        while (!running.isEmpty() && running.first().timeoutAtMillis <= nowMillis) {
-            running.first().trial = Trial.TIMED_OUT;
-            stop(running.first());
+        if (current == null || nowMillis < timeoutAtMillis) {
+            return;
+        } else if (current.trial == Trial.ALONE) {
+            current.trial = Trial.TIMED_OUT;
+        } else if (!held.isEmpty() && unsettledOfHeld() < unsettled) {
+            unsettled = unsettledOfHeld();
+            timeoutAtMillis = nowMillis + current.limitMillis();
+            return;
+        } else if (!held.isEmpty()) {
+            current.trial = Trial.AMONG_OTHERS;
+            searchEndMillis = Math.min(searchEndMillis, nowMillis);
+            turns.ready(currentPosition);
         }
+        end();
     }
 
     /** The memory that it takes. Any thread may call it. */
@@ -226,9 +259,8 @@ public final class Suspects {
 
     void close() {
         byPosition.clear();
-        trials.clear();
-        running.clear();
-        retrial = null;
-        awaitingRetrial.clear();
+        held.clear();
+        current = null;
+        timeoutAtMillis = QueueEntry.NEVER;
     }
 }

@@ -8,15 +8,43 @@ package io.jumpmq.broker.queue.settings;
  * @param pausesAtLimit whether the delivery limit pauses a key instead of dead-lettering its message
  * @param failsNacks whether a nack with requeue counts as a failed delivery under delayed retry; in RabbitMQ it does
  *     not
+ * @param floorMillis the shortest delay that a consumer may choose; an operator policy sets it
  */
 public record RetrySettings(
-        Type type, long minMillis, long maxMillis, double multiplier, boolean pausesAtLimit, boolean failsNacks) {
+        Type type,
+        long minMillis,
+        long maxMillis,
+        double multiplier,
+        boolean pausesAtLimit,
+        boolean failsNacks,
+        long floorMillis,
+        Incidents incidents) {
     public static final double LINEAR = 0;
     public static final RetrySettings NONE = new RetrySettings(Type.DISABLED, 0, 0, LINEAR, false);
 
+    /** The annotation with which an AMQP 1.0 consumer chooses the time of a retry, in milliseconds since the epoch. */
+    public static final String DELIVERY_TIME = "x-opt-delivery-time";
+
+    /** Jitter changes a delay by up to this share. */
+    private static final double JITTER = 0.25;
+
     /** Settings with RabbitMQ's rule for nacks: under delayed retry, a nack with requeue is not a failure. */
     public RetrySettings(Type type, long minMillis, long maxMillis, double multiplier, boolean pausesAtLimit) {
-        this(type, minMillis, maxMillis, multiplier, pausesAtLimit, false);
+        this(type, minMillis, maxMillis, multiplier, pausesAtLimit, false, 0, Incidents.NONE);
+    }
+
+    /**
+     * How a queue deals with hangs and outages.
+     *
+     * @param timesOutMessages whether a consumer timeout takes back only the late delivery, if its consumer has settled
+     *     later ones
+     * @param limitsTimeouts whether a message reaches the delivery limit at its second timeout
+     * @param probesOutages whether the queue only sends probes during an outage, and counts no failures
+     * @param hasJitter whether delays vary, so that keys which have failed together are not retried together
+     */
+    public record Incidents(
+            boolean timesOutMessages, boolean limitsTimeouts, boolean probesOutages, boolean hasJitter) {
+        public static final Incidents NONE = new Incidents(false, false, false, false);
     }
 
     /** Which messages are delayed. */
@@ -49,5 +77,18 @@ public record RetrySettings(
     public long delayMillis(int failures, int earlierDelays) {
         double factor = multiplier == LINEAR ? Math.max(1, failures) : Math.pow(multiplier, earlierDelays);
         return Math.min(maxMillis, (long) (minMillis * factor));
+    }
+
+    /**
+     * Adds the jitter to a delay. It lengthens the delay, or shortens it if it is near the maximum, but keeps it between
+     * the minimum and the maximum.
+     *
+     * @param chance a number from 0 to 1
+     */
+    public long withJitter(long delayMillis, double chance) {
+        long spread = incidents.hasJitter ? (long) (delayMillis * JITTER * chance) : 0;
+        return delayMillis + spread <= maxMillis
+                ? delayMillis + spread
+                : Math.max(Math.min(minMillis, delayMillis), delayMillis - spread);
     }
 }

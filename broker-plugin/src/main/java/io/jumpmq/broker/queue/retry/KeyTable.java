@@ -1,0 +1,224 @@
+package io.jumpmq.broker.queue.retry;
+
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * The keys of a queue that fail or are paused, and what each waits for. A key is parked in the {@link Backlog} exactly
+ * while it is delayed or paused. A pause at the delivery limit is implemented as an endless delay.
+ */
+final class KeyTable implements Suspects.Turns {
+    private static final Comparator<KeyState> BY_DUE_TIME =
+            Comparator.<KeyState>comparingLong(state -> state.dueMillis).thenComparingLong(state -> state.id);
+
+    private final Backlog ready;
+    private final PauseRecords pauses;
+    private final Map<Long, KeyState> stuck = new LinkedHashMap<>();
+    private final Map<Long, KeyState> view = Collections.unmodifiableMap(stuck);
+    private final TreeSet<KeyState> scheduled = new TreeSet<>(BY_DUE_TIME);
+
+    /** The keys whose retries wait for the end of an outage, in the order in which they serve as probes. */
+    private final Set<KeyState> withheld = new LinkedHashSet<>(0);
+
+    /** The keys whose suspects wait for a trial, each with the consumer that would have got it. */
+    private final Map<KeyState, QueueConsumer> awaitingTurn = new LinkedHashMap<>(0);
+
+    private long footprint;
+    private int pausedKeys;
+    private long oldestSinceMillis = QueueEntry.NEVER;
+    private long nextDueMillis = QueueEntry.NEVER;
+
+    KeyTable(Backlog ready, PauseRecords pauses) {
+        this.ready = ready;
+        this.pauses = pauses;
+    }
+
+    /** The keys by id, the oldest first. */
+    Map<Long, KeyState> all() {
+        return view;
+    }
+
+    /** Finds or adds a key. It stays until a change leaves it neither parked nor with a failing message. */
+    KeyState stateOf(long id, byte[] key, long nowMillis) {
+        KeyState state = stuck.get(id);
+        if (state == null) {
+            state = new KeyState(id, key, nowMillis);
+            stuck.put(id, state);
+            footprint += Retries.KEY_BYTES + state.key.length;
+            oldestSinceMillis = Math.min(oldestSinceMillis, nowMillis);
+        }
+        return state;
+    }
+
+    /** Ends a key's wait for its failing message. */
+    void forgetMessage(KeyState state) {
+        state.follow(KeyState.NO_MESSAGE);
+        release(state);
+    }
+
+    // Delays.
+
+    long nextDueMillis() {
+        return nextDueMillis;
+    }
+
+    /** Ends the delays that are due. During an outage, those keys wait for its end instead. */
+    void endDelays(long nowMillis, boolean isInOutage) {
+        while (!scheduled.isEmpty() && nextDueMillis <= nowMillis) {
+            setDue(scheduled.first(), isInOutage ? KeyState.AFTER_OUTAGE : KeyState.NOT_DELAYED);
+        }
+    }
+
+    /** Brings later retries forward to this time, unless a consumer has chosen theirs. */
+    void shortenDelays(long latestMillis) {
+        scheduled.descendingSet().stream()
+                .takeWhile(state -> state.dueMillis > latestMillis)
+                .filter(state -> !state.isDueByChoice)
+                .toList()
+                .forEach(state -> setDue(state, latestMillis));
+    }
+
+    // Outages.
+
+    /** Lets the key be retried that has waited longest for the end of the outage. */
+    void releaseProbe() {
+        releaseFirst(withheld.stream().filter(state -> !state.isPausedByOperator));
+    }
+
+    void releaseWithheld() {
+        List.copyOf(withheld).forEach(this::release);
+    }
+
+    // Trials.
+
+    /** Lets a delayed key's wait end early, when it is its suspect's turn. */
+    void awaitTurn(KeyState state, QueueConsumer consumer) {
+        awaitingTurn.put(state, consumer);
+    }
+
+    @Override
+    public void ready(long position) {
+        releaseFirst(awaitingTurn.keySet().stream().filter(state -> state.position == position));
+    }
+
+    /** Prefers a suspect for the same consumer, which has nothing else to finish. */
+    @Override
+    public void next(QueueConsumer consumer) {
+        releaseFirst(Stream.concat(
+                awaitingTurn.keySet().stream().filter(state -> consumer.equals(awaitingTurn.get(state))),
+                awaitingTurn.keySet().stream()));
+    }
+
+    // Changing a key.
+
+    private void releaseFirst(Stream<KeyState> states) {
+        states.findFirst().ifPresent(this::release);
+    }
+
+    private void release(KeyState state) {
+        setDue(state, KeyState.NOT_DELAYED);
+    }
+
+    void setDue(KeyState state, long dueMillis) {
+        set(state, dueMillis, state.isPausedByOperator);
+    }
+
+    void set(KeyState state, long dueMillis, boolean isPausedByOperator) {
+        apply(state, dueMillis, isPausedByOperator);
+        save(state);
+    }
+
+    /**
+     * Sets a key's delay and pause, and parks or unparks it in the backlog. Every delay and pause begins and ends here.
+     */
+    private void apply(KeyState state, long dueMillis, boolean isPausedByOperator) {
+        boolean wasParked = state.isParked();
+        boolean wasPaused = state.isPaused();
+        scheduled.remove(state);
+        if (dueMillis != state.dueMillis) {
+            withheld.remove(state);
+            awaitingTurn.remove(state);
+            state.isDueByChoice = false;
+        }
+        state.dueMillis = dueMillis;
+        state.isPausedByOperator = isPausedByOperator;
+        if (state.isScheduled()) {
+            scheduled.add(state);
+        } else if (state.awaitsEndOfOutage()) {
+            withheld.add(state);
+        }
+        nextDueMillis = scheduled.isEmpty() ? QueueEntry.NEVER : scheduled.first().dueMillis;
+        pausedKeys += Boolean.compare(state.isPaused(), wasPaused);
+        if (state.isParked() && !wasParked) {
+            ready.park(state.id);
+        } else if (wasParked && !state.isParked()) {
+            ready.unpark(state.id);
+        }
+    }
+
+    /** Stores a key's pauses in the log, and forgets the key if it is no longer stuck. */
+    private void save(KeyState state) {
+        pauses.update(state);
+        if (!state.isParked() && state.position == KeyState.NO_MESSAGE) {
+            stuck.remove(state.id);
+            footprint -= Retries.KEY_BYTES + state.key.length;
+            oldestSinceMillis = stuck.isEmpty()
+                    ? QueueEntry.NEVER
+                    : stuck.values().iterator().next().sinceMillis;
+        }
+    }
+
+    // The log.
+
+    void recovered(LogListener.Stored record) {
+        pauses.recovered(record);
+    }
+
+    /** Applies the recovered pause records. A pause at the delivery limit ends if its message is gone. */
+    void restorePauses() {
+        for (PauseRecords.Pause pause : pauses.all()) {
+            KeyState state = stateOf(pause.id(), pause.key(), pause.sinceMillis());
+            if (pause.position() == KeyState.NO_MESSAGE) {
+                apply(state, state.dueMillis, true);
+            } else if (ready.hasRecovered(pause.id(), pause.position())) {
+                state.position = pause.position();
+                state.acquiredCount = pause.attempts();
+                apply(state, KeyState.AT_LIMIT, state.isPausedByOperator);
+            }
+        }
+        List.copyOf(stuck.values()).forEach(this::save);
+    }
+
+    void clear() {
+        stuck.clear();
+        scheduled.clear();
+        withheld.clear();
+        awaitingTurn.clear();
+        footprint = 0;
+        pausedKeys = 0;
+        oldestSinceMillis = QueueEntry.NEVER;
+        nextDueMillis = QueueEntry.NEVER;
+    }
+
+    long footprint() {
+        return footprint;
+    }
+
+    StuckFigures figures() {
+        Backlog.Parked parked = ready.parked();
+        return new StuckFigures(
+                stuck.size(), parked.keys(), pausedKeys, parked.messages(), parked.heldBuckets(), oldestSinceMillis);
+    }
+}
