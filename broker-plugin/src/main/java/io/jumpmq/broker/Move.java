@@ -32,7 +32,14 @@ public record Move(
      *
      * @param stopped why the next message was not moved; null if the queue ran empty or the count was reached
      */
-    public record Outcome(int moved, @Nullable String stopped) {}
+    public record Outcome(int moved, @Nullable String stopped) {
+        /** The move has not started, because another one is running. */
+        public static final Outcome BUSY = new Outcome(0, "another move of the queue is in progress");
+
+        /** Nothing has moved, and the queue's next leader can run the move. */
+        public static final Outcome LEADER_CHANGING =
+                new Outcome(0, "the queue's leader is changing: repeat the request");
+    }
 
     /** Returns the message to publish, or throws an {@link AmqpException} if it must not be moved. */
     Message published(Message message) {

@@ -10,8 +10,10 @@ import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Fetched;
+import io.jumpmq.broker.queue.port.MovePermit;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.QueueReply.Answered;
@@ -19,8 +21,6 @@ import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.broker.runtime.Publisher;
-import io.jumpmq.broker.transfer.FetchingSource;
-import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -30,11 +30,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A channel without a connection, through which the management API publishes and fetches messages. It runs on the
- * broker's first event loop, and any thread may call it.
+ * broker's first event loop unless a method says otherwise, and any thread may call it.
  */
 public final class OperatorChannel {
     private static final String NAME = "management";
@@ -148,50 +147,33 @@ public final class OperatorChannel {
     }
 
     /**
-     * Moves messages. Each is acknowledged only when all its target queues have confirmed it, so none can be lost. The
-     * first message that fails returns to its position and ends the move.
+     * Moves messages from a queue that this node leads. The move runs on the queue's loop and ends with this leader, so
+     * it never holds messages that a later move could overtake.
      */
-    public CompletableFuture<Move.Outcome> move(QueueRecord queue, Move move) {
+    public CompletableFuture<Move.Outcome> move(QueueRecord queue, QueueLeader leader, Move move) {
         CompletableFuture<Move.Outcome> done = new CompletableFuture<>();
-        onOwnerLoop(done, () -> new Moving(queue, move, done).transfer.startWithOne());
+        Loop loop = broker.queues().loopOf(queue);
+        Firehose firehose = new Firehose(broker, loop, move.vhost(), NAME, 1, move.user());
+        onLoop(loop, done, () -> {
+            MovePermit permit = leader.permitMove();
+            if (permit == null) {
+                done.complete(Move.Outcome.BUSY);
+            } else {
+                new OperatorMove(firehose, queue, leader, permit, move, done).start();
+            }
+        });
         return done;
     }
 
-    /** A running move of messages, which ends at its first failure. */
-    private final class Moving implements Transfer.Listener {
-        private final Transfer transfer;
-        private final CompletableFuture<Move.Outcome> done;
-        private @Nullable String stopped;
-
-        Moving(QueueRecord queue, Move move, CompletableFuture<Move.Outcome> done) {
-            ExchangeTarget target = new ExchangeTarget(
-                    firehose(move.vhost(), move.user()),
-                    null,
-                    /* isCopy= */ true,
-                    delivery -> {
-                        counters.got(queue.settings().quorum(), false, delivery.redelivered());
-                        return move.published(delivery.message());
-                    });
-            this.transfer = new Transfer(new FetchingSource(ownerLoop, queue), target, move.count(), this);
-            this.done = done;
-        }
-
-        @Override
-        public void failed(PublishOutcome outcome, String reason) {
-            stopped = reason;
-            transfer.stop();
-        }
-
-        @Override
-        public void ended(@Nullable AmqpException problem) {
-            if (problem == null) {
-                done.complete(new Move.Outcome((int) transfer.transferred(), stopped));
-            } else if (transfer.transferred() > 0) { // An error would tell the operator that nothing has moved.
-                done.complete(new Move.Outcome((int) transfer.transferred(), problem.getMessage()));
-            } else {
-                done.completeExceptionally(problem);
-            }
-        }
+    /**
+     * Moves messages from a queue whose leader may run release 0.3.0 or older, and then cannot run the move. A later
+     * move can overtake this one.
+     */
+    public CompletableFuture<Move.Outcome> move(QueueRecord queue, Move move) {
+        CompletableFuture<Move.Outcome> done = new CompletableFuture<>();
+        Firehose firehose = firehose(move.vhost(), move.user());
+        onOwnerLoop(done, () -> new OperatorMove(firehose, queue, queue.port(), null, move, done).start());
+        return done;
     }
 
     /** Completes the future once the queue has processed the settlements that were sent to it. */
@@ -345,7 +327,11 @@ public final class OperatorChannel {
     }
 
     private <R> void onOwnerLoop(CompletableFuture<R> done, Runnable action) {
-        ownerLoop.submit(
+        onLoop(ownerLoop, done, action);
+    }
+
+    private static <R> void onLoop(Loop loop, CompletableFuture<R> done, Runnable action) {
+        loop.submit(
                 (Runnable task) -> {
                     try {
                         task.run();

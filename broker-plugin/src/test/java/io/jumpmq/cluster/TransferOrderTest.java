@@ -3,11 +3,15 @@ package io.jumpmq.cluster;
 import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.Move;
+import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -287,6 +291,88 @@ class TransferOrderTest extends ReplicationScenario {
         }
         repeated.run();
         assertThat(consumeAll("b").redelivered).isEqualTo(published);
+    }
+
+    /** Starts an operator's move from the queue "a" to "b" on the node that leads "a". */
+    private CompletableFuture<Move.Outcome> move(ClusteredNode leading) {
+        VirtualHost vhost = leading.broker().vhost();
+        QueueRecord source = vhost.queue("a");
+        Broker broker = leading.broker().broker();
+        return new OperatorChannel(broker)
+                .move(
+                        source,
+                        broker.queues().localQueue(source.site().id()),
+                        new Move(vhost, vhost.requireExchange(""), "b", 1_000, "guest", message -> null));
+    }
+
+    private Move.Outcome outcomeOf(CompletableFuture<Move.Outcome> move) {
+        cluster.await("the move has ended", move::isDone);
+        return move.join();
+    }
+
+    /** Starts a move of 500 messages from a quorum queue on the second node, and lets a few of them arrive. */
+    private CompletableFuture<Move.Outcome> beginMove() {
+        declare(second, "a", QUORUM);
+        declare(third, "b", Map.of());
+        routeTo("a");
+        publish(500, 0);
+        run(10_000); // A node that has just joined takes no lead.
+        cluster.brokers.network().faults(new SimulatedNetwork.Faults(50, 0, 0));
+        CompletableFuture<Move.Outcome> move = move(second);
+        cluster.await("moved messages", () -> ready(third, "b") > 1);
+        return move;
+    }
+
+    private ClusteredNode awaitSuccessorOfSecond() {
+        QueueRecord source = stable.broker().vhost().queue("a");
+        cluster.await("another leader", () -> !source.leaderNode().node().equals(second.id()));
+        ClusteredNode successor = cluster.node(source.leaderNode().node());
+        cluster.await(
+                "its start",
+                () -> successor
+                        .broker()
+                        .broker()
+                        .queues()
+                        .runs(successor.broker().vhost().queue("a")));
+        return successor;
+    }
+
+    @Test
+    void aSecondMoveIsRefusedUntilTheFirstHasEnded() {
+        CompletableFuture<Move.Outcome> first = beginMove();
+
+        assertThat(outcomeOf(move(second))).isEqualTo(Move.Outcome.BUSY);
+
+        assertThat(outcomeOf(first)).isEqualTo(new Move.Outcome(500, null));
+        assertThat(outcomeOf(move(second))).isEqualTo(new Move.Outcome(0, null));
+    }
+
+    @Test
+    void aMoveOnTheNextLeaderStartsWithTheMessagesThatAStalledMoveHeld() {
+        CompletableFuture<Move.Outcome> first = beginMove();
+
+        faults.pause(second);
+        assertThat(outcomeOf(move(awaitSuccessorOfSecond())).stopped()).isNull();
+        long moved = ready(third, "b");
+        faults.resume(second);
+
+        assertThat(outcomeOf(first).stopped()).contains("leader is changing");
+        assertThat(ready(third, "b")).isEqualTo(moved);
+        assertThat(consumeAll("b").held().stream().distinct()).containsExactlyElementsOf(published);
+    }
+
+    @Test
+    void aLeaderTransferEndsAMoveAndRepeatsNothing() {
+        CompletableFuture<Move.Outcome> first = beginMove();
+
+        faults.stallDisk(third);
+        var unused = cluster.ask(stable, new Command.TransferLead(VHOST, "a", stable.id()));
+        run(4_000);
+        faults.healDisk(third);
+
+        assertThat(outcomeOf(first).stopped()).contains("leader is changing");
+        assertThat(outcomeOf(move(awaitSuccessorOfSecond())).stopped()).isNull();
+        assertThat(consumeAll("b").held()).isEqualTo(published);
     }
 
     @Test

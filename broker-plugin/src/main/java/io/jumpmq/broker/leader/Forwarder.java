@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.backlog.ForwardOutput.Result;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Route;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Target;
 import io.jumpmq.broker.queue.backlog.RemainingTtl;
+import io.jumpmq.broker.queue.port.MovePermit;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -86,6 +87,7 @@ final class Forwarder {
     private final ForwardCredit credit;
 
     private boolean awaitsCatalog;
+    private boolean isMoving;
     private int unanswered;
     private int pauses;
     private Runnable onAllAnswered = () -> {};
@@ -176,9 +178,25 @@ final class Forwarder {
         return !isPaused() && context.queues().isForwarding();
     }
 
-    /** Whether another node leads the queue, or is about to. */
-    boolean isReplaced() {
-        return !leader.mayAct();
+    /** See {@link io.jumpmq.broker.queue.port.QueueLeader#permitMove}. */
+    @Nullable MovePermit permitMove() {
+        if (isMoving) {
+            return null;
+        }
+        isMoving = true;
+        countSent();
+        return new MovePermit() {
+            @Override
+            public boolean isValid() {
+                return leader.mayAct() && maySend();
+            }
+
+            @Override
+            public void release() {
+                isMoving = false;
+                countAnswer();
+            }
+        };
     }
 
     /**

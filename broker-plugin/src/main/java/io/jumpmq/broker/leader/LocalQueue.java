@@ -20,6 +20,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.MovePermit;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.QueueReply;
@@ -512,10 +513,16 @@ public final class LocalQueue implements RunningQueue {
             return;
         }
         Consumer<Redrive.Result> done = result -> loop.send(from, answer, new QueueReply.Answered<>(result));
+        LeaderContext leader = new LeaderContext(context, queue, loop, mailbox);
         requests.ask(
                 from,
                 answer,
-                () -> new RedriveMove(context, vhost, requests, core, output.forwarder(), redrive, done).begin());
+                () -> new RedriveMove(leader, vhost, requests, core, output.forwarder(), redrive, done).begin());
+    }
+
+    @Override
+    public @Nullable MovePermit permitMove() {
+        return output.forwarder().permitMove();
     }
 
     // The queue as a whole.

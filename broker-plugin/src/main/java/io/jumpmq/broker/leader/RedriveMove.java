@@ -39,6 +39,7 @@ final class RedriveMove implements Transfer.Source, QueueTarget.Sender, Transfer
      */
     private static final long MAX_MILLIS = 1_000;
 
+    private final LeaderContext leader;
     private final VirtualHost vhost;
     private final QueueRequests requests;
     private final Loop loop;
@@ -63,13 +64,15 @@ final class RedriveMove implements Transfer.Source, QueueTarget.Sender, Transfer
     private @Nullable String failure;
 
     RedriveMove(
-            QueueContext context,
+            LeaderContext leader,
             VirtualHost vhost,
             QueueRequests requests,
             MessageQueue core,
             Forwarder forwarder,
             Redrive redrive,
             Consumer<Redrive.Result> done) {
+        QueueContext context = leader.node();
+        this.leader = leader;
         this.vhost = vhost;
         this.requests = requests;
         this.loop = requests.loop();
@@ -129,7 +132,7 @@ final class RedriveMove implements Transfer.Source, QueueTarget.Sender, Transfer
 
     @Override
     public QueueTarget.@Nullable Routed route(Delivery delivery, boolean isFirst) {
-        if (forwarder.isReplaced()) {
+        if (!leader.mayAct()) {
             end(); // The next leader has the message, and may have redriven it already.
             return null;
         }

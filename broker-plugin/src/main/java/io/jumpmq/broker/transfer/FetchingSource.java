@@ -39,10 +39,11 @@ public final class FetchingSource implements Transfer.Source {
 
     private Runnable onStopped = () -> {};
 
-    public FetchingSource(Loop loop, QueueRecord queue) {
+    /** @param port the queue's current port, or one of its leaders if the source must end with that leader */
+    public FetchingSource(Loop loop, QueueRecord queue, QueuePort port) {
         this.loop = loop;
         this.queue = queue;
-        this.port = queue.port();
+        this.port = port;
     }
 
     @Override

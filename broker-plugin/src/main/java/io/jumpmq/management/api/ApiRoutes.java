@@ -42,6 +42,7 @@ public final class ApiRoutes {
         new BulkReplicaResources(node).addTo(routes);
         new PeekResources(leaders).addTo(routes);
         new KeyResources(leaders).addTo(routes.withoutQuorum());
+        new MoveResources(leaders, channel).addTo(routes.withoutQuorum());
         new RedriveResources(node, leaders).addTo(routes.withoutQuorum());
         new QuorumChecks(node).addTo(routes);
         RingPauses pauses = new RingPauses(node, gathering, leaders);

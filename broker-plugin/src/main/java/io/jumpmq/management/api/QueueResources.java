@@ -2,13 +2,9 @@ package io.jumpmq.management.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.broker.Authorization;
-import io.jumpmq.broker.Move;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.DeleteRequest;
@@ -21,10 +17,8 @@ import io.jumpmq.management.http.HttpTransfer;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.security.Permission.Operation;
-import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
-import io.jumpmq.value.ShortString;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -39,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /queues}: lists, declares, deletes and purges queues, and fetches and moves their messages. */
+/** {@code /queues}: lists, declares, deletes and purges queues, and fetches their messages. */
 final class QueueResources {
     private static final int SETTLING_SECONDS = 5;
 
@@ -49,12 +43,6 @@ final class QueueResources {
     private static final long MAX_FETCHED_BYTES = Runtime.getRuntime().maxMemory() / 64;
 
     private static final int MAX_FETCHED = 10_000;
-
-    /**
-     * The most messages that one request moves. The limit keeps requests short; to move more, the client sends further
-     * requests.
-     */
-    private static final int MAX_MOVED = 1_000;
 
     private final QueueDocuments documents;
     private final OperatorChannel channel;
@@ -80,10 +68,6 @@ final class QueueResources {
                         "/queues/{vhost}/{name}/get",
                         call -> call.require(call.vhost(), Operation.READ, "queue", call.at("name")),
                         this::get)
-                .post(
-                        "/queues/{vhost}/{name}/move",
-                        call -> call.require(call.vhost(), Operation.READ, "queue", call.at("name")),
-                        this::move)
                 .post(
                         "/queues/{vhost}/{name}/actions",
                         call -> queue(call, call.vhost(), Operation.CONFIGURE),
@@ -152,7 +136,7 @@ final class QueueResources {
      * The path's queue, if the user may perform the operation on it. Not even an administrator may use a connection's
      * exclusive queue.
      */
-    private static QueueRecord queue(Call call, VirtualHost vhost, Operation operation) {
+    static QueueRecord queue(Call call, VirtualHost vhost, Operation operation) {
         call.require(vhost, operation, "queue", call.at("name"));
         QueueRecord queue = vhost.queue(call.at("name"));
         if (queue == null) {
@@ -250,51 +234,6 @@ final class QueueResources {
                 .orTimeout(SETTLING_SECONDS, TimeUnit.SECONDS)
                 .handle((done, failure) -> how)
                 .join();
-    }
-
-    private Answer move(Call call) {
-        VirtualHost vhost = call.vhost();
-        Fields fields = call.json();
-        fields.require("exchange", "count");
-        long count = fields.number("count", 1);
-        if (count < 1 || count > MAX_MOVED) {
-            throw HttpError.badRequest("count must be from 1 to " + MAX_MOVED + ", not " + count);
-        }
-        QueueRecord queue = queue(call, vhost, Operation.READ);
-        ExchangeRecord exchange = vhost.requireExchange(ExchangeResources.named(fields.requiredText("exchange")));
-        ExchangeResources.requireWritable(call, exchange.name());
-        Authorization.requirePublishable(exchange);
-        String key = fields.text("routing_key");
-        if (key != null && !ShortString.fits(key)) {
-            throw HttpError.badRequest("a routing key must not exceed 255 bytes");
-        }
-        List<RingWait> awaited = vhost.ringWaits().awaitedOf(queue.id());
-        Move.Outcome outcome = Call.await(channel.move(
-                queue,
-                new Move(
-                        vhost,
-                        exchange,
-                        key,
-                        (int) count,
-                        call.user().name(),
-                        message -> objection(call, exchange, message))));
-        if (outcome.moved() > 0 && !awaited.isEmpty()) {
-            RingOrderResources.recordMove(call, queue, awaited);
-        }
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("moved", outcome.moved());
-        map.put("stopped", outcome.stopped());
-        return Answer.of(map);
-    }
-
-    /** Why the user's topic permissions forbid publishing this message to the exchange; null if they allow it. */
-    private static @Nullable String objection(Call call, ExchangeRecord exchange, Message message) {
-        try {
-            call.authorization(call.vhost()).requireTopics(exchange, message);
-            return null;
-        } catch (AmqpException e) {
-            return e.getMessage();
-        }
     }
 
     static Map<String, @Nullable Object> message(OperatorChannel.Got got, boolean asText, int truncate) {

@@ -117,6 +117,12 @@ public interface QueueLeader extends LeaderPort, LogListener {
     void redrive(Loop from, Redrive redrive, Receiver<QueueReply<Redrive.Result>> answer);
 
     /**
+     * Admits an operator's move of messages. The result is null while another one runs, because the new move would
+     * overtake the messages that it holds. A leader transfer waits for the move's end, as for a redrive.
+     */
+    @Nullable MovePermit permitMove();
+
+    /**
      * Sets whether transient messages are appended to the log too, so that the queue can move to another node with
      * them. Those in memory are appended at once, and later ones as they arrive.
      */
