@@ -10,6 +10,7 @@ import io.jumpmq.broker.catalog.decision.UnlimitedDeliveries;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.CatalogRecorder;
 import io.jumpmq.broker.catalog.log.RefusedCommandException;
+import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
@@ -75,6 +76,10 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private @Nullable CatalogReplica replica;
     private @Nullable Engine engine;
     private @Nullable AppliedWaits waits;
+
+    /** Null until the node accepts clients. */
+    private @Nullable RedeclaredBinds redeclared;
+
     /**
      * The free space that the disk needs in order not to count as full. It is raised when a larger group of requests
      * does not fit.
@@ -129,6 +134,11 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         leaderSeenMillis = loop.nowMillis();
         engine.start();
         loop.scheduleTick(this::tick, TICK_MILLIS);
+    }
+
+    /** Starts to keep the {@link RedeclaredBinds} of these connections. */
+    void watch(ClientConnections connections) {
+        redeclared = new RedeclaredBinds(loop, this, connections);
     }
 
     /** Stops following the log. What was written stays valid for the next start. */
@@ -272,7 +282,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
         Outcome refusal = refusal();
         if (refusal != null) {
-            return changesNothing(batch) ? new Outcome.Committed(List.of()) : refusal;
+            return confirmIfRedeclared(batch) ? new Outcome.Committed(List.of()) : refusal;
         }
         return isDiskFull() && !takesAway(batch, false) ? Outcome.noRoom() : null;
     }
@@ -286,6 +296,15 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return engine != null && engine.lacksEntries() // A node that drops log entries would never learn the result.
                 ? new Outcome.Refused(-1, new AmqpException(ReplyCode.RESOURCE_ERROR, NO_ROOM_TO_FOLLOW))
                 : null;
+    }
+
+    /** Returns whether a batch succeeds without a majority. If so, its binds are checked again later. */
+    private boolean confirmIfRedeclared(Batch batch) {
+        boolean succeeds = changesNothing(batch);
+        if (succeeds && redeclared != null) {
+            redeclared.add(batch);
+        }
+        return succeeds;
     }
 
     /**
@@ -534,7 +553,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         long now = loop.nowMillis();
         boolean isWithoutLeader = isWithoutLeader();
         if (isWithoutLeader && !wasWithoutLeader) { // From now on, proposals are refused at once.
-            requests.succeed(this::changesNothing);
+            requests.succeed(this::confirmIfRedeclared);
             requests.refuse(new Outcome.NoQuorum(whyWithoutLeader()));
         }
         if (isWithoutLeader != wasWithoutLeader) {
@@ -542,6 +561,9 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
             Objects.requireNonNull(machine, "attached").waits().changed();
         }
         requests.giveUp(now - PATIENCE_MILLIS, new Outcome.Unknown("timed out waiting for a quorum"));
+        if (redeclared != null) {
+            redeclared.tick();
+        }
         Consumer<List<byte[]>> way = wayToLeader();
         if (way != null) {
             requests.repeat(now, way);

@@ -171,11 +171,12 @@ public final class ClusterNode {
     }
 
     /**
-     * Starts to keep the client connections consistent with the catalog's record of exclusive queues: see {@link
-     * LocalOwners}.
+     * Starts to keep the client connections consistent with the catalog: see {@link LocalOwners} and {@link
+     * RedeclaredBinds}.
      */
     public void watch(ClientConnections connections) {
         owners = new LocalOwners(loop, log, wiring.incarnation, connections);
+        log.watch(connections);
     }
 
     /**

@@ -24,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -284,5 +285,29 @@ class AbsentNodeTest {
                 .extracting(MemberState::role)
                 .hasSize(3)
                 .containsOnly(MemberState.Role.FOLLOWER);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"retire, true, true", "retire, false, false", "unbind, true, false"})
+    void aBindThatACutOffNodeHasConfirmedReturnsARetiredQueueWhileItsClientIsConnected(
+            String change, boolean staysConnected, boolean returns) {
+        ConnectionId client = connect(3);
+        run(first, new Command.DeclareQueue("/", "work", true, false, false, FieldTable.EMPTY, client));
+        Command bind = new Command.Bind("/", "ring", DestinationKind.QUEUE, "work", "1", FieldTable.EMPTY, client);
+        run(third, bind);
+        cutOff(third);
+        run(first, change.equals("retire") ? RingCommands.retire("work") : RingCommands.unbind(first.broker(), "work"));
+        cluster.await("the loss of the quorum", 10_000, third.broker().broker().commands()::isCutOff);
+
+        run(third, bind);
+        if (!staysConnected) {
+            clients.open.remove(client);
+        }
+        heal(first, second, third);
+        cluster.run(15_000);
+
+        assertThat(catalog(first).bindings(catalog(first).requireVhost("/")).stream()
+                        .anyMatch(binding -> binding.destination().equals("work")))
+                .isEqualTo(returns);
     }
 }

@@ -51,7 +51,8 @@ public final class CatalogBarrier {
         return catalog.catalog().cluster().founded() == null;
     }
 
-    private static Optional<AmqpException> whyBehind(CatalogLog.Outcome outcome) {
+    /** Interprets the outcome of {@link Command.DeleteQueue#ofNothing}. It is empty if this node has caught up. */
+    public static Optional<AmqpException> whyBehind(CatalogLog.Outcome outcome) {
         if (outcome instanceof CatalogLog.Outcome.Unknown unknown) {
             return Optional.of(new NoQuorumException(unknown.why())); // The command has no effect to be in doubt.
         }
