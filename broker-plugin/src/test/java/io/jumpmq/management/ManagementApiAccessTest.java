@@ -4,6 +4,7 @@ import static io.jumpmq.conformance.TestedBroker.expected;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Logins, users, permissions and virtual hosts. */
@@ -41,6 +42,29 @@ class ManagementApiAccessTest extends ManagementApiScenario {
         monitor.get("users").expect(401);
         assertThat(monitor.get("vhosts").expect(200).json()).isNotEmpty();
         assertThat(plain.get("whoami").json().path("tags").get(0).asText()).isEqualTo("management");
+    }
+
+    @Test
+    void monitoringDoesNotShowThePoliciesOfAVirtualHostWithoutPermissions() {
+        String vhost = Api.unique("v");
+        made.add("vhosts/" + vhost);
+        api.put("vhosts/" + vhost, "").expect(201);
+        String policy = "{\"pattern\":\"a\",\"definition\":{\"max-length\":1}}";
+        api.put("policies/" + vhost + "/p", policy).expect(201);
+        api.put("operator-policies/" + vhost + "/p", policy).expect(201);
+        String user = user("monitoring,policymaker");
+        Api monitor = api.as(user, "secret");
+        List<String> lists = List.of("policies", "operator-policies", "parameters/operator_policy");
+
+        for (String list : lists) {
+            assertThat(monitor.get(list).expect(200).json()).as(list).isEmpty();
+            monitor.get(list + "/" + vhost).expect(401);
+            monitor.get(list + "/" + vhost + "/p").expect(401);
+        }
+
+        api.put("permissions/" + vhost + "/" + user, "{\"configure\":\"\",\"write\":\"\",\"read\":\"\"}")
+                .expect(201);
+        lists.forEach(list -> monitor.get(list + "/" + vhost + "/p").expect(200));
     }
 
     @Test

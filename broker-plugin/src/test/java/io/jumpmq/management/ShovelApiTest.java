@@ -140,7 +140,7 @@ class ShovelApiTest {
                 .isFalse();
         assertThat(user.get("shovels/%2F").json()).isEmpty();
         assertThat(user.get("parameters").json()).isEmpty();
-        user.get("parameters/shovel/other/s").expect(404);
+        user.get("parameters/shovel/other/s").expect(401);
         user.put("parameters/shovel/other/s", body("amqp://")).expect(401);
         user.delete("parameters/shovel/other/s").expect(401);
         user.delete("shovels/vhost/other/s").expect(401);

@@ -12,7 +12,6 @@ import io.jumpmq.management.node.Node;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /parameters}: shovels, and the limits and operator policies that also have paths of their own. */
@@ -25,11 +24,11 @@ final class ParameterResources {
 
     void addTo(Routes routes) {
         String one = "/parameters/{component}/{vhost}/{name}";
-        routes.get("/parameters", call -> list(call, call.visibleVhosts(), parameter -> true))
-                .get("/parameters/{component}", call -> list(call, call.visibleVhosts(), is(call, "component")))
+        routes.get("/parameters", call -> list(call, ManagedVhosts.all(call), parameter -> true))
+                .get("/parameters/{component}", call -> list(call, ManagedVhosts.all(call), is(call, "component")))
                 .get(
                         "/parameters/{component}/{vhost}",
-                        call -> list(call, List.of(call.visibleVhost()), is(call, "component")))
+                        call -> list(call, List.of(ManagedVhosts.require(call)), is(call, "component")))
                 .get(one, call -> Listing.of(call, one(call)))
                 .put(one, ParameterResources::requireChanger, this::put)
                 .delete(one, this::delete);
@@ -46,20 +45,10 @@ final class ParameterResources {
     private static void requireChanger(Call call) {
         if (isShovel(call)) {
             call.requirePolicymaker();
-            ShovelParameters.requireManager(call);
+            ManagedVhosts.require(call);
         } else {
             call.requireAdministrator();
         }
-    }
-
-    /**
-     * The parameters of a virtual host that the user may read. Shovels contain passwords, so they are left out unless
-     * the user may manage them: the tag {@code monitoring} alone is not enough.
-     */
-    private static Stream<Map<String, @Nullable Object>> readable(Call call, VirtualHost vhost) {
-        boolean showsShovels = ShovelParameters.mayManage(call, vhost.name());
-        return RuntimeParameters.of(vhost).stream()
-                .filter(parameter -> showsShovels || !RuntimeParameters.SHOVEL.equals(parameter.get("component")));
     }
 
     private static Answer list(Call call, List<VirtualHost> vhosts, Predicate<Map<String, @Nullable Object>> which) {
@@ -67,7 +56,7 @@ final class ParameterResources {
         return Listing.of(
                 call,
                 vhosts.stream()
-                        .flatMap(vhost -> readable(call, vhost))
+                        .flatMap(vhost -> RuntimeParameters.of(vhost).stream())
                         .filter(which)
                         .toList(),
                 parameter -> String.valueOf(parameter.get("name")),
@@ -76,14 +65,14 @@ final class ParameterResources {
 
     private static Map<String, @Nullable Object> one(Call call) {
         call.requirePolicymaker();
-        return readable(call, call.visibleVhost())
+        return RuntimeParameters.of(ManagedVhosts.require(call)).stream()
                 .filter(is(call, "component").and(is(call, "name")))
                 .findFirst()
                 .orElseThrow(HttpError::notFound);
     }
 
     private Answer put(Call call) {
-        VirtualHost vhost = call.visibleVhost();
+        VirtualHost vhost = ManagedVhosts.require(call);
         Fields fields = call.json();
         fields.require("value");
         boolean isNew = RuntimeParameters.of(vhost).stream()
@@ -102,7 +91,7 @@ final class ParameterResources {
     private Answer delete(Call call) {
         requireChanger(call);
         one(call);
-        String vhost = call.visibleVhost().name();
+        String vhost = ManagedVhosts.require(call).name();
         call.carryOut(
                 switch (call.at("component")) {
                     case RuntimeParameters.LIMITS -> new Command.SetVhostLimits(vhost, VhostLimits.NONE);

@@ -39,12 +39,12 @@ public final class PolicyResources {
     }
 
     private void addTo(Routes routes, String path, boolean operator) {
-        routes.get(path, call -> list(call, call.visibleVhosts(), operator))
-                .get(path + "/{vhost}", call -> list(call, List.of(call.visibleVhost()), operator))
+        routes.get(path, call -> list(call, ManagedVhosts.all(call), operator))
+                .get(path + "/{vhost}", call -> list(call, List.of(ManagedVhosts.require(call)), operator))
                 .get(path + "/{vhost}/{name}", call -> {
                     Policy policy = one(call, operator);
                     List<PolicyConflict> conflicts =
-                            conflicts(call.visibleVhost(), operator).getOrDefault(policy.name(), List.of());
+                            conflicts(ManagedVhosts.require(call), operator).getOrDefault(policy.name(), List.of());
                     return Listing.of(call, document(new InVhost(call.at("vhost"), policy, conflicts)));
                 })
                 .put(path + "/{vhost}/{name}", call -> require(call, operator), call -> put(call, operator))
@@ -62,7 +62,7 @@ public final class PolicyResources {
             call.requireAdministrator();
         } else if (!call.isAdministrator()) {
             call.requirePolicymaker();
-            call.vhost(); // The tag monitoring lets a user view every virtual host, but not change it.
+            ManagedVhosts.require(call);
         }
     }
 
@@ -74,7 +74,7 @@ public final class PolicyResources {
      */
     private static void requireRetirements(Call call, boolean operator, @Nullable Policy replacement) {
         if (!call.isAdministrator()) {
-            VirtualHost vhost = call.visibleVhost();
+            VirtualHost vhost = ManagedVhosts.require(call);
             Stream<Policy> others = vhost.policies().stream()
                     .filter(other ->
                             other.operator() != operator || !other.name().equals(call.at("name")));
@@ -120,7 +120,7 @@ public final class PolicyResources {
     }
 
     private static Policy one(Call call, boolean operator) {
-        Policy policy = call.visibleVhost().policy(call.at("name"), operator);
+        Policy policy = ManagedVhosts.require(call).policy(call.at("name"), operator);
         if (policy == null) {
             throw HttpError.notFound();
         }
@@ -128,7 +128,7 @@ public final class PolicyResources {
     }
 
     private static Answer put(Call call, boolean operator) {
-        VirtualHost vhost = call.visibleVhost();
+        VirtualHost vhost = ManagedVhosts.require(call);
         boolean isNew = vhost.policy(call.at("name"), operator) == null;
         Command.SetPolicy command = command(vhost.name(), call.at("name"), call.json(), operator);
         requireRetirements(call, operator, command.policy());

@@ -140,20 +140,6 @@ public final class ShovelParameters {
         }
     }
 
-    /**
-     * Administrators may read and change the shovels of every virtual host; other users only where they have
-     * permissions.
-     */
-    static boolean mayManage(Call call, String vhost) {
-        return call.isAdministrator() || call.user().mayEnter(vhost);
-    }
-
-    static void requireManager(Call call) {
-        if (!mayManage(call, call.visibleVhost().name())) {
-            throw HttpError.noVhostAccess();
-        }
-    }
-
     private static HttpError invalid(String reason) {
         return HttpError.badRequest("Validation failed: " + reason);
     }

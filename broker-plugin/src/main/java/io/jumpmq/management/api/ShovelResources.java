@@ -81,7 +81,7 @@ final class ShovelResources {
         Map<String, @Nullable Object> document =
                 documents(call, List.of(shovel)).get(0);
         document.put("component", RuntimeParameters.SHOVEL);
-        if (ShovelParameters.mayManage(call, shovel.vhost())) {
+        if (ManagedVhosts.include(call, shovel.vhost())) {
             ShovelSettings settings = shovel.settings();
             Map<String, @Nullable Object> value = Json.of(shovel.definition());
             value.put(
@@ -103,7 +103,7 @@ final class ShovelResources {
     /** Deletes a shovel. As in RabbitMQ, deleting a missing one succeeds. */
     private Answer delete(Call call) {
         call.requireMonitor();
-        ShovelParameters.requireManager(call);
+        ManagedVhosts.require(call);
         Command deletion = new Command.DeleteShovel(call.visibleVhost().name(), call.at("name"));
         try {
             call.carryOut(deletion);
@@ -131,7 +131,7 @@ final class ShovelResources {
 
     private Answer restartOwn(Call call) {
         Shovel shovel = selected(call).get(0);
-        ShovelParameters.requireManager(call);
+        ManagedVhosts.require(call);
         ShovelWorkers workers = node.broker().shovels();
         boolean isOwn = workers.status(shovel) != null;
         workers.restart(shovel);
