@@ -56,7 +56,9 @@ public final class Departure {
     public Settlement reason(QueueRecord queue, Delivery delivery) {
         if (isInterrupted) {
             return Settlement.RELEASE;
-        } else if (overdue == null || !queue.settings().isolatesFailures()) {
+        } else if (!queue.settings().isolatesFailures()) {
+            return Settlement.REQUEUE;
+        } else if (overdue == null) {
             return Settlement.DEPARTURE;
         }
         return delivery == overdue ? Settlement.TIMEOUT : Settlement.RELEASE;

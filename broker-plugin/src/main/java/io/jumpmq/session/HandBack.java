@@ -17,13 +17,13 @@ import java.util.Set;
  * queues. It cancels the consumers first, so that they do not get the same messages again. See {@link QueuePort#close}.
  */
 public final class HandBack {
-    private record Closing(List<Long> consumers, List<Delivery> unsettled) {}
+    private record Closing(List<Long> consumers, List<Delivery> failed) {}
 
     private final Loop loop;
     private final Departure departure;
     private final Map<QueuePort, Closing> closings = new LinkedHashMap<>();
 
-    /** The deliveries that go back to their queues with a settlement other than {@link Settlement#DEPARTURE}. */
+    /** The deliveries that go back to their queues with a settlement other than {@link Settlement#REQUEUE}. */
     private final Returns returns = new Returns();
 
     private final Set<QueuePort> returnedTo = new LinkedHashSet<>();
@@ -53,8 +53,8 @@ public final class HandBack {
     }
 
     private void add(QueuePort queue, Settlement how, Delivery delivery) {
-        if (how == Settlement.DEPARTURE) {
-            closing(queue).unsettled.add(delivery);
+        if (how == Settlement.REQUEUE) {
+            closing(queue).failed.add(delivery);
         } else {
             returns.add(queue, how, delivery);
             returnedTo.add(queue);
@@ -73,7 +73,7 @@ public final class HandBack {
     public void send(Runnable then) {
         Countdown left = new Countdown(closings.size() + returnedTo.size(), then);
         closings.forEach((queue, closing) ->
-                queue.close(loop, closing.consumers, closing.unsettled, departure.exit(), closed -> left.run()));
+                queue.close(loop, closing.consumers, closing.failed, departure.exit(), closed -> left.run()));
         returns.send(loop);
         returnedTo.forEach(queue -> queue.close(loop, List.of(), List.of(), departure.exit(), closed -> left.run()));
     }

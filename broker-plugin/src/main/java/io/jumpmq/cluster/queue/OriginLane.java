@@ -312,7 +312,7 @@ final class OriginLane implements LaneHandler {
     /** Replaces a kind of settlement that the leader's version does not know with the nearest one that it does. */
     private Settlement forPeer(Settlement how) {
         return switch (how) {
-            case DEPARTURE -> peerVersion >= 5 ? how : Settlement.REQUEUE;
+            case DEPARTURE -> peerVersion >= 5 ? how : Settlement.RELEASE;
             case TIMEOUT -> peerVersion >= 6 ? how : Settlement.NACK;
             case ACK, REJECT, REQUEUE, RELEASE, DEFER, NACK, RETURN -> how;
         };

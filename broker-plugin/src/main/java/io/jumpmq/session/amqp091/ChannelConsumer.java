@@ -69,6 +69,9 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     /** Whether the client has sent basic.cancel. */
     private boolean isStopping;
 
+    /** Whether it gets no deliveries while the channel holds back its rejects. */
+    private boolean isPaused;
+
     final ConsumerProgress progress = new ConsumerProgress();
 
     /** Bytes written to the socket and not yet reported to the queue. */
@@ -152,20 +155,28 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     }
 
     /**
-     * Adjusts the prefetch limit until {@link #resume}, while the channel holds back one of the consumer's rejects. The
-     * consumer gets one more delivery in its place, unless that could overtake the rejected message of the same key.
+     * Adjusts the prefetch limit while the channel holds back the consumer's rejects. A consumer with a limit of 1 gets
+     * another delivery in place of the rejected one. If that could be a later message of the same key, it gets none.
      */
-    void holdReject() {
+    void holdRejects() {
         ElasticSettings elastic = queueRecord.settings().elastic();
-        if (elastic != null && elastic.bucketPrefetch() != 1) {
-            queue.setPrefetch(loop, number, 1);
-        } else if (prefetch == 1) {
-            queue.setPrefetch(loop, number, 2);
+        isPaused = elastic != null && elastic.bucketPrefetch() != 1;
+        if (isPaused || prefetch == 1) {
+            queue.setPrefetch(loop, number, isPaused ? 1 : 2);
         }
     }
 
-    void resume() {
-        queue.setPrefetch(loop, number, prefetch);
+    /** Applies the held rejects, and restores the prefetch limit. The lower limit holds while the queue gets them. */
+    void releaseRejects(Runnable apply) {
+        if (isPaused) {
+            apply.run();
+        }
+        if (isPaused || prefetch == 1) {
+            queue.setPrefetch(loop, number, prefetch);
+        }
+        if (!isPaused) {
+            apply.run();
+        }
     }
 
     boolean needsCredit() {

@@ -45,7 +45,7 @@ final class HeldRejects {
         if (consumer == null) {
             consumer = from;
             firstMillis = loop.nowMillis();
-            from.holdReject();
+            from.holdRejects();
         }
         held.put(tag, delivery);
         timer.cancel();
@@ -58,8 +58,7 @@ final class HeldRejects {
      */
     void fail() {
         if (consumer != null) {
-            consumer.resume();
-            end(Settlement.REQUEUE);
+            consumer.releaseRejects(() -> end(Settlement.REQUEUE));
         }
     }
 

@@ -195,6 +195,14 @@ class EffectsTest {
         effects.put("x-delayed-retry-max", retry(5, RetrySettings::maxMillis, 5L));
         effects.put("x-delayed-retry-multiplier", retry(1.5, RetrySettings::multiplier, 1.5));
         effects.put("x-on-delivery-limit", retry("pause", RetrySettings::pausesAtLimit, true));
+        effects.put(
+                "x-outage-detection",
+                new Effect(
+                        true,
+                        ELASTIC,
+                        rules -> rules.retry().incidents().probesOutages(),
+                        true,
+                        "broker.queue.OutageTest#*"));
         return effects;
     }
 

@@ -129,7 +129,16 @@ class ElasticTypeTest {
 
     private static void assertOverridden(QueueSettings settings) {
         assertThat(settings.elastic().balance()).isEqualTo(Balance.KEYS);
-        assertThat(settings.retry()).isEqualTo(new RetrySettings(RetrySettings.Type.FAILED, 2_000, 900_000, 3, false));
+        assertThat(settings.retry())
+                .isEqualTo(new RetrySettings(
+                        RetrySettings.Type.FAILED,
+                        2_000,
+                        900_000,
+                        3,
+                        false,
+                        false,
+                        0,
+                        new RetrySettings.Incidents(true, false, false, true)));
         assertThat(settings.deliveryLimit()).hasValue(50);
         assertThat(settings.deadLettersAtLeastOnce()).isFalse();
         assertThat(settings.deduplication()).isEqualTo(new DeduplicationSettings(600_000, new IdSource("id")));

@@ -82,9 +82,9 @@ class LaneVersionsTest extends FailoverScenario {
         assertThat(stopping.failures()).isEmpty();
     }
 
-    /** An older leader cannot tell which delivery killed a worker, so it counts a failure for each. */
+    /** An older leader cannot tell which delivery killed a worker, so it counts a failure for none. */
     @Test
-    void anOlderLeaderCountsAWorkersDeathAsAFailureButNotItsOrderlyStop() {
+    void anOlderLeaderCountsNoDepartureAsAFailure() {
         cluster.speakQueueProtocol(4);
         cluster.declare(LEADER, "dead", false, Map.of());
         cluster.declareQuorum(
@@ -105,7 +105,7 @@ class LaneVersionsTest extends FailoverScenario {
         dying.awaitDeliveries(3);
         dying.peer.hangUp();
 
-        assertThat(drain("dead")).containsExactlyInAnyOrder("0", "1", "2");
+        assertThat(drain(Q)).containsExactlyInAnyOrder("0", "1", "2");
     }
 
     @ParameterizedTest

@@ -21,8 +21,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class OrderlyStopTest extends FailoverScenario {
     private static final String DEAD = "dead";
-    private static final String PIKA = "Pika Python Client Library";
-    private static final String JAVA = "RabbitMQ";
 
     /** Declares a queue that dead-letters a message at its first failure. */
     private void declareStrict(String type) {
@@ -48,9 +46,8 @@ class OrderlyStopTest extends FailoverScenario {
     }
 
     /** A consumer that has received these messages, with the tags 1, 2 and so on. */
-    private RecordingClient worker(String product, String... bodies) {
-        RecordingClient worker =
-                new RecordingClient(cluster, THIRD, FieldTable.of(Map.of("product", product))).consume(Q, 10, false);
+    private RecordingClient worker(String... bodies) {
+        RecordingClient worker = new RecordingClient(cluster, THIRD).consume(Q, 10, false);
         for (String body : bodies) {
             int before = worker.deliveries.size();
             publish(worker, body);
@@ -84,16 +81,16 @@ class OrderlyStopTest extends FailoverScenario {
 
     @ParameterizedTest
     @CsvSource({
-        PIKA + ", reject 1; reject 2; reject 3; reject 4; cancel; close, a b c d",
-        PIKA + ", ack 1; reject 2; reject 3; cancel; reject 4, b c d",
-        PIKA + ", reject 2; reject 3; reject 4; cancel; ack 1, b c d",
-        JAVA + ", cancel; ack 1; wait 5000; nack 2; nack 3; close, b c d",
-        JAVA + ", select; cancel; nack 1; commit; recover; close, a b c d",
-        "py-amqp, ack 1; cancel; reject 4; close, b c d"
+        "reject 1; reject 2; reject 3; reject 4; cancel; close, a b c d",
+        "ack 1; reject 2; reject 3; cancel; reject 4, b c d",
+        "reject 2; reject 3; reject 4; cancel; ack 1, b c d",
+        "cancel; ack 1; wait 5000; nack 2; nack 3; close, b c d",
+        "select; cancel; nack 1; commit; recover; close, a b c d",
+        "ack 1; cancel; reject 4; close, b c d"
     })
-    void anOrderlyStopCausesNoRetryDelayAndCountsNoFailure(String product, String frames, String returned) {
+    void anOrderlyStopCausesNoRetryDelayAndCountsNoFailure(String frames, String returned) {
         declareStrict("elastic");
-        replay(worker(product, "a", "b", "c", "d"), frames);
+        replay(worker("a", "b", "c", "d"), frames);
 
         assertThat(drain(Q)).containsExactlyInAnyOrder(returned.split(" "));
         assertThat(drain(DEAD)).isEmpty();
@@ -101,39 +98,53 @@ class OrderlyStopTest extends FailoverScenario {
 
     @ParameterizedTest
     @CsvSource({
-        PIKA + ", reject 1; wait 60; reject 2; reject 3; reject 4; cancel; close, a",
-        PIKA + ", reject 1; ack 2; reject 3; reject 4; cancel; close, a",
-        PIKA + ", reject 1; reject 3; reject 4; cancel; close, a",
-        PIKA + ", reject 2; reject 1; reject 3; reject 4; cancel; close, b",
-        PIKA + ", ack 2; reject 1; reject 3; reject 4; cancel; close, a",
-        PIKA + ", nack 1; reject 2; reject 3; reject 4; cancel; close, a",
-        PIKA + ", reject 1, a",
-        PIKA + ", reject 1; close, a",
-        PIKA + ", reject 1; die, a",
-        JAVA + ", reject 1; cancel; nack 4; close, a",
-        JAVA + ", nack 1; cancel; nack 4; close, a",
-        JAVA + ", cancel; ack 2; nack 1; nack 4; close, a"
+        "reject 1; wait 60; reject 2; reject 3; reject 4; cancel; close, a",
+        "reject 1; ack 2; reject 3; reject 4; cancel; close, a",
+        "reject 2; reject 1; reject 3; reject 4; cancel; close, b",
+        "nack 1; reject 2; reject 3; reject 4; cancel; close, a",
+        "reject 1, a",
+        "reject 1; close, a",
+        "reject 1; die, a",
+        "nack 1; cancel; nack 4; close, a"
     })
-    void aFailedDeliveryCountsTowardsTheDeliveryLimitEvenIfItsConsumerStops(
-            String product, String frames, String failed) {
+    void aFailedDeliveryCountsTowardsTheDeliveryLimitEvenIfItsConsumerStops(String frames, String failed) {
         declareStrict("elastic");
-        replay(worker(product, "a", "b", "c", "d"), frames);
+        replay(worker("a", "b", "c", "d"), frames);
 
         assertThat(drain(DEAD)).containsExactly(failed);
     }
 
     @Test
-    void aRejectAfterTheJavaClientsCancelCountsAsAFailure() {
+    void aPollingClientsRejectAfterItsCancelCountsAtTheThirdAttempt() {
         declareStrict("elastic");
-        replay(worker(JAVA, "a"), "cancel; reject 1");
+        RecordingClient worker = worker("a");
+        for (int tag = 1; tag <= 2; tag++) {
+            replay(worker, "cancel; reject " + tag);
+            worker.consume(Q, 10, false).awaitDeliveries(tag + 1);
+        }
+        replay(worker, "cancel; reject 3");
 
         assertThat(drain(DEAD)).containsExactly("a");
     }
 
     @Test
+    void aHeldRejectNeitherStopsAConsumerWithAPrefetchOfOneNorRaisesItsLimit() {
+        declare("elastic", Map.of());
+        RecordingClient worker = connect(THIRD).consume(Q, 1, false);
+        publish(connect(LEADER), "a", "b", "c", "d");
+        worker.awaitDeliveries(1);
+        worker.send(new Method.BasicReject(1, true));
+
+        cluster.run(30);
+        assertThat(worker.bodies()).containsExactly("a", "b");
+        cluster.run(500);
+        assertThat(worker.bodies()).containsExactly("a", "b");
+    }
+
+    @Test
     void aPlainQueueCountsEveryRejectAsAFailure() {
         declareStrict("quorum");
-        replay(worker(PIKA, "a", "b"), "reject 1; cancel; reject 2");
+        replay(worker("a", "b"), "reject 1; cancel; reject 2");
 
         assertThat(drain(DEAD)).containsExactly("a", "b");
     }
@@ -142,7 +153,7 @@ class OrderlyStopTest extends FailoverScenario {
     void noMessageOfAKeyOvertakesOneWhoseRejectTheConsumersNodeStillHoldsBack() {
         declare("elastic", Map.of("x-bucket-prefetch", 0));
         RecordingClient publisher = connect(LEADER);
-        RecordingClient worker = worker(PIKA, "a1");
+        RecordingClient worker = worker("a1");
         worker.send(new Method.BasicReject(1, true));
         cluster.run(30); // The leader has heard from the worker's node, which still holds the reject.
         publish(publisher, "a2", "b1", "c1");

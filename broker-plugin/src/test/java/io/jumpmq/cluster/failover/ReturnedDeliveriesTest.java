@@ -165,28 +165,19 @@ class ReturnedDeliveriesTest extends FailoverScenario {
         assertThat(drain(DEAD)).containsExactly("fatal");
     }
 
-    @Test
-    void aMessageThatKillsItsWorkerFailsNoMessageOfAnotherQueue() {
-        declare("elastic");
-        cluster.declare(LEADER, "other", false, strict(ELASTIC));
-        publish(Q, "fatal");
-        publish("other", "a");
-        List<String> done =
-                work(false, worker -> List.of(Q, "other").forEach(queue -> subscribe(worker, queue, queue)));
-        assertThat(done).containsExactly("a");
-        assertThat(drain(DEAD)).containsExactly("fatal");
-    }
-
-    @Test
-    void theConsumerThatGetsADeadWorkersMessageGetsNoOtherForAtMostFiveSeconds() {
-        declare("elastic");
+    @ParameterizedTest
+    @ValueSource(strings = {"retry", "elastic", "classic"})
+    void aWorkersFirstCrashRaisesNoDeliveryCountAndSlowsNoConsumer(String kind) {
+        declare(kind);
         holdThree(THIRD, Map.of()).peer.hangUp();
         cluster.run(200);
-        RecordingClient batching = connect().join(Q, Map.of());
-        cluster.run(4_000);
-        assertThat(batching.bodies()).containsExactly("a");
-        cluster.run(1_500);
-        assertThat(batching.bodies()).containsExactly("a", "b", "c");
+
+        RecordingClient next = connect().join(Q, Map.of());
+        cluster.run(200);
+        assertThat(next.bodies()).containsExactly("a", "b", "c");
+        assertThat(next.deliveries)
+                .extracting(one -> header(one, "x-delivery-count"))
+                .containsOnly(0L);
     }
 
     @ParameterizedTest

@@ -8,6 +8,8 @@ import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import org.apache.qpid.proton.amqp.Symbol;
@@ -103,18 +105,82 @@ class ReturnedDeliveriesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"link", "session", "connection"})
-    void aLinkThatEndsWithAnErrorCountsAFailureOnlyIfItHeldASingleDelivery(String what) {
+    void aLinkThatEndsCountsAFailureOnlyDuringTheTrialOfAMessage(String what) {
         ErrorCondition error = new ErrorCondition(AmqpError.INTERNAL_ERROR, "crashed");
         end(worker(Map.of()), what, error);
-        Conversation second = worker(Map.of());
-        assertThat(second.received()).hasSize(1);
-        second.settle(0, 0, Accepted.getInstance());
-        assertThat(second.received()).hasSize(2);
+        end(worker(Map.of()), what, null);
+        Conversation third = worker(Map.of());
+        assertThat(third.received()).hasSize(1);
+        third.settle(0, 0, Accepted.getInstance());
+        assertThat(third.received()).hasSize(2);
         assertThat(talk.queue().ready()).isZero();
 
-        end(second, what, error);
+        end(third, what, error);
 
         assertThat(talk.queue().ready()).isOne();
+    }
+
+    private static Modified retryAt(Object time) {
+        Modified modified = new Modified();
+        modified.setMessageAnnotations(Map.of(Symbol.valueOf("x-opt-delivery-time"), time));
+        return modified;
+    }
+
+    @Test
+    void aConsumerChoosesTheTimeOfOneRetry() {
+        Conversation worker = worker(Map.of());
+        worker.settle(0, 0, retryAt(Date.from(Instant.ofEpochMilli(talk.node.nowMillis() + 30_500))));
+        talk.node.advance(30_000);
+        worker.pause();
+        assertThat(worker.received()).hasSize(2);
+        talk.node.advance(500);
+        worker.pause();
+        assertThat(worker.received()).hasSize(3);
+
+        worker.settle(2, 2, Released.getInstance());
+        talk.node.advance(590_000);
+        worker.pause();
+        assertThat(worker.received()).as("the next retry has the queue's delay").hasSize(3);
+    }
+
+    @Test
+    void anInvalidTimeForARetryEndsTheLinkAndLosesNothing() {
+        Conversation worker = worker(Map.of());
+        worker.settle(0, 0, retryAt("soon"));
+
+        assertThat(worker.last(Detach.class).getError().getDescription()).contains("x-opt-delivery-time");
+        assertThat(worker(Map.of()).received()).hasSize(2);
+    }
+
+    @Test
+    void theTypeElasticTakesBackOnlyTheLateDeliveryOfALinkThatStillSettles() {
+        FieldTable arguments =
+                FieldTable.of(Map.of("x-queue-type", "elastic", "x-bucket-prefetch", 0, "x-consumer-timeout", 10_000));
+        talk.administer(new Command.DeclareQueue(
+                SimulatedNode.VHOST,
+                "keyed",
+                true,
+                false,
+                false,
+                arguments,
+                talk.node.broker().operator()));
+        Conversation worker = new Conversation(talk.node, ++connections);
+        worker.say(FrameClient.publisher(0, "/queues/keyed"));
+        worker.publish(0, Conversation.EMPTY_MESSAGE);
+        worker.publish(0, Conversation.EMPTY_MESSAGE);
+        worker.say(FrameClient.consumer(LINK, "keyed", false));
+        worker.grant(LINK, 10);
+        worker.settle(1, 1, Accepted.getInstance());
+
+        talk.node.advance(10_100);
+        worker.client.tick();
+        worker.pause();
+        assertThat(worker.last(Disposition.class).getState()).isInstanceOf(Released.class);
+        worker.settle(0, 0, Accepted.getInstance());
+        talk.node.advance(1_300);
+        worker.pause();
+
+        assertThat(worker.received()).extracting(Message::getDeliveryCount).containsExactly(0L, 0L, 1L);
     }
 
     @Test

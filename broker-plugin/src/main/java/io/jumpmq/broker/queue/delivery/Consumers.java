@@ -3,7 +3,9 @@ package io.jumpmq.broker.queue.delivery;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.retry.ConsumerControl;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,7 +13,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A queue's consumers: which may join, and when deliveries pause. Its {@link Dispatcher} chooses among them. */
-public final class Consumers {
+public final class Consumers implements ConsumerControl {
     /**
      * How long the successor of a cancelled single active consumer waits for that consumer's unsettled deliveries.
      * Clients usually cancel their consumers just before they close the channel, but one that keeps the channel open
@@ -51,6 +53,8 @@ public final class Consumers {
     private final List<QueueConsumer> draining = new ArrayList<>();
 
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
+
+    private int resumptions;
 
     private record Awaited(QueueConsumer consumer, long untilMillis) {}
 
@@ -166,15 +170,26 @@ public final class Consumers {
     }
 
     /** See {@link Dispatcher#resume}. */
+    @Override
     public void resume(@Nullable QueueConsumer consumer) {
         dispatcher.resume(consumer);
+    }
+
+    @Override
+    public void setPausedForOutage(boolean on) {
+        setPaused(Pause.OUTAGE, on);
     }
 
     /** Adds or removes a reason to stop all deliveries. They resume when no reason is left. */
     public void setPaused(Pause reason, boolean on) {
         if (on ? pauses.add(reason) : pauses.remove(reason)) {
             all.forEach(consumer -> consumer.setPaused(!pauses.isEmpty()));
-            all.forEach(dispatcher::resume);
+            if (pauses.isEmpty()) {
+                // Each time, another consumer comes first, so that a broken one cannot take all probes of an outage.
+                List<QueueConsumer> order = new ArrayList<>(all);
+                Collections.rotate(order, resumptions++);
+                order.forEach(dispatcher::resume);
+            }
         }
     }
 

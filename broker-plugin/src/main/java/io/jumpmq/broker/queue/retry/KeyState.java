@@ -41,9 +41,8 @@ public final class KeyState {
     /** Whether a consumer has chosen {@link #dueMillis}, so that only an operator can bring it forward. */
     boolean isDueByChoice;
 
-    // For the Outage: the queue's number of successes at the message's first failure, or -1 before that.
+    /** For the {@link Outage}: the queue's number of successes at the message's first failure; -1 before that. */
     long successesAtFirstFailure = -1;
-    boolean hasFailedInOutage;
 
     KeyState(long id, byte[] key, long sinceMillis) {
         this.id = id;
@@ -101,7 +100,6 @@ public final class KeyState {
             isUncounted = false;
             lastOutcome = null;
             successesAtFirstFailure = -1;
-            hasFailedInOutage = false;
         }
     }
 

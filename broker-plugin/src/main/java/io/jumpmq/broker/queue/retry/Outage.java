@@ -24,6 +24,9 @@ final class Outage {
 
     private long successes;
 
+    /** The number of successes before the latest outage; -1 if there has been none. */
+    private long successesAtOutage = -1;
+
     /**
      * The number of successes when a key last recovered from an outage. Keys that have not been tried since then may be
      * healthy too, so earlier successes prove nothing about them.
@@ -56,9 +59,9 @@ final class Outage {
             boolean isCertain = failures >= CERTAIN_FAILURES || nowMillis - firstFailureMillis >= CERTAIN_MILLIS;
             if (keys.size() == MIN_KEYS && (isCertain || isUrgent)) {
                 sinceMillis = firstFailureMillis;
+                successesAtOutage = successes;
             }
         }
-        key.hasFailedInOutage |= isOn();
     }
 
     /**
@@ -68,7 +71,7 @@ final class Outage {
      */
     void succeeded(@Nullable KeyState key) {
         successes++;
-        if (key != null && key.hasFailedInOutage) {
+        if (key != null && key.successesAtFirstFailure >= 0 && key.successesAtFirstFailure <= successesAtOutage) {
             successesAtRecovery = successes;
         }
         if (failures > 0) {

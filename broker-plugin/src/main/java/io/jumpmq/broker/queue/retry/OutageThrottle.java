@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue.retry;
 
-import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.log.QueueEntry;
 
 /**
@@ -22,7 +21,7 @@ final class OutageThrottle {
         RECOVERING
     }
 
-    private final Consumers consumers;
+    private final ConsumerControl consumers;
     private volatile Phase phase = Phase.OFF;
 
     /** The number of further deliveries that are allowed. */
@@ -34,7 +33,7 @@ final class OutageThrottle {
     private long recoveredAtMillis;
     private long nextStepMillis = QueueEntry.NEVER;
 
-    OutageThrottle(Consumers consumers) {
+    OutageThrottle(ConsumerControl consumers) {
         this.consumers = consumers;
     }
 
@@ -107,6 +106,6 @@ final class OutageThrottle {
         phase = next;
         permits = Math.max(0, allowed);
         nextStepMillis = stepMillis;
-        consumers.setPaused(Consumers.Pause.OUTAGE, next != Phase.OFF && permits == 0);
+        consumers.setPausedForOutage(next != Phase.OFF && permits == 0);
     }
 }

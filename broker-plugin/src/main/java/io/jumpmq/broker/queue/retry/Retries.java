@@ -5,7 +5,6 @@ import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
@@ -78,7 +77,11 @@ public final class Retries {
     private QueueSettings settings;
 
     public Retries(
-            QueueSettings settings, Backlog ready, QueueStorage storage, Consumers consumers, QueueOutput output) {
+            QueueSettings settings,
+            Backlog ready,
+            QueueStorage storage,
+            ConsumerControl consumers,
+            QueueOutput output) {
         this.throttle = new OutageThrottle(consumers);
         this.output = output;
         this.settings = settings;
