@@ -212,6 +212,32 @@ class RetirementRelayTest extends SimulatedRing {
     }
 
     @Test
+    void aStalledWaitIsAnObstacleAlthoughNewerMessagesAreRelayed() throws IOException {
+        start(Map.of("x-ordered-timeout", 0), Map.of(), Map.of());
+        moveTo("a");
+        publisher.publish("old", "old 0");
+        run(100);
+        command(RingCommands.setWeights(List.of("a", "c"), queue -> 1));
+        RingClient hanging = connect().consume("c", 1);
+        command(RingCommands.retire("a"));
+        run(200);
+        assertThat(hanging.held()).containsExactly("old 0");
+
+        serve("c", 5);
+        for (int i = 0; i < 30; i++) {
+            publish(KEYS);
+            work(200, false);
+        }
+        assertThat(leaderOf("a").retirementProgress().moved()).isGreaterThan(100);
+        assertThat(obstacleOf("a")).contains("none of them is being settled");
+
+        hanging.ack();
+        hanging.close();
+        work(20_000, false);
+        assertThat(isRetiring()).isFalse();
+    }
+
+    @Test
     void theRulesOfItsOwnQueueApplyToARelayedMessage() throws IOException {
         start(
                 Map.of(),

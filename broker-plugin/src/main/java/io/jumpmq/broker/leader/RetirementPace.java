@@ -3,7 +3,7 @@ package io.jumpmq.broker.leader;
 /** Measures how fast a retiring queue's messages leave it, and derives how many its publishers may add. */
 final class RetirementPace {
     /** A retirement is stalled if it has made no progress for this long. */
-    private static final long STALL_MILLIS = 1_000;
+    static final long STALL_MILLIS = 1_000;
 
     private long moved;
     private long movedRecently;

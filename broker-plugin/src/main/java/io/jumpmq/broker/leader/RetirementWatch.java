@@ -193,17 +193,20 @@ final class RetirementWatch {
         if (!wasMoving || core.isPaused()) {
             pace.allowBacklog(left); // Publishers are throttled only during a move.
         }
-        String obstacle = pace.isStalled(now) ? obstacle() : null;
-        reporter.update(
-                stored, new RetirementProgress(backlog.moved(), left, obstacle), pace.millisWithoutProgress(now));
+        long stalledMillis = Math.max(pace.millisWithoutProgress(now), gate.millisWithoutWaitProgress());
+        String obstacle = stalledMillis >= RetirementPace.STALL_MILLIS ? obstacle(now) : null;
+        reporter.update(stored, new RetirementProgress(backlog.moved(), left, obstacle), stalledMillis);
     }
 
-    private String obstacle() {
+    private String obstacle(long now) {
         String ofBacklog = backlog.obstacle();
         if (refusal != null) {
             return "its next step was refused: " + refusal;
         } else if (core.isPaused()) {
             return "an operator has paused the queue; resume it";
+        } else if (!pace.isStalled(now)) { // Only newer messages leave, and they do not end the wait.
+            return "other queues wait for its older messages, and none of them is being settled;"
+                    + " look for a consumer that hangs, or a key that keeps failing";
         } else if (ofBacklog != null) {
             return ofBacklog;
         } else if (awaitsEarlierChange()) {

@@ -134,6 +134,12 @@ final class RingGate {
         return barriers.positionOf(epoch);
     }
 
+    /** See {@link RingWaitWatch#millisWithoutProgress}. */
+    long millisWithoutWaitProgress() {
+        RingWaitWatch started = watch;
+        return started == null ? 0 : started.millisWithoutProgress();
+    }
+
     /** See {@link QueueLeader#messagesBefore}. Any thread. */
     long messagesBefore(long epoch) {
         RingWaitWatch started = watch;

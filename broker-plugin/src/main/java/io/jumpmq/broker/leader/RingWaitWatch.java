@@ -84,6 +84,11 @@ final class RingWaitWatch {
         return remainder;
     }
 
+    /** For how long the oldest wait for this queue has made no progress; 0 if none can make any. */
+    long millisWithoutProgress() {
+        return timeouts.clock() - progressAt;
+    }
+
     /** Polls at once, and then less and less often. Call it when the waits or barriers have changed. */
     void restart() {
         restartedAt = timeouts.clock();
