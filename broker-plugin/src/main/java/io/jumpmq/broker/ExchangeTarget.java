@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.RemainingTtl;
@@ -12,7 +13,6 @@ import io.jumpmq.broker.queue.dedup.MessageId;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
-import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.transfer.Pacing;
 import io.jumpmq.broker.transfer.QueueTarget;
@@ -21,8 +21,8 @@ import io.jumpmq.broker.transfer.Transfer.Sending;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
-import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,8 +83,8 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
         VirtualHost.Routing found = isFirst ? routing : rerouting;
         vhost.route(vhost.requireExchange(message.exchange()), message, found);
         Route route = Route.of(broker.catalog().routingVersion(), found);
-        Message keyed = withOwnKey(message, delivery.message());
-        return new QueueTarget.Routed(isCopy ? exempt(keyed, route) : keyed, route.targets());
+        Message keyed = withOwnKey(message, delivery.message(), found.queues());
+        return new QueueTarget.Routed(isCopy ? exempt(keyed, route, found.queues()) : keyed, route.targets());
     }
 
     /**
@@ -92,32 +92,51 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
      * otherwise take its own name for the key of every message. A key that was itself only a queue's name is not
      * restored, so that such a message stays in order with those that clients send to the new name.
      */
-    private Message withOwnKey(Message routed, Message original) {
-        QueueRecord queue = addressedQueue(routed);
-        ElasticSettings elastic = queue == null ? null : queue.settings().elastic();
-        boolean hashesRoutingKey = elastic != null && elastic.hashHeader() == null && elastic.hashProperty() == null;
-        return hashesRoutingKey && addressedQueue(original) == null
+    private Message withOwnKey(Message routed, Message original, RouteBuffer<QueueRecord> targets) {
+        boolean losesKey = routed.exchange().equals(VirtualHost.DEFAULT_EXCHANGE)
+                && anyMatch(targets, ExchangeTarget::hashesRoutingKey);
+        return losesKey && !namesQueue(original)
                 ? new Message(routed.exchange(), original.routingKey(), routed.header(), routed.body())
                 : routed;
     }
 
-    /** The queue that a message names by way of the default exchange, if any. */
-    private @Nullable QueueRecord addressedQueue(Message message) {
-        return message.exchange().equals(VirtualHost.DEFAULT_EXCHANGE) ? vhost.queue(message.routingKeyText()) : null;
+    private static boolean hashesRoutingKey(QueueRecord queue) {
+        ElasticSettings elastic = queue.settings().elastic();
+        return elastic != null && elastic.hashHeader() == null && elastic.hashProperty() == null;
     }
 
-    private Message exempt(Message message, Route route) {
-        Set<IdSource> sources = publisher.idSources(Route.queuesOf(route.targets()));
-        if (sources.isEmpty()) {
+    /** Whether a message names a queue by way of the default exchange. */
+    private boolean namesQueue(Message message) {
+        return message.exchange().equals(VirtualHost.DEFAULT_EXCHANGE) && vhost.queue(message.routingKeyText()) != null;
+    }
+
+    private Message exempt(Message message, Route route, RouteBuffer<QueueRecord> targets) {
+        if (!anyMatch(targets, ExchangeTarget::mayDeduplicate)) {
             return message;
         } else if (broker.catalog().cluster().allKnow(ClusterRecord.EXEMPTIONS)) {
             return Exemption.grant(message);
-        } else if (sources.stream().anyMatch(source -> MessageId.of(message.header(), source) != null)) {
+        }
+        QueuePort[] ports = Route.queuesOf(route.targets());
+        if (publisher.idSources(ports).stream().anyMatch(source -> MessageId.of(message.header(), source) != null)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "a node of an earlier release could discard it as a duplicate: finish the upgrade first");
         }
         return message;
+    }
+
+    /** A delayed exchange's queue counts, because it routes the message again later. */
+    private static boolean mayDeduplicate(QueueRecord queue) {
+        return queue.isHolding() || queue.settings().deduplication().isEnabled();
+    }
+
+    private static boolean anyMatch(RouteBuffer<QueueRecord> targets, Predicate<QueueRecord> test) {
+        for (int i = 0; i < targets.size(); i++) {
+            if (test.test(targets.get(i))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Move;
 import io.jumpmq.broker.OperatorChannel;
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.Policy;
@@ -402,6 +403,36 @@ class TransferOrderTest extends ReplicationScenario {
 
         assertThat(consumeAll("full").held()).isEqualTo(published);
         assertThat(consumeAll("healthy").held()).isEqualTo(published);
+    }
+
+    @Test
+    void aRetryWhoseRemainingQueueWasUnboundIsNotCountedAsUnroutable() {
+        declare(stable, "a", Map.of());
+        declare(second, "healthy", Map.of());
+        declare(third, "full", Map.of());
+        limit("full", "max-length", 0);
+        for (String queue : List.of("healthy", "full")) {
+            cluster.command(stable, RingCommands.bind(stable.broker(), "amq.fanout", DestinationKind.QUEUE, queue, ""));
+        }
+        routeTo("a");
+        publish(1, 0);
+        ClusteredNode worker = shovel("s", Map.of("dest-exchange", "amq.fanout"));
+        cluster.await("a copy", () -> ready(second, "healthy") == 1);
+
+        cluster.command(
+                stable,
+                RingCommands.unbind(
+                        stable.broker(),
+                        new Change.BindingAdded(
+                                VHOST, "amq.fanout", DestinationKind.QUEUE, "full", "", FieldTable.EMPTY)));
+        run(5_000);
+
+        assertThat(consumeAll("healthy").held()).isEqualTo(published);
+        assertThat(stable.broker().vhost().queue("a").port().figures().unacknowledged())
+                .isZero();
+        Broker broker = worker.broker().broker();
+        assertThat(broker.loops())
+                .allMatch(loop -> broker.counters().channels(loop).dropped() == 0);
     }
 
     @Test

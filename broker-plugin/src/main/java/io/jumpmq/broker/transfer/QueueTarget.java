@@ -51,7 +51,7 @@ public final class QueueTarget implements Transfer.Target {
          */
         @Nullable Routed route(Delivery delivery, boolean isFirst);
 
-        /** Called when a routed message is sent to these queues, of which there may be none. */
+        /** Called when a routed message is sent to these queues, or to none because it is unroutable. */
         void sending(Message message, QueuePort[] queues);
 
         /** Called once for each call of {@link #sending}, after the transfer has received the outcome. */
@@ -131,6 +131,10 @@ public final class QueueTarget implements Transfer.Target {
             return Sending.BLOCKED;
         }
         Route.Target[] targets = history.lacking(routed.queues());
+        if (targets.length == 0 && history.isInSomeQueue()) {
+            answer.accepted(); // The queues that lacked the message are no longer on its route.
+            return Sending.SENT;
+        }
         QueuePort[] queues = Route.queuesOf(targets);
         if (mustWaitForOlderNode(queues) || (pacing != null && !pacing.admit(routed.message(), queues))) {
             return Sending.BLOCKED;
@@ -227,7 +231,7 @@ public final class QueueTarget implements Transfer.Target {
         void publish(Message message, long index, long availability) {
             SendHistory history = answer.history();
             if (targets.length == 0) {
-                failure = history.isInSomeQueue() ? PublishOutcome.ACCEPTED : PublishOutcome.UNROUTABLE;
+                failure = PublishOutcome.UNROUTABLE;
                 reason = "no queue takes it from there";
                 report();
                 return;
