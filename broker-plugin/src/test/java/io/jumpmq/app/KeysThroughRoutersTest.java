@@ -88,6 +88,42 @@ class KeysThroughRoutersTest extends RouterScenario {
     }
 
     @Test
+    void aWholeQueueIsPausedAndItsKeysAreListedPurgedAndResumedThroughARouter() throws Exception {
+        Channel channel = channel(nodes.get(1));
+        channel.queueDeclare("whole", true, false, false, Map.of("x-queue-type", "elastic"));
+        channel.basicPublish("", "whole", null, "1".getBytes(UTF_8));
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+        Api api = Api.of(router);
+        String queue = "queues/%2F/whole";
+        await().until(() -> api.get(queue + "/keys/stuck").status() == 200);
+
+        api.put(queue + "/pause", "").expect(204);
+        assertThat(api.get(queue).json().path("state").asText()).isEqualTo("paused");
+        assertThat(channel(router).basicGet("whole", true)).isNull();
+        api.post(queue + "/get", "{\"count\":1,\"encoding\":\"auto\",\"ackmode\":\"ack_requeue_true\"}")
+                .expect(409);
+        api.post(queue + "/keys/pause", "{\"key\":\"whole\",\"duration_milliseconds\":3600000}")
+                .expect(204);
+        assertThat(api.get(queue + "/keys/messages?key=whole")
+                        .json()
+                        .at("/messages/0/payload")
+                        .asText())
+                .isEqualTo("1");
+        assertThat(api.post(queue + "/keys/purge", "{\"key\":\"whole\"}")
+                        .json()
+                        .path("purged")
+                        .asInt())
+                .isOne();
+        assertThat(api.post(queue + "/keys/stuck/resume", "")
+                        .json()
+                        .path("total")
+                        .asInt())
+                .isOne();
+        api.put(queue + "/resume", "").expect(204);
+        assertThat(api.get(queue).json().path("state").asText()).isEqualTo("running");
+    }
+
+    @Test
     void aRedriveContinuesAcrossALeaderTransferAndRepeatsNothing() throws Exception {
         Channel channel = channel(node);
         channel.queueDeclare("work", true, false, false, null);

@@ -61,6 +61,10 @@ class RollingUpgradeIT {
             awaitService(node, loads);
             node.stop();
             node.use(null).start().awaitReady();
+            if (node.equals(nodes.get(0))) { // An older leader would forget the pause.
+                assertThat(node.status("PUT", "queues/%2F/" + quorum.get(0) + "/pause", "{}"))
+                        .isEqualTo(400);
+            }
         }
         awaitService(nodes.get(0), loads);
         if (version.equals("0.2.0")) {

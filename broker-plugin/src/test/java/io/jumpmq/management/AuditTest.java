@@ -77,6 +77,8 @@ class AuditTest {
                 .expect(201);
         api.post("queues/%2F/q/keys/pause", "{\"key\":\"a\\nb\"}").expect(204);
         assertThat(lastAudited()).endsWith("/q/keys/pause key=\"a\\nb\" -> 204");
+        api.put("queues/%2F/q/pause", "{\"duration_milliseconds\":5}").expect(204);
+        assertThat(lastAudited()).endsWith("PUT /api/queues/%2F/q/pause duration_milliseconds=5 -> 204");
     }
 
     @Test

@@ -2,17 +2,26 @@ package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.KeyBacklog;
 import io.jumpmq.broker.queue.KeyControl;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyPage;
+import io.jumpmq.broker.queue.port.KeyRange;
 import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.retry.KeyState;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKeys;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.List;
+import java.util.function.IntConsumer;
 
-/** Passes operators' requests about keys to a local queue's loop. */
-record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests) implements KeyOperations {
+/**
+ * Passes operators' requests about keys to a local queue's loop.
+ *
+ * @param purged receives the number of messages that each purge has dropped
+ */
+record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer purged) implements KeyOperations {
     @Override
     public void stuck(Loop from, long minAgeMillis, int limit, Receiver<QueueReply<StuckKeys>> answer) {
         requests.describe(from, answer, () -> keys.stuck(minAgeMillis, limit, loop.nowMillis()));
@@ -24,11 +33,21 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests) implements 
     }
 
     @Override
-    public void peek(Loop from, byte[] key, Receiver<QueueReply<Peeked>> answer) {
+    public void affected(Loop from, Action action, int offset, int limit, Receiver<QueueReply<StuckKeys>> answer) {
+        requests.describe(from, answer, () -> keys.affected(action, offset, limit, loop.nowMillis()));
+    }
+
+    @Override
+    public void actOnAll(Loop from, Action action, Receiver<QueueReply<Integer>> answer) {
+        requests.change(from, answer, () -> keys.actOnAll(action, loop.nowMillis()));
+    }
+
+    @Override
+    public void peek(Loop from, byte[] key, long ifPosition, Receiver<QueueReply<Peeked>> answer) {
         requests.ask(
                 from,
                 answer,
-                () -> find(from, key, ANY_POSITION, answer, found -> {
+                () -> find(from, key, ifPosition, answer, found -> {
                     LogListener.Stored stored = found.message();
                     Delivery first = stored == null
                             ? null
@@ -40,6 +59,32 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests) implements 
                                     stored.deliveryCount());
                     loop.send(from, answer, new QueueReply.Answered<>(new Peeked(found.outcome(), first)));
                 }));
+    }
+
+    @Override
+    public void browse(Loop from, KeyRange range, Receiver<QueueReply<KeyPage>> answer) {
+        Receiver<KeyPage> reply = page -> loop.send(from, answer, new QueueReply.Answered<>(page));
+        requests.ask(from, answer, () -> keys.backlog(range).read(afterRead(from, answer, reply)));
+    }
+
+    @Override
+    public void purge(Loop from, KeyRange range, Receiver<QueueReply<KeyPage>> answer) {
+        requests.ask(from, answer, () -> {
+            KeyBacklog backlog = keys.backlog(range);
+            backlog.read(afterRead(from, answer, page -> {
+                Receiver<KeyControl.Found> purge = failing -> {
+                    KeyPage result = backlog.purge(page, failing.message(), loop.nowMillis());
+                    purged.accept(result.ready());
+                    requests.answerWhenSafe(from, answer, () -> result);
+                };
+                long failing = backlog.failingPosition();
+                if (page.isLast() && failing != KeyState.NO_MESSAGE && failing < range.from()) {
+                    keys.findAt(range.key(), failing, afterRead(from, answer, purge));
+                } else {
+                    purge.receive(new KeyControl.Found(Outcome.NO_MESSAGE, null));
+                }
+            }));
+        });
     }
 
     @Override
@@ -60,11 +105,21 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests) implements 
         });
     }
 
-    /** Finds a key's first message. If the leader resigns while the log is read, the answer is {@code NotLeader}. */
+    @Override
+    public void pauseFor(Loop from, byte[] key, long durationMillis, Receiver<QueueReply<Outcome>> answer) {
+        requests.change(from, answer, () -> keys.pause(key, loop.nowMillis() + durationMillis, loop.nowMillis()));
+    }
+
+    /** Finds a key's first message. */
     private <R> void find(
             Loop from, byte[] key, long position, Receiver<QueueReply<R>> answer, Receiver<KeyControl.Found> then) {
+        keys.find(key, position, afterRead(from, answer, then));
+    }
+
+    /** Continues a request after a read of the log. If the leader has resigned by then, it answers {@code NotLeader}. */
+    private <T, R> Receiver<T> afterRead(Loop from, Receiver<QueueReply<R>> answer, Receiver<T> then) {
         Runnable refuse = () -> loop.send(from, answer, new QueueReply.NotLeader<>());
-        keys.find(key, position, found -> requests.mailbox().run(() -> then.receive(found), refuse, 0));
+        return result -> requests.mailbox().run(() -> then.receive(result), refuse, 0);
     }
 
     @Override

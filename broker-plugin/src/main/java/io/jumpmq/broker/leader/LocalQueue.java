@@ -549,7 +549,7 @@ public final class LocalQueue implements RunningQueue {
 
     @Override
     public KeyOperations keys() {
-        return new LocalKeys(core.keys(), loop, requests);
+        return new LocalKeys(core.keys(), loop, requests, this::countPurged);
     }
 
     @Override
@@ -592,13 +592,17 @@ public final class LocalQueue implements RunningQueue {
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
         requests.ask(from, answer, () -> {
             int purged = core.purge();
-            context.counters().drops().count(DropReason.PURGED, queue, purged);
+            countPurged(purged);
             if (queue.replicas() == null) {
                 loop.send(from, answer, new QueueReply.Answered<>(purged));
             } else {
                 requests.answerWhenSafe(from, answer, () -> purged);
             }
         });
+    }
+
+    private void countPurged(int messages) {
+        context.counters().drops().count(DropReason.PURGED, queue, messages);
     }
 
     @Override

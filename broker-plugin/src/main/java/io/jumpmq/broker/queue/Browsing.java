@@ -6,7 +6,9 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Reads one page of a queue's messages without delivering them, from memory and from the log. It runs on the queue's
@@ -17,6 +19,7 @@ final class Browsing {
     private static final int READ_BYTES = 1 << 20;
 
     private final TreeMap<Long, LogListener.Stored> page = new TreeMap<>();
+    private final TreeSet<Long> unreadable = new TreeSet<>();
     private final long from;
     private final long end;
 
@@ -51,10 +54,16 @@ final class Browsing {
 
     /** Adds the messages that must be read from the log, and passes the page to the receiver. */
     void finish(QueueStorage storage, Receiver<Browsed> receiver) {
-        if (storage.pagedOut.count() == 0 && !hasReleased) {
+        finish(storage, storage.pagedOut.count() == 0 ? end : from, receiver);
+    }
+
+    /** As {@link #finish(QueueStorage, Receiver)}, if no paged-out message below {@code firstPagedOut} is wanted. */
+    void finish(QueueStorage storage, long firstPagedOut, Receiver<Browsed> receiver) {
+        long start = hasReleased ? from : firstPagedOut;
+        if (start >= next) {
             receiver.receive(result());
         } else {
-            storage.log().read(from, PAGE_MESSAGES, READ_BYTES, loaded -> {
+            storage.log().read(start, PAGE_MESSAGES, READ_BYTES, loaded -> {
                 add(loaded);
                 receiver.receive(result());
             });
@@ -63,11 +72,17 @@ final class Browsing {
 
     private void add(LogListener.Loaded loaded) {
         loaded.last().ifPresent(last -> next = Math.min(next, last + 1));
+        loaded.unreadable().forEach(damaged -> unreadable.add(damaged.position()));
         for (LogListener.Stored stored : loaded.messages()) {
             if (stored.death() == null && !stored.isState()) {
                 page.putIfAbsent(stored.position(), stored);
             }
         }
+    }
+
+    /** The positions in the finished page at which the log has a damaged entry. */
+    Set<Long> unreadable() {
+        return unreadable.headSet(next);
     }
 
     private Browsed result() {

@@ -2,15 +2,17 @@ package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.delivery.Deliveries;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.BucketBacklog;
 import io.jumpmq.broker.queue.elastic.KeyLookup;
 import io.jumpmq.broker.queue.elastic.MessageKeys;
-import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyOperations.Action;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import io.jumpmq.broker.queue.port.KeyRange;
 import io.jumpmq.broker.queue.retry.KeyState;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stats.StuckFigures;
@@ -39,7 +41,7 @@ public final class KeyControl {
     private final Deliveries deliveries;
     private final Retries retries;
     private final OverdueDeliveries overdue;
-    private final MessageLog log;
+    private final QueueStorage storage;
 
     /** Null unless the queue is elastic. */
     private final @Nullable KeyLookup elastic;
@@ -50,13 +52,13 @@ public final class KeyControl {
             Deliveries deliveries,
             Retries retries,
             OverdueDeliveries overdue,
-            MessageLog log) {
+            QueueStorage storage) {
         this.ready = ready;
         this.unacked = unacked;
         this.deliveries = deliveries;
         this.retries = retries;
         this.overdue = overdue;
-        this.log = log;
+        this.storage = storage;
         this.elastic = ready instanceof BucketBacklog buckets ? new KeyLookup(buckets) : null;
     }
 
@@ -74,8 +76,12 @@ public final class KeyControl {
     }
 
     public Outcome pause(byte[] key, long nowMillis) {
+        return pause(key, QueueEntry.NEVER, nowMillis);
+    }
+
+    public Outcome pause(byte[] key, long untilMillis, long nowMillis) {
         Outcome outcome =
-                elastic == null ? Outcome.NOT_ELASTIC : retries.pause(idsOf(key).get(0), key, nowMillis);
+                elastic == null ? Outcome.NOT_ELASTIC : retries.pause(idsOf(key).get(0), key, untilMillis, nowMillis);
         deliveries.deliverReady(nowMillis);
         return outcome;
     }
@@ -86,6 +92,35 @@ public final class KeyControl {
                 : retries.resume(idsOf(key).get(0));
         deliveries.deliverReady(nowMillis);
         return outcome;
+    }
+
+    /** See {@link KeyOperations#actOnAll}. */
+    public int actOnAll(Action action, long nowMillis) {
+        List<Long> ids = affected(action).map(KeyState::id).toList();
+        for (long id : ids) {
+            switch (action) {
+                case RETRY -> retries.retry(id);
+                case RESUME -> retries.resume(id);
+                case PAUSE, SKIP -> throw new IllegalArgumentException(action + " takes one key");
+            }
+        }
+        deliveries.deliverReady(nowMillis);
+        return ids.size();
+    }
+
+    private Stream<KeyState> affected(Action action) {
+        return retries.stuck().values().stream().filter(state -> switch (action) {
+            case RETRY -> state.awaitsRetry();
+            case RESUME -> state.isPaused();
+            case SKIP -> state.position() != KeyState.NO_MESSAGE;
+            case PAUSE -> false;
+        });
+    }
+
+    /** The operations on a range of a key's messages. */
+    public KeyBacklog backlog(KeyRange range) {
+        long id = elastic == null ? 0 : idsOf(range.key()).get(0);
+        return new KeyBacklog(ready, unacked, deliveries, retries, storage, range, elastic, id);
     }
 
     /** Rejects the message that {@link #find} has found, so that the key's later messages can be delivered. */
@@ -136,12 +171,21 @@ public final class KeyControl {
             receiver.receive(new Found(Outcome.NO_MESSAGE, null));
             return;
         }
-        search(ids.contains(position) ? position : ids.get(0), -1, 0, found -> {
+        search(ids.contains(position) ? position : ids.get(0), -1, 0, expecting(position, receiver));
+    }
+
+    /** Finds the message at a position of an elastic queue, whether or not its key has earlier ones. */
+    public void findAt(byte[] key, long position, Receiver<Found> receiver) {
+        search(idsOf(key).get(0), position - 1, 0, expecting(position, receiver));
+    }
+
+    private static Receiver<Found> expecting(long position, Receiver<Found> receiver) {
+        return found -> {
             boolean isOther = found.message != null
                     && position != KeyOperations.ANY_POSITION
                     && position != found.message.position();
             receiver.receive(isOther ? new Found(Outcome.OTHER_POSITION, null) : found);
-        });
+        };
     }
 
     /**
@@ -159,7 +203,7 @@ public final class KeyControl {
         } else if (reads == KeyOperations.MAX_SEARCHED) {
             receiver.receive(new Found(Outcome.SEARCH_LIMIT, null));
         } else {
-            log.read(pagedOut, 1, 1, loaded -> {
+            storage.log().read(pagedOut, 1, 1, loaded -> {
                 LogListener.Stored read =
                         loaded.messages().isEmpty() ? null : loaded.messages().get(0);
                 if (read != null && read.position() == pagedOut && ready.keyId(read.message(), pagedOut) == id) {
@@ -229,22 +273,38 @@ public final class KeyControl {
 
     /** See {@link KeyOperations#stuck}. */
     public StuckKeys stuck(long minAgeMillis, int limit, long nowMillis) {
-        Map<Long, QueueEntry> unsettled = new HashMap<>();
-        unacked.entries()
-                .forEach(entry -> unsettled.merge(idOf(entry), entry, (a, b) -> a.position() < b.position() ? a : b));
         Map<Long, KeyState> failing = retries.stuck();
         List<QueueEntry> held = overdue.find(minAgeMillis, nowMillis);
         List<Long> ids = Stream.concat(
                         failing.keySet().stream().limit(limit),
                         held.stream().limit(limit).map(this::idOf))
                 .toList();
-        Map<Long, Integer> counts = elastic == null ? Map.of() : elastic.countReady(ids);
-        List<StuckKey> oldest = ids.stream()
-                .map(id -> describe(id, failing.get(id), unsettled.get(id), counts.getOrDefault(id, 0), nowMillis))
+        List<StuckKey> oldest = describe(ids, nowMillis)
                 .sorted(Comparator.comparingLong(StuckKey::ageMillis).reversed())
                 .limit(limit)
                 .toList();
         return new StuckKeys(failing.size() + held.size(), oldest);
+    }
+
+    /** See {@link KeyOperations#affected}. */
+    public StuckKeys affected(Action action, int offset, int limit, long nowMillis) {
+        List<QueueEntry> held =
+                action == Action.SKIP ? overdue.find(KeyOperations.OVERDUE_MILLIS, nowMillis) : List.of();
+        List<Long> ids = Stream.concat(
+                        affected(action).map(KeyState::id), held.stream().map(this::idOf))
+                .toList();
+        List<Long> page = ids.stream().skip(offset).limit(limit).toList();
+        return new StuckKeys(ids.size(), describe(page, nowMillis).toList());
+    }
+
+    private Stream<StuckKey> describe(List<Long> ids, long nowMillis) {
+        Map<Long, QueueEntry> unsettled = new HashMap<>();
+        unacked.entries()
+                .forEach(entry -> unsettled.merge(idOf(entry), entry, (a, b) -> a.position() < b.position() ? a : b));
+        Map<Long, KeyState> failing = retries.stuck();
+        Map<Long, Integer> counts = elastic == null ? Map.of() : elastic.countReady(ids);
+        return ids.stream()
+                .map(id -> describe(id, failing.get(id), unsettled.get(id), counts.getOrDefault(id, 0), nowMillis));
     }
 
     private StuckKey describe(

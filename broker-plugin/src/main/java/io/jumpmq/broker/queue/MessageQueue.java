@@ -322,7 +322,7 @@ public final class MessageQueue {
 
     /** The operations that operators apply to the queue's keys. */
     public KeyControl keys() {
-        return new KeyControl(ready, unacked, deliveries, retries, overdue, storage.log());
+        return new KeyControl(ready, unacked, deliveries, retries, overdue, storage);
     }
 
     /** Looks for consumers that hang, or whose settings limit an elastic queue. It is called periodically. */

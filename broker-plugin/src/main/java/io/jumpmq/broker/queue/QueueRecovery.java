@@ -43,7 +43,7 @@ record QueueRecovery(
 
     private void stateRecovered(LogListener.Stored record) {
         storage.states().recovered(record);
-        if (StateSlot.PAUSES.has(record)) {
+        if (StateSlot.PAUSES.has(record) || StateSlot.TIMED_PAUSES.has(record)) {
             retries.recovered(record);
         }
     }

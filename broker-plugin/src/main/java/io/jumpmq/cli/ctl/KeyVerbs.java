@@ -11,7 +11,7 @@ import io.jumpmq.cli.http.ManagementException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The verbs of {@code jumpmq queues} for stuck keys and dead letters. */
+/** The verbs of {@code jumpmq queues} for pauses, stuck keys and dead letters. */
 final class KeyVerbs {
     static final List<Entry> ALL = List.of(
             new Entry(
@@ -19,17 +19,33 @@ final class KeyVerbs {
                     KeyVerbs::stuck,
                     "Lists the keys that make no progress, the oldest first. Without a queue, lists the queues that have such keys."),
             new Entry(
-                    "peek <queue> [<position>] [--key <key>]",
+                    "peek <queue> [<position>] [--key <key> [--all [--limit <n>]]]",
                     KeyVerbs::peek,
                     "Shows a message without delivering it: a key's first, or the one at a position."
-                            + " Position 1, the default, is the oldest that is not yet acknowledged."),
-            action("retry", "Ends a key's delay, so that its message is delivered now.", "The key's delay has ended."),
-            action("pause", "Stops the deliveries of a key in an elastic queue.", "The key is paused."),
-            action("resume", "Continues the deliveries of a paused key.", "The key is resumed."),
+                            + " Position 1, the default, is the oldest that is not yet acknowledged."
+                            + " With --all, lists the key's messages."),
             new Entry(
-                    "skip <queue> <key>",
+                    "purge <queue> <key> [--dry-run]",
+                    (command, arguments) -> new KeyBacklogVerbs(command, arguments.get(0), arguments.get(1)).purge(),
+                    "Counts a key's ready messages, asks, and drops them without dead-lettering."),
+            new Entry(
+                    "retry <queue> [<key>] [--stuck-keys [--dry-run]]",
+                    KeyVerbs::retry,
+                    "Ends the delay of a key, or of all retrying keys, so that their messages are delivered now."),
+            new Entry(
+                    "pause <queue> [<key>] [--all] [--for <duration>]",
+                    KeyVerbs::pause,
+                    "Stops the deliveries of a key in an elastic queue, or with --all those of any whole queue."
+                            + " Publishing continues."),
+            new Entry(
+                    "resume <queue> [<key>] [--all] [--stuck-keys [--dry-run]]",
+                    KeyVerbs::resume,
+                    "Ends the pause of a key, with --all that of the queue, or with --stuck-keys those of all its keys."),
+            new Entry(
+                    "skip <queue> [<key>] [--stuck-keys [--dry-run]]",
                     KeyVerbs::skip,
-                    "Dead-letters a key's first message. Without a dead-letter target, asks before it drops it."),
+                    "Dead-letters the first message of a key, or of all stuck keys."
+                            + " Without a dead-letter target, asks before it drops a message."),
             new Entry(
                     "redrive <queue> [--key <key>] [--dry-run]",
                     (command, arguments) -> new RedriveVerb(command).run(arguments.get(0)),
@@ -40,12 +56,47 @@ final class KeyVerbs {
 
     private KeyVerbs() {}
 
-    private static Entry action(String verb, String summary, String result) {
-        QueuesCommand.Action action = (command, arguments) -> {
-            command.client().post(path(command, arguments, verb), command.keyField(arguments.get(1)));
-            command.print(ok(), result + "\n");
-        };
-        return new Entry(verb + " <queue> <key>", action, summary);
+    private static void retry(QueuesCommand command, List<String> arguments) {
+        requireOneTarget(command, arguments, "a key or --stuck-keys");
+        if (command.stuckKeys) {
+            new StuckKeysVerbs(command, arguments.get(0)).retry();
+        } else {
+            act(command, arguments, "retry", "The key's delay has ended.");
+        }
+    }
+
+    private static void pause(QueuesCommand command, List<String> arguments) {
+        requireOneTarget(command, arguments, "a key, or --all for the whole queue");
+        PauseVerbs verbs = new PauseVerbs(command, arguments.get(0));
+        if (command.all) {
+            verbs.pauseQueue();
+        } else {
+            verbs.pauseKey(arguments.get(1));
+        }
+    }
+
+    private static void resume(QueuesCommand command, List<String> arguments) {
+        requireOneTarget(command, arguments, "a key, --all for a paused queue, or --stuck-keys for all paused keys");
+        if (command.all) {
+            new PauseVerbs(command, arguments.get(0)).resumeQueue();
+        } else if (command.stuckKeys) {
+            new StuckKeysVerbs(command, arguments.get(0)).resume();
+        } else {
+            act(command, arguments, "resume", "The key is resumed.");
+        }
+    }
+
+    private static void requireOneTarget(QueuesCommand command, List<String> arguments, String choices) {
+        if (arguments.size() - 1 + (command.all ? 1 : 0) + (command.stuckKeys ? 1 : 0) != 1) {
+            throw CtlException.usage("give exactly one of these: " + choices);
+        } else if (command.dryRun && !command.stuckKeys) {
+            throw CtlException.usage("this verb takes --dry-run only with --stuck-keys");
+        }
+    }
+
+    private static void act(QueuesCommand command, List<String> arguments, String verb, String result) {
+        command.client().post(command.keysPath(arguments.get(0), verb), command.keyField(arguments.get(1)));
+        command.print(ok(), result + "\n");
     }
 
     private static void stuck(QueuesCommand command, List<String> arguments) {
@@ -53,21 +104,26 @@ final class KeyVerbs {
             stuckQueues(command);
             return;
         }
-        JsonNode stuck = command.client().get(path(command, arguments, "stuck"));
+        JsonNode stuck = command.client().get(command.keysPath(arguments.get(0), "stuck"));
         if (command.asJson()) {
             command.print(stuck, "");
             return;
         }
-        List<JsonNode> rows =
-                stuck.path("keys").valueStream().map(KeyVerbs::row).toList();
+        List<JsonNode> rows = stuck.path("keys").valueStream().toList();
         int total = stuck.path("total").asInt();
         command.banner(command.line("Stuck keys: %,d", total)
                 + (total > rows.size() ? command.line("; these %,d are the oldest", rows.size()) : ""));
+        command.print(table(rows));
+    }
+
+    /** The table of the stuck keys that the API has listed. */
+    static Rows table(List<JsonNode> keys) {
+        List<JsonNode> rows = keys.stream().map(KeyVerbs::row).toList();
         List<String> columns = new ArrayList<>(STUCK_COLUMNS);
         if (rows.stream().anyMatch(row -> row.hasNonNull("note"))) {
             columns.add("note");
         }
-        command.print(Rows.of(columns, rows));
+        return Rows.of(columns, rows);
     }
 
     private static void stuckQueues(QueuesCommand command) {
@@ -101,6 +157,14 @@ final class KeyVerbs {
         String key = command.key;
         if (key != null && arguments.size() > 1) {
             throw CtlException.usage("give a position or --key, not both");
+        } else if (command.limit != null && !command.all) {
+            throw CtlException.usage("--limit needs --all");
+        } else if (command.all) {
+            if (key == null) {
+                throw CtlException.usage("--all lists the messages of one key: add --key");
+            }
+            new KeyBacklogVerbs(command, arguments.get(0), key).peek();
+            return;
         }
         JsonNode message = key == null ? atPosition(command, arguments) : first(command, arguments, key);
         if (command.asJson()) {
@@ -125,16 +189,24 @@ final class KeyVerbs {
     }
 
     private static JsonNode first(QueuesCommand command, List<String> arguments, String key) {
-        String query = command.keyField(key).fieldNames().next() + "=" + ManagementClient.encoded(key);
-        return command.client().get(path(command, arguments, "first") + "?" + query);
+        return command.client().get(command.keysPath(arguments.get(0), "first") + "?" + command.keyQuery(key));
+    }
+
+    private static void skip(QueuesCommand command, List<String> arguments) {
+        requireOneTarget(command, arguments, "a key or --stuck-keys");
+        if (command.stuckKeys) {
+            new StuckKeysVerbs(command, arguments.get(0)).skip();
+        } else {
+            skipKey(command, arguments);
+        }
     }
 
     /**
      * Skips a stuck key's first message. Another message may become the key's first while the operator is asked to
      * confirm, so the request names the one that was first when the command began.
      */
-    private static void skip(QueuesCommand command, List<String> arguments) {
-        String path = path(command, arguments, "skip");
+    private static void skipKey(QueuesCommand command, List<String> arguments) {
+        String path = command.keysPath(arguments.get(0), "skip");
         ObjectNode body = command.keyField(arguments.get(1)).put("drop", command.yes);
         body.set("if_sequence", first(command, arguments, arguments.get(1)).get("sequence"));
         JsonNode result;
@@ -159,11 +231,7 @@ final class KeyVerbs {
         }
     }
 
-    private static String path(QueuesCommand command, List<String> arguments, String verb) {
-        return ManagementClient.path("queues", command.vhost, arguments.get(0), "keys", verb);
-    }
-
-    private static ObjectNode ok() {
+    static ObjectNode ok() {
         return JsonNodeFactory.instance.objectNode().put("result", "ok");
     }
 }

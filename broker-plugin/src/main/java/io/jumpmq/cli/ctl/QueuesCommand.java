@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.OutputOptions.Style;
+import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.ring.ElasticCommands;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -54,7 +55,9 @@ public final class QueuesCommand extends VerbCommand {
     @Option(names = "--errors-only", description = "For grow and shrink: list only the queues that failed.")
     boolean errorsOnly;
 
-    @Option(names = "--yes", description = "For force-leader and skip: do not ask for confirmation.")
+    @Option(
+            names = "--yes",
+            description = "For force-leader, purge, skip and --stuck-keys: do not ask for confirmation.")
     boolean yes;
 
     @Option(
@@ -67,8 +70,31 @@ public final class QueuesCommand extends VerbCommand {
     @Option(names = "--hex", description = "Read a key as hexadecimal bytes.")
     private boolean hex;
 
-    @Option(names = "--dry-run", description = "For redrive: show the effect without changing anything.")
+    @Option(
+            names = "--dry-run",
+            description = "For purge, redrive and --stuck-keys: show the effect without changing anything.")
     boolean dryRun;
+
+    @Option(
+            names = "--all",
+            description = "For pause and resume: the whole queue. For peek with --key: all messages of the key.")
+    boolean all;
+
+    @Option(names = "--stuck-keys", description = "For retry, resume and skip: all stuck keys, after a preview.")
+    boolean stuckKeys;
+
+    @Option(
+            names = "--for",
+            paramLabel = "DURATION",
+            description =
+                    "For pause: resume after this time, such as 90s, 15m, 2h or 1d; at most 365d. Default: never.")
+    @Nullable String duration;
+
+    @Option(
+            names = "--limit",
+            paramLabel = "N",
+            description = "For peek with --all: the most messages to show, up to 10000. Default: 100.")
+    @Nullable Integer limit;
 
     /**
      * Treats {@code --key --hex ff00} as {@code --key ff00 --hex}, so that a binary key can be pasted as the {@code
@@ -140,6 +166,10 @@ public final class QueuesCommand extends VerbCommand {
         requireArguments(arguments, known.usage(), known.minArguments(), known.maxArguments());
         requireSupport(known, "--key", key != null);
         requireSupport(known, "--dry-run", dryRun);
+        requireSupport(known, "--all", all);
+        requireSupport(known, "--stuck-keys", stuckKeys);
+        requireSupport(known, "--for", duration != null);
+        requireSupport(known, "--limit", limit != null);
         return () -> known.action().run(this, arguments);
     }
 
@@ -151,6 +181,23 @@ public final class QueuesCommand extends VerbCommand {
         if (isGiven && !verb.usage().contains(option)) {
             throw CtlException.usage(verb.name() + " has no option " + option + ". Usage: " + verb.usage());
         }
+    }
+
+    /** Asks before a change that a preview has shown, unless {@code --yes} was given. It throws unless the user agrees. */
+    void confirm(String question) {
+        if (!yes && !(console().interactive() && console().confirms(question))) {
+            throw new CtlException(CtlException.USAGE, "Nothing was changed. Use --yes to proceed without a question.");
+        }
+    }
+
+    /** The API's path for an operation on a queue's keys. */
+    String keysPath(String queue, String operation) {
+        return ManagementClient.path("queues", vhost, queue, "keys") + "/" + operation;
+    }
+
+    /** Converts a key from the command line to a query parameter. */
+    String keyQuery(String text) {
+        return keyField(text).fieldNames().next() + "=" + ManagementClient.encoded(text);
     }
 
     /** Converts a key from the command line to the API's form. */

@@ -116,7 +116,12 @@ final class RingHealth {
                     .append(listed(inState("stopped")))
                     .append(".\n");
         }
-        List<String> underReplicated = inState("running").stream()
+        if (!inState("paused").isEmpty()) {
+            text.append("WARNING: an operator has paused ")
+                    .append(listed(inState("paused")))
+                    .append(". A pause does not follow the keys that move to other queues.\n");
+        }
+        List<String> underReplicated = Stream.concat(inState("running").stream(), inState("paused").stream())
                 .filter(name ->
                         destination(name).at("/replication/under_replicated").asBoolean())
                 .toList();

@@ -41,8 +41,11 @@ public final class ApiRoutes {
         new ReplicaResources(node, queues).addTo(routes);
         new BulkReplicaResources(node).addTo(routes);
         new PeekResources(leaders).addTo(routes);
+        new PauseResources(leaders).addTo(routes.withoutQuorum());
         new KeyResources(leaders).addTo(routes.withoutQuorum());
         new MoveResources(leaders, channel).addTo(routes.withoutQuorum());
+        new BulkKeyResources(leaders).addTo(routes.withoutQuorum());
+        new KeyBacklogResources(leaders).addTo(routes.withoutQuorum());
         new RedriveResources(node, leaders).addTo(routes.withoutQuorum());
         new QuorumChecks(node).addTo(routes);
         RingPauses pauses = new RingPauses(node, gathering, leaders);

@@ -7,7 +7,6 @@ import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -50,19 +49,15 @@ final class KeyFields {
                 : null;
     }
 
-    /**
-     * Parses a request's body, and refuses any field except {@code key}, {@code hex} and {@code others}. If a misspelt
-     * field were ignored, the request could do more than intended.
-     */
+    /** Parses a request's body, and refuses any field except {@code key}, {@code hex} and {@code others}. */
     static Fields body(Call call, String... others) {
-        List<String> known =
-                Stream.concat(Stream.of("key", "hex"), Stream.of(others)).toList();
-        Fields body = call.json();
-        body.node().fieldNames().forEachRemaining(name -> {
-            if (!known.contains(name)) {
-                throw HttpError.badRequest("unknown field '" + name + "': use " + String.join(", ", known));
-            }
-        });
-        return body;
+        return call.json()
+                .only(Stream.concat(Stream.of("key", "hex"), Stream.of(others)).toArray(String[]::new));
+    }
+
+    /** Reads the key from a body that must have one. */
+    static byte[] required(Fields body) {
+        return read(body::text)
+                .orElseThrow(() -> HttpError.badRequest("missing key: send its text as key, or its bytes as hex"));
     }
 }

@@ -18,12 +18,12 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
-import io.jumpmq.security.Permission;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /queues/VHOST/NAME/keys}: lists stuck keys, and retries, pauses, resumes and skips one. */
@@ -32,8 +32,8 @@ final class KeyResources {
             "Does not count towards a delivery limit: it was released, or, with delayed retry,"
                     + " requeued by basic.nack or a consumer timeout. basic.reject counts.";
 
-    private static final String KEYS = "/queues/{vhost}/{name}/keys/";
-    private static final int MAX_LISTED = 1_000;
+    static final String KEYS = "/queues/{vhost}/{name}/keys/";
+    static final int MAX_LISTED = 1_000;
 
     private final LeaderRequests leaders;
 
@@ -45,16 +45,14 @@ final class KeyResources {
         routes.get(KEYS + "stuck", leaders.route("keys/stuck", this::stuck));
         for (Action action : Action.values()) {
             String verb = action.name().toLowerCase(Locale.ROOT);
-            routes.post(
-                    KEYS + verb,
-                    KeyResources::requireChangeable,
-                    leaders.route("keys/" + verb, (call, queue) -> act(call, queue, action)));
+            Function<Call, Answer> onLeader = leaders.route("keys/" + verb, (call, queue) -> act(call, queue, action));
+            routes.post(KEYS + verb, QueueSelection::requireChangeable, call -> {
+                if (action == Action.PAUSE && call.json().has(PauseResources.DURATION)) {
+                    leaders.requireUpgraded("a pause with a duration");
+                }
+                return onLeader.apply(call);
+            });
         }
-    }
-
-    private static void requireChangeable(Call call) {
-        call.require(call.vhost(), Permission.Operation.WRITE, "queue", call.at("name"));
-        QueueSelection.requireReadable(call);
     }
 
     private Answer stuck(Call call, QueueRecord queue) {
@@ -62,10 +60,14 @@ final class KeyResources {
         StuckKeys stuck = leaders.ask(
                 queue,
                 (leader, loop, reply) -> leader.keys().stuck(loop, KeyOperations.OVERDUE_MILLIS, MAX_LISTED, reply));
+        return Answer.of(document(stuck));
+    }
+
+    static Map<String, Object> document(StuckKeys stuck) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("total", stuck.total());
         map.put("keys", stuck.oldestFirst().stream().map(KeyResources::document).toList());
-        return Answer.of(map);
+        return map;
     }
 
     private static Map<String, @Nullable Object> document(StuckKey key) {
@@ -85,13 +87,22 @@ final class KeyResources {
     }
 
     private Answer act(Call call, QueueRecord queue, Action action) {
-        Fields body = action == Action.SKIP ? KeyFields.body(call, "if_sequence", "drop") : KeyFields.body(call);
-        byte[] key = KeyFields.read(body::text)
-                .orElseThrow(() -> HttpError.badRequest("missing key: send its text as key, or its bytes as hex"));
+        Fields body = switch (action) {
+            case SKIP -> KeyFields.body(call, "if_sequence", "drop");
+            case PAUSE -> KeyFields.body(call, PauseResources.DURATION);
+            case RETRY, RESUME -> KeyFields.body(call);
+        };
+        byte[] key = KeyFields.required(body);
         if (action == Action.SKIP) {
             return skip(call, queue, key, body);
+        } else if (body.has(PauseResources.DURATION)) {
+            long millis = PauseResources.durationMillis(body);
+            requireDone(
+                    leaders.ask(queue, (leader, loop, reply) -> leader.keys().pauseFor(loop, key, millis, reply)),
+                    queue);
+        } else {
+            carryOut(queue, action, key, KeyOperations.ANY_POSITION);
         }
-        carryOut(queue, action, key, KeyOperations.ANY_POSITION);
         return Answer.done();
     }
 
@@ -110,7 +121,7 @@ final class KeyResources {
         return Answer.of(Map.of("dead_lettered", isKept));
     }
 
-    private static boolean hasDeadLetterTarget(VirtualHost vhost, QueueRecord queue, Message message) {
+    static boolean hasDeadLetterTarget(VirtualHost vhost, QueueRecord queue, Message message) {
         QueueSettings settings = queue.settings();
         String name = settings.deadLetterExchange();
         ExchangeRecord exchange = name == null ? null : vhost.exchange(name);
@@ -147,7 +158,7 @@ final class KeyResources {
             case NOT_PARKED -> "nothing to do: retry needs a delayed key, and resume a paused one";
             case PAUSED -> "an operator has paused this key: resume it instead";
             case TOO_MANY_KEYS -> "the limit of " + KeyOperations.MAX_PARKED_KEYS + " parked keys is reached";
-            case NOT_ELASTIC -> "only an elastic queue can pause a key";
+            case NOT_ELASTIC -> "only an elastic queue can pause a key; any queue can be paused as a whole";
         };
         if (problem != null) {
             throw new HttpError(

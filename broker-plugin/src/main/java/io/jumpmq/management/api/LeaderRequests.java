@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -27,6 +28,12 @@ final class LeaderRequests {
     private static final long HAND_OVER_MILLIS = 30_000;
 
     private static final long RETRY_MILLIS = 50;
+
+    /** A batch's time limit, well below the time that a forwarding node waits for the response. */
+    private static final long BATCH_MILLIS = 1_000;
+
+    /** The first catalog version whose nodes can pause a queue, and act on many keys or messages at once. */
+    private static final int QUEUE_OPERATIONS = 7;
 
     private final Node node;
     private final ScatterGather gathering;
@@ -69,6 +76,28 @@ final class LeaderRequests {
         };
     }
 
+    /**
+     * As {@link #route}, for a handler that nodes of release 0.3.0 lack. The request is refused while the cluster has
+     * such a node, since that node may lead the queue now or later.
+     *
+     * @param feature names the request in the refusal
+     */
+    Function<Call, Answer> recentRoute(String name, String feature, BiFunction<Call, QueueRecord, Answer> handler) {
+        Function<Call, Answer> route = route(name, handler);
+        return call -> {
+            requireUpgraded(feature);
+            return route.apply(call);
+        };
+    }
+
+    /** Refuses a feature while the cluster has a node of release 0.3.0 or earlier. */
+    void requireUpgraded(String feature) {
+        if (!node.broker().catalog().cluster().allKnow(QUEUE_OPERATIONS)) {
+            throw HttpError.badRequest(
+                    feature + " is not supported by all nodes of the cluster: finish the upgrade first");
+        }
+    }
+
     /** Runs a request on the queue's leader. The result is empty while the leader is changing. */
     private Optional<Answer> runOnLeader(String name, BiFunction<Call, QueueRecord, Answer> handler, Call call) {
         QueueRecord queue = QueueSelection.named(call);
@@ -93,6 +122,12 @@ final class LeaderRequests {
             result = again.get();
         }
         return result;
+    }
+
+    /** Starts a batch of work. The result tells whether the batch may still continue. */
+    BooleanSupplier batchTimer() {
+        long deadline = node.clock().nowMillis() + BATCH_MILLIS;
+        return () -> node.clock().nowMillis() < deadline;
     }
 
     /** Runs a request on this node. The result is empty if this node does not lead the queue. */
@@ -147,7 +182,7 @@ final class LeaderRequests {
 
     /** The first message of a key in a queue that this node leads. */
     KeyOperations.Peeked peek(QueueRecord queue, byte[] key) {
-        return ask(queue, (leader, loop, reply) -> leader.keys().peek(loop, key, reply));
+        return ask(queue, (leader, loop, reply) -> leader.keys().peek(loop, key, KeyOperations.ANY_POSITION, reply));
     }
 
     private static HttpError unreachable(QueueRecord queue) {

@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
@@ -41,8 +42,7 @@ final class MoveResources {
     }
 
     void addTo(Routes routes) {
-        Function<Call, Answer> onLeader = leaders.route(
-                "move", (call, queue) -> run(call, queue, move -> channel.move(queue, leaders.leaderOf(queue), move)));
+        Function<Call, Answer> onLeader = leaders.route("move", this::runOnLeader);
         routes.post(
                 "/queues/{vhost}/{name}/move",
                 call -> call.require(call.vhost(), Operation.READ, "queue", call.at("name")),
@@ -53,6 +53,14 @@ final class MoveResources {
                             ? onLeader.apply(call)
                             : run(call, queue, move -> channel.move(queue, move));
                 });
+    }
+
+    private Answer runOnLeader(Call call, QueueRecord queue) {
+        QueueLeader leader = leaders.leaderOf(queue);
+        if (leader.pausePeriod() != null) {
+            throw PauseResources.refusal(queue);
+        }
+        return run(call, queue, move -> channel.move(queue, leader, move));
     }
 
     private static Answer run(Call call, QueueRecord queue, Function<Move, CompletableFuture<Move.Outcome>> start) {

@@ -30,7 +30,7 @@ final class PeekResources {
      */
     private static final int MAX_POSITION = KeyOperations.MAX_SEARCHED;
 
-    private static final int MAX_PAYLOAD_BYTES = 50_000;
+    static final int MAX_PAYLOAD_BYTES = 50_000;
 
     /**
      * The routing key against which a peek checks the user's topic read permission. A peek can show any message, so it
@@ -117,7 +117,7 @@ final class PeekResources {
      * Whether {@code key} is the message's routing key. A dead letter also matches the value that its original queue or
      * ring hashes, such as a header, since a redrive selects dead letters by that key.
      */
-    private static boolean hasKey(VirtualHost vhost, QueueRecord queue, Message message, byte[] key) {
+    static boolean hasKey(VirtualHost vhost, QueueRecord queue, Message message, byte[] key) {
         ReturnRoute route = ReturnRoute.of(vhost, queue.name(), message);
         return Arrays.equals(message.routingKey(), key)
                 || (route != null && route.key().equals(ByteBuffer.wrap(key)));
@@ -149,7 +149,7 @@ final class PeekResources {
         return map;
     }
 
-    private static Map<String, @Nullable Object> document(Message message, long position) {
+    static Map<String, @Nullable Object> document(Message message, long position) {
         Map<String, @Nullable Object> map =
                 QueueResources.message(new OperatorChannel.Got(message, false, 0), true, MAX_PAYLOAD_BYTES);
         map.remove("redelivered");

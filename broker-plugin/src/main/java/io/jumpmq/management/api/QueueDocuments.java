@@ -7,6 +7,8 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 /** Builds the JSON documents of queues, with their statistics. The node that runs a queue supplies its document. */
 final class QueueDocuments {
     private static final String DOCUMENTS = "queues";
+    private static final String PAUSED = "paused";
 
     private final Node node;
     private final ScatterGather gathering;
@@ -76,6 +79,11 @@ final class QueueDocuments {
         return queues.stream()
                 .map(queue -> completed(queue, told.getOrDefault(name(queue), Map.of()), health))
                 .toList();
+    }
+
+    /** Whether an operator has paused a queue. It asks the queue's node. */
+    boolean isPaused(Call call, QueueRecord queue) {
+        return PAUSED.equals(of(call.withoutQuery(), List.of(queue)).get(0).get("state"));
     }
 
     /**
@@ -153,7 +161,7 @@ final class QueueDocuments {
                             .toList());
         }
         replicas(health, queue).addTo(map);
-        map.put("state", stat == null ? "down" : figures.stopped() ? "stopped" : "running");
+        addState(map, queue, stat, figures);
         StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
             map.put("stuck_keys", stuck.figures().stuckKeys());
             map.put("stuck_milliseconds", stuck.oldestMillis());
@@ -197,6 +205,20 @@ final class QueueDocuments {
         }
         statistics.describe(map, queue, figures, ranges);
         return map;
+    }
+
+    private void addState(
+            Map<String, @Nullable Object> map, QueueRecord queue, @Nullable QueueStat stat, QueueFigures figures) {
+        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
+        PausePeriod pause = leader == null ? null : leader.pausePeriod();
+        if (stat == null || pause == null) {
+            map.put("state", stat == null ? "down" : figures.stopped() ? "stopped" : "running");
+            return;
+        }
+        long now = node.clock().nowMillis();
+        map.put("state", PAUSED);
+        map.put("paused_milliseconds", Math.max(0, now - pause.sinceMillis()));
+        map.put("resumes_in_milliseconds", pause.hasEnd() ? Math.max(0, pause.untilMillis() - now) : null);
     }
 
     private static Map<String, Long> deduplication(QueueRecord queue, QueueCounters counters) {

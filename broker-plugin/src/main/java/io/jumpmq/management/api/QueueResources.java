@@ -205,9 +205,17 @@ final class QueueResources {
                 call.vhost(), queue, (int) count, MAX_FETCHED_BYTES, call.user().name());
         return Answer.of((HttpTransfer.Content) into -> hand(
                 fetching,
+                () -> requireNotPaused(call, queue),
                 settlement,
                 got -> message(got, encoding.equals("auto"), (int) Math.min(truncate, Integer.MAX_VALUE)),
                 into));
+    }
+
+    /** Refuses a request that has got no message because the queue is paused, so that the queue does not seem empty. */
+    private void requireNotPaused(Call call, QueueRecord queue) {
+        if (documents.isPaused(call, queue)) {
+            throw PauseResources.refusal(queue);
+        }
     }
 
     /**
@@ -217,12 +225,16 @@ final class QueueResources {
     @SuppressWarnings("FutureReturnValueIgnored") // Nothing waits until the messages are requeued.
     private static void hand(
             CompletableFuture<OperatorChannel.Held> fetching,
+            Runnable ifEmpty,
             Settlement how,
             Function<OperatorChannel.Got, Object> document,
             OutputStream into) {
         OperatorChannel.Held held;
         try {
             held = Call.await(fetching);
+            if (held.messages().isEmpty()) {
+                ifEmpty.run();
+            }
             Json.write(held.messages().stream().map(document).iterator(), into);
         } catch (RuntimeException | Error e) {
             fetching.thenAccept(late -> late.settle(Settlement.RELEASE));

@@ -33,6 +33,12 @@ final class QueueSelection {
         named(call).requireAccess(call.operator());
     }
 
+    /** Refuses a user who may not both publish to and consume from the queue named in the path. */
+    static void requireChangeable(Call call) {
+        call.require(call.vhost(), Permission.Operation.WRITE, "queue", call.at("name"));
+        requireReadable(call);
+    }
+
     /** The quorum queues that pass a test, sorted by virtual host and name. */
     static List<QueueRecord> quorumQueues(Collection<VirtualHost> vhosts, Predicate<QueueRecord> test) {
         return ReplicaHealth.quorumQueues(vhosts)

@@ -73,6 +73,20 @@ public record Call(
         return values == null || values.isEmpty() ? null : values.peekFirst();
     }
 
+    /** Reads a query parameter that is a whole number from {@code min} to {@code max}, which are not negative. */
+    public long number(String name, long otherwise, long min, long max) {
+        String text = query(name);
+        if (text == null) {
+            return otherwise;
+        }
+        long value = text.matches("\\d{1,19}") ? Long.parseUnsignedLong(text) : -1;
+        if (value < min || value > max) {
+            throw HttpError.badRequest(
+                    name + " must be a whole number from " + min + " to " + max + ", not '" + text + "'");
+        }
+        return value;
+    }
+
     /** Whether a query parameter is present with any value but {@code false}. */
     public boolean asks(String name) {
         String value = query(name);

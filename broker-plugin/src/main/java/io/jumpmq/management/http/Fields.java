@@ -35,6 +35,17 @@ public final class Fields {
         }
     }
 
+    /** Refuses any other field. If a misspelt field were ignored, the request could do more than intended. */
+    public Fields only(String... known) {
+        object.fieldNames().forEachRemaining(name -> {
+            if (!List.of(known).contains(name)) {
+                throw HttpError.badRequest("unknown field '" + name + "': "
+                        + (known.length == 0 ? "this request takes none" : "use " + String.join(", ", known)));
+            }
+        });
+        return this;
+    }
+
     public @Nullable String text(String name) {
         JsonNode value = object.get(name);
         if (value == null || value.isNull()) {

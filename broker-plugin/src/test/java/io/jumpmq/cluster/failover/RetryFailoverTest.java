@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Action;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
@@ -64,7 +65,19 @@ class RetryFailoverTest extends FailoverScenario {
         assertThat(consumer.bodies()).isEmpty();
     }
 
+    private interface Request {
+        void send(KeyOperations keys, Loop loop, Receiver<QueueReply<Outcome>> answer);
+    }
+
     private void act(Action action, String key) {
+        ask((keys, loop, answer) -> keys.act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, answer));
+    }
+
+    private void pauseFor(String key, long millis) {
+        ask((keys, loop, answer) -> keys.pauseFor(loop, key.getBytes(UTF_8), millis, answer));
+    }
+
+    private void ask(Request request) {
         long site = cluster.queue(STABLE, Q).site().id();
         SimulatedNode leader = IntStream.of(STABLE, THIRD, LEADER)
                 .mapToObj(cluster::node)
@@ -74,7 +87,7 @@ class RetryFailoverTest extends FailoverScenario {
         KeyOperations keys = leader.broker().queues().localQueue(site).keys();
         Loop loop = leader.loops().get(0);
         List<QueueReply<Outcome>> replies = new ArrayList<>();
-        loop.run(() -> keys.act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, replies::add));
+        loop.run(() -> request.send(keys, loop, replies::add));
         cluster.await("the answer", () -> !replies.isEmpty());
         assertThat(replies).containsExactly(new QueueReply.Answered<>(Outcome.DONE));
     }
@@ -122,6 +135,39 @@ class RetryFailoverTest extends FailoverScenario {
         receive("a2");
         act(Action.RESUME, "b");
         receive("b1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"failover", "restart", "move"})
+    void theNextLeaderEndsAKeysPauseAtTheTimeThatWasSetLast(String change) throws IOException {
+        if (change.equals("failover")) {
+            cluster.declareQuorum(Q, RETRYING);
+        } else {
+            cluster.declare(LEADER, Q, false, RETRYING);
+        }
+        act(Action.PAUSE, "a");
+        long end = cluster.nowMillis() + 60_000;
+        pauseFor("a", 60_000);
+        pauseFor("b", 30_000);
+        act(Action.PAUSE, "b");
+        publish("a1", "b1");
+
+        changeLeader(change);
+        consumer = connect().join(Q, Map.of());
+        expectNothing(end - 1_000 - cluster.nowMillis());
+        cluster.run(2_000);
+        assertThat(consumer.bodies()).containsExactly("a1");
+    }
+
+    @Test
+    void theEndOfAnOperatorsPauseLeavesAKeyPausedAtTheDeliveryLimit() {
+        cluster.declareQuorum(Q, RETRYING);
+        consumer = connect().join(Q, Map.of());
+        publish("a1");
+        consumer.send(new Method.BasicReject(receive("a1"), true));
+        consumer.send(new Method.BasicReject(receive("a1"), true));
+        pauseFor("a", 1_000);
+        expectNothing(10_000);
     }
 
     private void changeLeader(String change) throws IOException {

@@ -15,6 +15,9 @@ public enum StateSlot {
     /** An operator's pause of the whole queue. */
     QUEUE_PAUSE(5),
 
+    /** One record for each pause of a key that has a duration. */
+    TIMED_PAUSES(6),
+
     /** The stamps by which a new leader recognizes publishes that other nodes resend. */
     STAMPS(9),
 

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * The operations by which operators inspect and control a queue's keys while consumers run. Any loop of the leader's
  * node may call them.
  *
- * <p>In a plain queue the key is the routing key, and the operations find only failing messages and the oldest
- * unacknowledged message.
+ * <p>In a plain queue the key is the routing key. Except for {@link #browse} and {@link #purge}, the operations then
+ * find only failing messages and the oldest unacknowledged message.
  */
 public interface KeyOperations {
     /** The value of {@code ifPosition} in {@link #act} that matches the key's first message at any position. */
@@ -74,8 +74,30 @@ public interface KeyOperations {
     /** Lists the keys that an operator or the delivery limit has paused. */
     void paused(Loop from, Receiver<QueueReply<List<byte[]>>> answer);
 
-    /** Finds the oldest ready or unsettled message of a key. */
-    void peek(Loop from, byte[] key, Receiver<QueueReply<Peeked>> answer);
+    /**
+     * Lists the stuck keys to which an action on all of them applies, in the order in which they got stuck: {@link
+     * Action#RETRY} to those that wait for a retry and are not paused, {@link Action#RESUME} to the paused ones, and
+     * {@link Action#SKIP} to those with a failing or overdue message.
+     *
+     * @param offset how many keys to leave out at the start
+     */
+    void affected(Loop from, Action action, int offset, int limit, Receiver<QueueReply<StuckKeys>> answer);
+
+    /** Retries or resumes all {@linkplain #affected affected} keys, and answers with their number once that is safe. */
+    void actOnAll(Loop from, Action action, Receiver<QueueReply<Integer>> answer);
+
+    /**
+     * Finds the oldest ready or unsettled message of a key.
+     *
+     * @param ifPosition the position that the message must have, or {@link #ANY_POSITION}
+     */
+    void peek(Loop from, byte[] key, long ifPosition, Receiver<QueueReply<Peeked>> answer);
+
+    /** Reads the first page of a range of a key's ready and unsettled messages, and changes nothing. */
+    void browse(Loop from, KeyRange range, Receiver<QueueReply<KeyPage>> answer);
+
+    /** Drops the ready messages of the page that {@link #browse} would return, and answers once that is safe. */
+    void purge(Loop from, KeyRange range, Receiver<QueueReply<KeyPage>> answer);
 
     /**
      * Acts on a key, and answers once the effect is safe.
@@ -83,6 +105,9 @@ public interface KeyOperations {
      * @param ifPosition for a skip: the position that the first message must have, or {@link #ANY_POSITION}
      */
     void act(Loop from, Action action, byte[] key, long ifPosition, Receiver<QueueReply<Outcome>> answer);
+
+    /** As {@link Action#PAUSE}, but the key resumes by itself after the duration. The latest pause sets the end. */
+    void pauseFor(Loop from, byte[] key, long durationMillis, Receiver<QueueReply<Outcome>> answer);
 
     /** Returns the statistics of stuck keys. Any thread may call it, and the values may be slightly stale. */
     StuckFigures figures();

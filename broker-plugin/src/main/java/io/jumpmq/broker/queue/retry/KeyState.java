@@ -21,6 +21,9 @@ public final class KeyState {
     final long sinceMillis;
     boolean isPausedByOperator;
 
+    /** When the operator's pause ends by itself; {@link QueueEntry#NEVER} if it does not, or if there is none. */
+    long pausedUntilMillis = QueueEntry.NEVER;
+
     // The position of the failing message. Its delivery counts are kept in the next fields, because paging the message
     // out loses them.
     long position = NO_MESSAGE;
@@ -124,6 +127,17 @@ public final class KeyState {
         return isPausedByOperator || dueMillis == AT_LIMIT;
     }
 
+    /** Whether it waits for a retry, and for no operator. */
+    public boolean awaitsRetry() {
+        return isDelayed() && !isPaused();
+    }
+
+    /** The time until both its delay and its pause have ended; -1 if it has neither, or if one has no known end. */
+    private long nextAttemptInMillis(long nowMillis) {
+        long atMillis = Math.max(dueMillis, isPausedByOperator ? pausedUntilMillis : NOT_DELAYED);
+        return atMillis == NOT_DELAYED || atMillis >= AFTER_OUTAGE ? -1 : Math.max(0, atMillis - nowMillis);
+    }
+
     boolean isParked() {
         return isPausedByOperator || isDelayed();
     }
@@ -137,7 +151,7 @@ public final class KeyState {
                 Math.max(0, nowMillis - sinceMillis),
                 acquiredCount,
                 isUncounted,
-                isScheduled() && !isPaused() ? Math.max(0, dueMillis - nowMillis) : -1,
+                nextAttemptInMillis(nowMillis),
                 holder,
                 waiting,
                 waitingAtMost);

@@ -23,11 +23,17 @@ final class KeyTable implements Suspects.Turns {
     private static final Comparator<KeyState> BY_DUE_TIME =
             Comparator.<KeyState>comparingLong(state -> state.dueMillis).thenComparingLong(state -> state.id);
 
+    private static final Comparator<KeyState> BY_END_OF_PAUSE =
+            Comparator.<KeyState>comparingLong(state -> state.pausedUntilMillis).thenComparingLong(state -> state.id);
+
     private final Backlog ready;
     private final PauseRecords pauses;
     private final Map<Long, KeyState> stuck = new LinkedHashMap<>();
     private final Map<Long, KeyState> view = Collections.unmodifiableMap(stuck);
     private final TreeSet<KeyState> scheduled = new TreeSet<>(BY_DUE_TIME);
+
+    /** The keys that an operator has paused for a duration. */
+    private final TreeSet<KeyState> timedPauses = new TreeSet<>(BY_END_OF_PAUSE);
 
     /** The keys whose retries wait for the end of an outage, in the order in which they serve as probes. */
     private final Set<KeyState> withheld = new LinkedHashSet<>(0);
@@ -71,7 +77,7 @@ final class KeyTable implements Suspects.Turns {
     // Delays.
 
     long nextDueMillis() {
-        return nextDueMillis;
+        return timedPauses.isEmpty() ? nextDueMillis : Math.min(nextDueMillis, timedPauses.first().pausedUntilMillis);
     }
 
     /** Ends the delays that are due. During an outage, those keys wait for its end instead. */
@@ -88,6 +94,29 @@ final class KeyTable implements Suspects.Turns {
                 .filter(state -> !state.isDueByChoice)
                 .toList()
                 .forEach(state -> setDue(state, latestMillis));
+    }
+
+    // Operators' pauses.
+
+    /** Pauses a key, or changes the end of its pause. */
+    void pause(KeyState state, long untilMillis) {
+        setEndOfPause(state, untilMillis);
+        set(state, state.dueMillis, true);
+    }
+
+    /** Ends the pauses whose duration has passed. A key's delay, or its pause at the delivery limit, stays. */
+    void endPauses(long nowMillis) {
+        while (!timedPauses.isEmpty() && timedPauses.first().pausedUntilMillis <= nowMillis) {
+            set(timedPauses.first(), timedPauses.first().dueMillis, false);
+        }
+    }
+
+    private void setEndOfPause(KeyState state, long untilMillis) {
+        timedPauses.remove(state);
+        state.pausedUntilMillis = untilMillis;
+        if (untilMillis != QueueEntry.NEVER) {
+            timedPauses.add(state);
+        }
     }
 
     // Outages.
@@ -154,6 +183,9 @@ final class KeyTable implements Suspects.Turns {
         }
         state.dueMillis = dueMillis;
         state.isPausedByOperator = isPausedByOperator;
+        if (!isPausedByOperator) {
+            setEndOfPause(state, QueueEntry.NEVER);
+        }
         if (state.isScheduled()) {
             scheduled.add(state);
         } else if (state.awaitsEndOfOutage()) {
@@ -191,6 +223,7 @@ final class KeyTable implements Suspects.Turns {
         for (PauseRecords.Pause pause : pauses.all()) {
             KeyState state = stateOf(pause.id(), pause.key(), pause.sinceMillis());
             if (pause.position() == KeyState.NO_MESSAGE) {
+                setEndOfPause(state, pause.untilMillis());
                 apply(state, state.dueMillis, true);
             } else if (ready.hasRecovered(pause.id(), pause.position())) {
                 state.position = pause.position();
@@ -204,6 +237,7 @@ final class KeyTable implements Suspects.Turns {
     void clear() {
         stuck.clear();
         scheduled.clear();
+        timedPauses.clear();
         withheld.clear();
         awaitingTurn.clear();
         footprint = 0;

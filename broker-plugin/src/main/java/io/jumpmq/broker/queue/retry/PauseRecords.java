@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.retry;
 
+import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -19,14 +20,26 @@ final class PauseRecords {
      * A key's pause by an operator, or at the delivery limit.
      *
      * @param position of the message at the limit; {@link KeyState#NO_MESSAGE} for an operator's pause
+     * @param untilMillis when the pause ends by itself, or {@link QueueEntry#NEVER}
      */
     @SuppressWarnings("ArrayRecordComponent") // The key is never changed, and pauses are not compared.
-    record Pause(long id, long position, long sinceMillis, int attempts, byte[] key) {
+    record Pause(long untilMillis, long id, long position, long sinceMillis, int attempts, byte[] key) {
         private static final int FIXED_BYTES = 3 * Long.BYTES + Integer.BYTES;
 
+        private boolean isTimed() {
+            return untilMillis != QueueEntry.NEVER;
+        }
+
+        StateSlot slot() {
+            return isTimed() ? StateSlot.TIMED_PAUSES : StateSlot.PAUSES;
+        }
+
         byte[] encode() {
-            return ByteBuffer.allocate(FIXED_BYTES + key.length)
-                    .putLong(id)
+            ByteBuffer out = ByteBuffer.allocate((isTimed() ? Long.BYTES : 0) + FIXED_BYTES + key.length);
+            if (isTimed()) {
+                out.putLong(untilMillis);
+            }
+            return out.putLong(id)
                     .putLong(position)
                     .putLong(sinceMillis)
                     .putInt(attempts)
@@ -34,14 +47,15 @@ final class PauseRecords {
                     .array();
         }
 
-        static Pause decode(byte[] bytes) {
-            ByteBuffer in = ByteBuffer.wrap(bytes);
+        static Pause decode(LogListener.Stored record) {
+            ByteBuffer in = ByteBuffer.wrap(record.message().body());
             return new Pause(
+                    StateSlot.TIMED_PAUSES.has(record) ? in.getLong() : QueueEntry.NEVER,
                     in.getLong(),
                     in.getLong(),
                     in.getLong(),
                     in.getInt(),
-                    Arrays.copyOfRange(bytes, FIXED_BYTES, bytes.length));
+                    Arrays.copyOfRange(in.array(), in.position(), in.limit()));
         }
     }
 
@@ -62,17 +76,16 @@ final class PauseRecords {
 
     /** Appends or deletes state records so that the log matches a key's pauses. */
     void update(KeyState state) {
-        update(byOperator, state, state.isPausedByOperator, KeyState.NO_MESSAGE);
-        update(atLimit, state, state.dueMillis == KeyState.AT_LIMIT, state.position);
+        update(byOperator, state, state.isPausedByOperator, KeyState.NO_MESSAGE, state.pausedUntilMillis);
+        update(atLimit, state, state.dueMillis == KeyState.AT_LIMIT, state.position, QueueEntry.NEVER);
     }
 
-    private void update(Map<Long, Saved> saved, KeyState state, boolean isPaused, long position) {
+    private void update(Map<Long, Saved> saved, KeyState state, boolean isPaused, long position, long untilMillis) {
         Saved old = saved.get(state.id);
-        if (isPaused && (old == null || old.pause.position != position)) {
-            Pause pause = new Pause(state.id, position, state.sinceMillis, state.acquiredCount, state.key);
+        if (isPaused && (old == null || old.pause.position != position || old.pause.untilMillis != untilMillis)) {
+            Pause pause = new Pause(untilMillis, state.id, position, state.sinceMillis, state.acquiredCount, state.key);
             List<Long> replaced = old == null ? List.of() : List.of(old.recordPosition);
-            saved.put(
-                    state.id, new Saved(pause, records.append(StateSlot.PAUSES, pause.encode(), isDurable, replaced)));
+            saved.put(state.id, new Saved(pause, records.append(pause.slot(), pause.encode(), isDurable, replaced)));
         } else if (!isPaused && old != null) {
             saved.remove(state.id);
             records.delete(old.recordPosition);
@@ -83,7 +96,7 @@ final class PauseRecords {
      * Restores a record that the log had when the queue started. Records are passed in the order of their positions.
      */
     void recovered(LogListener.Stored record) {
-        Pause pause = Pause.decode(record.message().body());
+        Pause pause = Pause.decode(record);
         Saved replaced = (pause.position == KeyState.NO_MESSAGE ? byOperator : atLimit)
                 .put(pause.id, new Saved(pause, record.position()));
         if (replaced != null) {

@@ -342,9 +342,10 @@ public final class Retries {
         return Math.min(keys.nextDueMillis(), Math.min(suspects.nextTimeoutMillis(), throttle.nextStepMillis()));
     }
 
-    /** Ends the retry delays that are due. During an outage, it only lets a probe through from time to time. */
+    /** Ends the retry delays and pauses that are due. During an outage, it only lets a probe through from time to time. */
     public void release(long nowMillis) {
         suspects.timeOut(nowMillis);
+        keys.endPauses(nowMillis);
         keys.endDelays(nowMillis, throttle.isProbing());
         if (throttle.step(nowMillis)) {
             keys.releaseProbe();
@@ -369,13 +370,12 @@ public final class Retries {
         return Outcome.DONE;
     }
 
-    public Outcome pause(long id, byte[] key, long nowMillis) {
+    public Outcome pause(long id, byte[] key, long untilMillis, long nowMillis) {
         KeyState known = keys.all().get(id);
         if ((known == null || !known.isParked()) && ready.parked().keys() >= KeyOperations.MAX_PARKED_KEYS) {
             return Outcome.TOO_MANY_KEYS;
         }
-        KeyState state = keys.stateOf(id, key, nowMillis);
-        keys.set(state, state.dueMillis, true);
+        keys.pause(keys.stateOf(id, key, nowMillis), untilMillis);
         return Outcome.DONE;
     }
 

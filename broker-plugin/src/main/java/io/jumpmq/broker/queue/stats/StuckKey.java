@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param ageMillis for how long the key has been stuck. Unless it is paused, this restarts at 0 with a new leader
  * @param attempts how many deliveries of that message were requeued
  * @param isUncounted whether the last requeue was not a failure, and so did not count towards the delivery limit
- * @param nextAttemptInMillis the time until the next retry; -1 if none is scheduled
+ * @param nextAttemptInMillis the time until the next retry, or until the end of a pause with a duration; -1 if none is scheduled
  * @param holder the member, or in a plain queue the consumer tag, that has the message now
  * @param waiting the number of the key's ready messages behind that one. Paged-out ones count only once the queue has
  *     read their keys

@@ -1,0 +1,130 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.delivery.Deliveries;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.KeyLookup;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Browsed;
+import io.jumpmq.broker.queue.port.KeyPage;
+import io.jumpmq.broker.queue.port.KeyRange;
+import io.jumpmq.broker.queue.retry.KeyState;
+import io.jumpmq.broker.queue.retry.Retries;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and purges one page of a key's messages, on the queue's loop. The log's index has no keys, so an elastic queue
+ * reads the messages of the key's bucket, and a plain queue reads all messages.
+ *
+ * <p>A failing message keeps its key parked in an elastic queue. A purge drops it last, because consumers would
+ * otherwise get the key's remaining messages between two pages.
+ */
+public final class KeyBacklog {
+    private final Backlog ready;
+    private final UnackedMessages unacked;
+    private final Deliveries deliveries;
+    private final Retries retries;
+    private final QueueStorage storage;
+    private final KeyRange range;
+
+    /** Null unless the queue is elastic. */
+    private final @Nullable KeyLookup elastic;
+
+    /** The key's hash, in an elastic queue. */
+    private final long id;
+
+    KeyBacklog(
+            Backlog ready,
+            UnackedMessages unacked,
+            Deliveries deliveries,
+            Retries retries,
+            QueueStorage storage,
+            KeyRange range,
+            @Nullable KeyLookup elastic,
+            long id) {
+        this.ready = ready;
+        this.unacked = unacked;
+        this.deliveries = deliveries;
+        this.retries = retries;
+        this.storage = storage;
+        this.range = range;
+        this.elastic = elastic;
+        this.id = id;
+    }
+
+    /** Reads the page, at once or after reading the log. */
+    public void read(Receiver<KeyPage> receiver) {
+        Browsing browsing = new Browsing(range.from(), Math.min(range.before(), storage.nextPosition()));
+        Receiver<Browsed> select = page -> receiver.receive(select(page, browsing));
+        if (elastic == null) {
+            unacked.entries().forEach(browsing::offer);
+            ready.forEachHeld(browsing::offer);
+            browsing.finish(storage, select);
+        } else {
+            unacked.entries()
+                    .filter(entry -> ready.keyId(entry.message(), entry.position()) == id)
+                    .forEach(browsing::offer);
+            elastic.forEachHeld(id, browsing::offer);
+            browsing.finish(storage, elastic.nextPagedOut(id, range.from() - 1), select);
+        }
+    }
+
+    private KeyPage select(Browsed page, Browsing browsing) {
+        List<LogListener.Stored> messages =
+                page.messages().stream().filter(this::hasKey).toList();
+        int unsettled = countUnsettled(messages);
+        long unreadable = browsing.unreadable().stream()
+                .filter(position -> elastic == null || elastic.nextPagedOut(id, position - 1) == position)
+                .count();
+        return new KeyPage(messages, messages.size() - unsettled, unsettled, (int) unreadable, page.next(), page.end());
+    }
+
+    private boolean hasKey(LogListener.Stored stored) {
+        return elastic == null
+                ? range.inPlainQueue().test(stored.message())
+                : ready.keyId(stored.message(), stored.position()) == id;
+    }
+
+    private int countUnsettled(List<LogListener.Stored> messages) {
+        return (int) messages.stream().filter(this::isUnsettled).count();
+    }
+
+    private boolean isUnsettled(LogListener.Stored stored) {
+        return unacked.attemptAt(stored.position()) != 0;
+    }
+
+    /** The position of the message that parks the key; {@link KeyState#NO_MESSAGE} if there is none. */
+    public long failingPosition() {
+        KeyState state = elastic == null ? null : retries.stuck().get(id);
+        return state == null ? KeyState.NO_MESSAGE : state.position();
+    }
+
+    /**
+     * Drops the ready messages of a page that {@link #read} has returned.
+     *
+     * @param failing the message at the {@link #failingPosition}, if this is the last page and an earlier one had it
+     */
+    public KeyPage purge(KeyPage page, LogListener.@Nullable Stored failing, long nowMillis) {
+        long kept = page.isLast() ? KeyState.NO_MESSAGE : failingPosition();
+        int dropped = failing != null && drop(failing) ? 1 : 0;
+        for (LogListener.Stored stored : page.messages()) {
+            dropped += stored.position() != kept && drop(stored) ? 1 : 0;
+        }
+        int unsettled = countUnsettled(page.messages());
+        deliveries.deliverReady(nowMillis);
+        return new KeyPage(page.messages(), dropped, unsettled, page.unreadable(), page.next(), page.before());
+    }
+
+    private boolean drop(LogListener.Stored stored) {
+        QueueEntry entry = isUnsettled(stored) ? null : ready.remove(stored);
+        if (entry != null) {
+            storage.discard(entry);
+            retries.forget(entry);
+        }
+        return entry != null;
+    }
+}

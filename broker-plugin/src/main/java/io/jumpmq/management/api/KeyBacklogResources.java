@@ -1,0 +1,128 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.port.KeyPage;
+import io.jumpmq.broker.queue.port.KeyRange;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Routes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code /queues/VHOST/NAME/keys/messages} and {@code /purge}: show or drop all messages of a key. One request works for
+ * about a second. Its response has the {@code next} and {@code before} with which the client continues, so the broker
+ * keeps no state, and messages that are published meanwhile are left out.
+ */
+final class KeyBacklogResources {
+    private static final String FEATURE = "acting on a key's whole backlog";
+    private static final int DEFAULT_COUNT = 100;
+    private static final int MAX_COUNT = 1_000;
+
+    /** A response ends with the message that takes its headers and payloads to this size. */
+    private static final int MAX_BYTES = 1 << 20;
+
+    private final LeaderRequests leaders;
+
+    KeyBacklogResources(LeaderRequests leaders) {
+        this.leaders = leaders;
+    }
+
+    void addTo(Routes routes) {
+        routes.get(KeyResources.KEYS + "messages", leaders.recentRoute("keys/messages", FEATURE, this::messages))
+                .post(
+                        KeyResources.KEYS + "purge",
+                        QueueSelection::requireReadable,
+                        leaders.recentRoute("keys/purge", FEATURE, this::purge));
+    }
+
+    private Answer messages(Call call, QueueRecord queue) {
+        QueueSelection.requireReadable(call);
+        long count = call.number("count", DEFAULT_COUNT, 1, MAX_COUNT);
+        KeyRange range = range(
+                call,
+                queue,
+                RingResources.key(call),
+                call.number("from", 0, 0, Long.MAX_VALUE),
+                call.number("before", Long.MAX_VALUE, 0, Long.MAX_VALUE));
+        List<Object> messages = new ArrayList<>();
+        long bytes = 0;
+        int unreadable = 0;
+        BooleanSupplier hasTime = leaders.batchTimer();
+        do {
+            KeyPage page = page(queue, range, false);
+            unreadable += page.unreadable();
+            range = range.after(page);
+            for (LogListener.Stored stored : page.messages()) {
+                if (messages.size() == count || bytes >= MAX_BYTES) {
+                    return answer(Map.of("messages", messages), unreadable, stored.position(), range.before());
+                }
+                messages.add(PeekResources.document(stored.message(), stored.position()));
+                bytes += stored.message().footprint()
+                        - Math.max(0, stored.message().bodyBytes() - PeekResources.MAX_PAYLOAD_BYTES);
+            }
+        } while (range.from() < range.before() && hasTime.getAsBoolean());
+        return answer(Map.of("messages", messages), unreadable, range.from(), range.before());
+    }
+
+    private Answer purge(Call call, QueueRecord queue) {
+        Fields body = KeyFields.body(call, "dry_run", "from", "before");
+        boolean drops = !body.truth("dry_run", false);
+        long from = sequence(body, "from", 0);
+        KeyRange range = range(call, queue, KeyFields.required(body), from, sequence(body, "before", Long.MAX_VALUE));
+        int purged = 0;
+        int unsettled = 0;
+        int unreadable = 0;
+        BooleanSupplier hasTime = leaders.batchTimer();
+        try {
+            do {
+                KeyPage page = page(queue, range, drops);
+                purged += page.ready();
+                unsettled += page.unsettled();
+                unreadable += page.unreadable();
+                range = range.after(page);
+            } while (range.from() < range.before() && hasTime.getAsBoolean());
+        } catch (LeaderRequests.LeaderChanging e) {
+            if (range.from() == from) {
+                throw e; // Nothing has changed, so the next leader can run the whole request.
+            }
+        }
+        return answer(Map.of("purged", purged, "unacknowledged", unsettled), unreadable, range.from(), range.before());
+    }
+
+    private static long sequence(Fields body, String name, long otherwise) {
+        long value = body.number(name, otherwise);
+        if (value < 0) {
+            throw HttpError.badRequest(name + " must be a sequence from an earlier response, not " + value);
+        }
+        return value;
+    }
+
+    private static KeyRange range(Call call, QueueRecord queue, byte[] key, long from, long before) {
+        VirtualHost vhost = call.vhost();
+        return new KeyRange(key, message -> PeekResources.hasKey(vhost, queue, message, key), from, before);
+    }
+
+    private KeyPage page(QueueRecord queue, KeyRange range, boolean drops) {
+        return drops
+                ? leaders.ask(queue, (leader, loop, reply) -> leader.keys().purge(loop, range, reply))
+                : leaders.ask(queue, (leader, loop, reply) -> leader.keys().browse(loop, range, reply));
+    }
+
+    /** The sequences are strings, since they may exceed JavaScript's precision. */
+    private static Answer answer(Map<String, Object> result, int unreadable, long next, long before) {
+        Map<String, @Nullable Object> map = new TreeMap<>(result);
+        map.put("unreadable", unreadable);
+        map.put("next", next < before ? Long.toString(next) : null);
+        map.put("before", Long.toString(before));
+        return Answer.of(map);
+    }
+}
