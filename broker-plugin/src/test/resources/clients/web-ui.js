@@ -1326,6 +1326,46 @@ const scenarios = {
     await window.close();
   },
 
+  async pause(browser) {
+    const window = await Window.open(browser);
+    const {page} = window;
+    const dialog = page.locator('dialog[open]');
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await window.visit('queues', '/', 'orders');
+    const pause = await unfold(page, 'Pause this queue');
+    await pause.getByLabel('Pause the queue for').selectOption('1 h');
+    await press(pause, 'Pause the queue');
+    const banner = page.locator('.banner', {hasText: 'and resumes in'});
+    await banner.waitFor();
+
+    const backlog = await unfold(page, 'List or drop a key’s messages');
+    await backlog.getByLabel('Key to list').fill('a');
+    await press(backlog, 'List');
+    await page.getByText('The key has 10 messages.').waitFor();
+    await backlog.getByLabel('Key to purge').fill('a');
+    await press(backlog, 'Purge the key…');
+    await press(dialog, 'Purge');
+    await page.getByText('Dropped 10 messages.').waitFor();
+    for (const width of [390, 1280]) {
+      await page.setViewportSize({width, height: 900});
+      assert.deepStrictEqual(await page.evaluate(inaccessible), []);
+      await page.screenshot({path: path.join(shots, `paused-${width}.png`), fullPage: true});
+      assert.deepStrictEqual(await page.evaluate(clipped), []);
+    }
+
+    await press(page, 'Retry all keys…');
+    await press(dialog, 'Retry');
+    await page.getByText('Retried 2 keys.').waitFor();
+    await press(page, 'Skip all keys…');
+    await press(dialog, 'Skip');
+    await press(dialog, 'Drop');
+    await page.getByText('Of 2 messages: 0 dead-lettered, 2 dropped.').waitFor();
+    await press(banner, 'Resume the queue');
+    await page.locator('.badge.good', {hasText: 'running'}).waitFor();
+    await window.close();
+  },
+
   async types(browser) {
     const window = await Window.open(browser);
     const {page} = window;

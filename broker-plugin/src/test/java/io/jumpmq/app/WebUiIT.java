@@ -1,6 +1,7 @@
 package io.jumpmq.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.Channel;
@@ -262,6 +263,24 @@ class WebUiIT {
             }
             scene.publish(10, "customer-13", "<img src=x onerror=\"window.hacked=1\">", "");
             play("stuck", broker);
+        }
+    }
+
+    @Test
+    void pausesAQueueAndActsOnAllItsStuckKeys() throws Exception {
+        Map<String, Object> retries = Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 3_600_000);
+        try (JumpMq broker =
+                        JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+                ElasticScene scene = new ElasticScene(broker, "orders", retries);
+                Connection connection = connect(broker)) {
+            Channel channel = connection.createChannel();
+            scene.publish(10, "a", "b", "c");
+            await().until(() -> channel.messageCount("orders") == 30);
+            for (int key = 0; key < 3; key++) {
+                channel.basicReject(
+                        channel.basicGet("orders", false).getEnvelope().getDeliveryTag(), true);
+            }
+            play("pause", broker);
         }
     }
 

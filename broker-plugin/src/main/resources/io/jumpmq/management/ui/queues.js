@@ -9,11 +9,13 @@ import { settingsCard } from "./effective-settings.js";
 import { ElasticMembers } from "./elastic.js";
 import { bytes, count, duration, rate } from "./format.js";
 import { autoAckNote, conflictNotes, ignoredNotes } from "./ignored.js";
+import { keyBacklogForms } from "./key-backlog.js";
 import { QUEUE_ARGUMENTS } from "./keys.js";
 import { listing } from "./listing.js";
 import { peekForm, redriveForm, shownMessage, whyNoMessage } from "./messages.js";
 import { isDown, outageBanner, stateBadge } from "./outage.js";
 import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, notice, pairs, table, textInput } from "./parts.js";
+import { pauseBanner, pauseForm } from "./pause.js";
 import { publishForm } from "./publish.js";
 import { replicaBanners, replicaCount, replicasCard } from "./replicas.js";
 import { waitNotes } from "./ring-order.js";
@@ -183,7 +185,9 @@ export function queuePage(view) {
         folded("Publish a message", publishForm(view, vhost, "amq.default", name)),
         folded("Peek at a message", peekForm(view, vhost, name)),
         folded("Get messages", getForm(view, vhost, name)),
+        pauseForm(view, vhost, name),
         stuck.pauseForm,
+        keyBacklogForms(view, vhost, name),
         folded("Return dead letters to their origin", redriveForm(view, vhost, name)),
         folded("Move messages to another exchange", moveForm(view, vhost, name)),
         folded("Purge or delete this queue", purgeForm(view, vhost, name), deleteForm(view, vhost, name)),
@@ -195,7 +199,7 @@ export function queuePage(view) {
         ]);
         const known = current(queue);
         queue.stuck_keys = await stuck.update(known);
-        patch(warnings, banners(queue));
+        patch(warnings, pauseBanner(view, queue), banners(queue));
         patch(replicas, replicasCard(queue));
         patch(settings, settingsCard(queue));
         patch(

@@ -5,9 +5,11 @@ import { h, patch } from "./dom.js";
 import { count, counted, duration } from "./format.js";
 import { firstOfKey, keyFields, shownMessage } from "./messages.js";
 import { attempt, badge, card, confirm, folded, form, notice, table, warning } from "./parts.js";
+import { durationField } from "./pause.js";
 import { href } from "./routes.js";
 
 const MOST_ROWS = 20;
+const SKIPPED_AT_ONCE = 100;
 const DONE = { retry: "The key’s delay has ended.", pause: "The key is paused.", resume: "The key is resumed." };
 
 function keyName({ key, hex }) {
@@ -20,6 +22,10 @@ function keyName({ key, hex }) {
 function state(row) {
     const color = row.state === "paused" ? "change" : "bad";
     return [badge(row.state, color), row.note && h("div", { class: "muted" }, h("small", null, row.note))];
+}
+
+function button(text, run) {
+    return h("button", { type: "button", "data-key": text, onclick: () => attempt(run) }, text);
 }
 
 /** The badge that replaces `running` while a queue has stuck keys. */
@@ -48,9 +54,10 @@ export class StuckKeys {
         this.#view = view;
         this.#vhost = vhost;
         this.#name = name;
-        const key = keyFields("Key to pause", "Its messages wait until you resume it.", { required: true });
-        const submit = () => this.#act("pause", key.value());
-        this.pauseForm = folded("Pause a key", form({ button: "Pause the key", fields: key.elements, submit }));
+        const key = keyFields("Key to pause", "Its messages wait, and the other keys continue.", { required: true });
+        const time = durationField("Pause the key for");
+        const submit = () => this.#act("pause", { ...key.value(), ...time.value() });
+        this.pauseForm = folded("Pause a key", form({ button: "Pause the key", fields: [key.elements, time.element], submit }));
         this.element.hidden = true;
         this.pauseForm.hidden = true;
     }
@@ -72,6 +79,7 @@ export class StuckKeys {
                 empty: problem,
             }),
             keys.length > MOST_ROWS && h("p", { class: "muted" }, more),
+            keys.length > 0 && this.#bulkButtons(),
         );
         return total;
     }
@@ -89,8 +97,8 @@ export class StuckKeys {
         }
     }
 
-    #path(verb) {
-        return ["queues", this.#vhost, this.#name, "keys", verb];
+    #path(...segments) {
+        return ["queues", this.#vhost, this.#name, "keys", ...segments];
     }
 
     #columns() {
@@ -108,8 +116,6 @@ export class StuckKeys {
     }
 
     #buttons(row) {
-        const button = (text, run) =>
-            h("button", { type: "button", "data-key": text, onclick: () => attempt(run) }, text);
         const action = (text, verb) => button(text, () => this.#act(verb, { hex: row.hex }));
         return h(
             "div",
@@ -119,6 +125,65 @@ export class StuckKeys {
             this.#isElastic && (row.state === "paused" ? action("Resume", "resume") : action("Pause", "pause")),
             row.state === "retrying" && action("Retry", "retry"),
         );
+    }
+
+    #bulkButtons() {
+        return h(
+            "div",
+            { class: "actions", "data-key": "all" },
+            button("Retry all keys…", () => this.#actOnAll("retry", "Retry", "Retried")),
+            this.#isElastic && button("Resume all keys…", () => this.#actOnAll("resume", "Resume", "Resumed")),
+            button("Skip all keys…", () => this.#skipAll()),
+        );
+    }
+
+    /** Shows at most `most` of the keys that a verb applies to, and returns the shown ones if the operator agrees. */
+    async #confirmAll(verb, text, most, title) {
+        const { total, keys } = await this.#view.get(this.#path("stuck", verb));
+        if (total === 0) {
+            notice(`There is no key to ${verb}.`);
+            return [];
+        }
+        const rows = keys.slice(0, most);
+        const told = [
+            total > rows.length && h("p", null, `These ${count(rows.length)} of ${count(total)} are the oldest.`),
+            table({ caption: `Keys to ${verb}`, columns: this.#columns().slice(0, 3), rows }),
+        ];
+        return (await confirm({ title: title(total, rows.length), told, button: text })) ? rows : [];
+    }
+
+    async #actOnAll(verb, text, done) {
+        if ((await this.#confirmAll(verb, text, MOST_ROWS, total => `${text} ${counted(total, "key")}?`)).length > 0) {
+            const { total } = await this.#view.send("POST", this.#path("stuck", verb));
+            await this.#finish(`${done} ${counted(total, "key")}.`);
+        }
+    }
+
+    /** Skips only the messages that the preview has shown. */
+    async #skipAll() {
+        const title = (total, shown) => `Skip the first message of ${counted(shown, "key")}?`;
+        const rows = await this.#confirmAll("skip", "Skip", Infinity, title);
+        if (rows.length === 0) {
+            return;
+        }
+        const results = await this.#sendSkips(rows, false);
+        const left = rows.filter((row, index) => results[index] === "no_dead_letter_target");
+        const told = h("p", null, "No queue would receive their dead letters, so they will be lost.");
+        if (left.length > 0 && (await confirm({ title: `Drop ${counted(left.length, "message")}?`, told, button: "Drop" }))) {
+            results.push(...(await this.#sendSkips(left, true)));
+        }
+        const [kept, dropped] = ["dead_lettered", "dropped"].map(kind => results.filter(result => result === kind).length);
+        await this.#finish(`Of ${counted(rows.length, "message")}: ${count(kept)} dead-lettered, ${count(dropped)} dropped.`);
+    }
+
+    async #sendSkips(rows, drop) {
+        const results = [];
+        while (results.length < rows.length) {
+            const keys = rows.slice(results.length, results.length + SKIPPED_AT_ONCE).map(({ hex, sequence }) => ({ hex, sequence }));
+            const answer = await this.#view.send("POST", this.#path("stuck", "skip"), { body: { keys, drop } });
+            results.push(...answer.results);
+        }
+        return results;
     }
 
     #first({ hex }) {

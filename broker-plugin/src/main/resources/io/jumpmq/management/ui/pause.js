@@ -1,0 +1,46 @@
+// An operator's pause of a whole queue, and the duration of any pause.
+
+import { h } from "./dom.js";
+import { duration } from "./format.js";
+import { attempt, choice, field, folded, form, notice, warning } from "./parts.js";
+
+const MINUTES = [5, 15, 60, 240, 1440];
+
+/** The field for the duration of a pause. `value()` returns it in the API's format. */
+export function durationField(label) {
+    const times = MINUTES.map(minutes => [String(minutes * 60_000), duration(minutes * 60_000).replace(/ 0 \w+$/, "")]);
+    const select = choice([["", "until it is resumed"], ...times]);
+    return {
+        element: field(label, select),
+        value: () => (select.value === "" ? {} : { duration_milliseconds: Number(select.value) }),
+    };
+}
+
+async function send(view, vhost, name, verb, body) {
+    await view.send("PUT", ["queues", vhost, name, verb], { body });
+    notice(`Queue ${name} ${verb}d.`);
+    await view.refresh();
+}
+
+export function pauseForm(view, vhost, name) {
+    const time = durationField("Pause the queue for");
+    const fields = [h("p", null, "Consumers get no more messages. Publishing continues."), time.element];
+    const submit = () => send(view, vhost, name, "pause", time.value());
+    return folded("Pause this queue", form({ button: "Pause the queue", fields, submit }));
+}
+
+/** The banner of a paused queue, with the button that resumes it. */
+export function pauseBanner(view, queue) {
+    const left = queue.resumes_in_milliseconds;
+    const onclick = () => attempt(() => send(view, queue.vhost, queue.name, "resume"));
+    return (
+        queue.state === "paused" &&
+        warning(
+            "paused",
+            "This queue is paused.",
+            `It has delivered nothing for ${duration(queue.paused_milliseconds)}`,
+            left === null ? ". " : `, and resumes in ${duration(left)}. `,
+            h("button", { type: "button", "data-key": "resume", onclick }, "Resume the queue"),
+        )
+    );
+}
