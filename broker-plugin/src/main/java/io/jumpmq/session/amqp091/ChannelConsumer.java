@@ -156,11 +156,12 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     /**
      * Adjusts the prefetch limit while the channel holds back the consumer's rejects. A consumer with a limit of 1 gets
-     * another delivery in place of the rejected one. If that could be a later message of the same key, it gets none.
+     * another delivery in place of the rejected one. If that could be a later message of the same key, or would
+     * overtake a message that a plain queue retries at once, it gets none.
      */
     void holdRejects() {
         ElasticSettings elastic = queueRecord.settings().elastic();
-        isPaused = elastic != null && elastic.bucketPrefetch() != 1;
+        isPaused = elastic == null ? !queueRecord.settings().retry().delays(true) : elastic.bucketPrefetch() != 1;
         if (isPaused || prefetch == 1) {
             queue.setPrefetch(loop, number, isPaused ? 1 : 2);
         }

@@ -128,6 +128,17 @@ class OrderlyStopTest extends FailoverScenario {
     }
 
     @Test
+    void noMessageOvertakesAHeldRejectThatAPlainQueueRetriesAtOnce() {
+        declare("quorum", Map.of("x-delayed-retry-type", "returned", "x-delayed-retry-min", 60_000));
+        RecordingClient worker = connect(THIRD).consume(Q, 1, false);
+        publish(connect(LEADER), "a", "b");
+        worker.awaitDeliveries(1);
+        replay(worker, "reject 1");
+
+        assertThat(worker.bodies()).containsExactly("a", "a");
+    }
+
+    @Test
     void aHeldRejectNeitherStopsAConsumerWithAPrefetchOfOneNorRaisesItsLimit() {
         declare("elastic", Map.of());
         RecordingClient worker = connect(THIRD).consume(Q, 1, false);

@@ -246,6 +246,10 @@ public final class QueueConsumer {
         isHeldBack = heldBack;
     }
 
+    public boolean isHeldBack() {
+        return isHeldBack;
+    }
+
     /**
      * Recounts the bytes of unsettled deliveries that the connection has not yet written, and returns the change since
      * the last call.

@@ -145,6 +145,9 @@ public final class Deliveries implements Claimable {
         entry.attach(consumer);
         storage.countHeaders(entry);
         feed.held(entry, consumer);
+        if (consumer == null) {
+            retries.suspects().released(entry);
+        }
         return unacked.add(entry, consumer == null ? null : consumer.endpoint().holder());
     }
 

@@ -175,9 +175,12 @@ public class QueueEntry {
         deliveryCount++;
     }
 
-    /** Restores counts that were kept elsewhere while the entry was paged out. It never lowers a count. */
+    /**
+     * Restores counts that were kept elsewhere while the entry was paged out. It never lowers a count, and
+     * a redelivered message stays redelivered.
+     */
     public void raiseCounts(int acquired, int failed) {
-        acquiredCount = Math.max(acquiredCount, acquired);
+        acquiredCount = acquired == 0 ? acquiredCount : Math.max(acquiredCount, acquired);
         deliveryCount = Math.max(deliveryCount, failed);
     }
 

@@ -134,7 +134,7 @@ public final class Suspects {
 
     /** Notes that a delivery no longer occupies its consumer, however it was settled. */
     public void settled(QueueConsumer consumer) {
-        if (current == null || consumer.unacknowledged() > 0 || !held.contains(consumer)) {
+        if (current == null || consumer.unacknowledged() > 0 || !consumer.isHeldBack()) {
             return;
         } else if (current.trial == Trial.ALONE) {
             end();
@@ -187,8 +187,8 @@ public final class Suspects {
         return hasFailed;
     }
 
-    /** Discards the result of a message's trial, because the message is ready again. */
-    void released(QueueEntry entry) {
+    /** Ends a message's trial, or the wait for it, without a result: the message is ready again, or was fetched. */
+    public void released(QueueEntry entry) {
         Suspect suspect = find(entry);
         if (suspect != null) {
             if (suspect == current) {
