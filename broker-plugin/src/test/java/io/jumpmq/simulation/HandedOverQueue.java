@@ -92,7 +92,7 @@ final class HandedOverQueue extends SuccessiveLeaders {
                 consumers.put(++lastConsumer, consumer);
                 return lastConsumer;
             }
-            case "written" -> arguments[1] = numberOf(consumers.get(arguments[1]));
+            case "written", "setPrefetch" -> arguments[1] = numberOf(consumers.get(arguments[1]));
             case "unsubscribe" -> arguments[1] = numberOf(consumers.remove(arguments[1]));
             case "settle" ->
                 arguments[2] =

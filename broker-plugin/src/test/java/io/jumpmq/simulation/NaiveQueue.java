@@ -2,9 +2,7 @@ package io.jumpmq.simulation;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class NaiveQueue {
     private static final long SUCCESSOR_WAIT_MILLIS = 1_000;
-    private static final long ALONE_MILLIS = 5_000;
     private static final int URGENT_PRIORITY = 5;
     private static final Comparator<Message> OLDEST_FIRST = Comparator.comparingInt(message -> message.id);
 
@@ -34,10 +31,10 @@ final class NaiveQueue {
         boolean recovered;
 
         /**
-         * Whether it is a <i>suspect</i>: a consumer's channel closed while it held the message, as if the message had
-         * crashed it, and no consumer has settled it since.
+         * Whether it was unsettled at a departure in a queue with delayed retry, and no consumer has requeued it since.
+         * That costs nothing, but a second departure would lead to a trial.
          */
-        boolean isSuspect;
+        boolean hasSeenDeparture;
 
         private boolean requeued;
         private @Nullable Consumer holder;
@@ -50,9 +47,13 @@ final class NaiveQueue {
             this.ttlMillis = ttlMillis;
         }
 
+        String name() {
+            return "m" + id;
+        }
+
         @Override
         public String toString() {
-            return "m" + id + "/p" + priority + (persistent ? "" : "/transient") + (requeued ? "/requeued" : "");
+            return name() + "/p" + priority + (persistent ? "" : "/transient") + (requeued ? "/requeued" : "");
         }
     }
 
@@ -63,9 +64,8 @@ final class NaiveQueue {
 
     /**
      * Thrown where the model cannot predict the broker. That is so when a quorum queue is over its length limit while
-     * the oldest message of one priority has expired: the rules do not say which is dropped first. It is also so in
-     * some cases in which {@linkplain #complicatesDeath a consumer dies with unsettled messages}, which {@code
-     * ElasticStory} covers.
+     * the oldest message of one priority has expired: the rules do not say which is dropped first. It is also so after
+     * a message's {@linkplain Message#hasSeenDeparture second departure}, which {@link CrashLoop} covers.
      */
     static final class UnspecifiedException extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -91,9 +91,6 @@ final class NaiveQueue {
     /** The cancelled single active consumers. Their successor waits briefly for their unsettled deliveries. */
     private final List<Cancelled> cancelled = new ArrayList<>();
 
-    /** The suspect that each consumer holds. It gets no other message until it settles that one or a timeout passes. */
-    private final Map<Consumer, Trial> trials = new HashMap<>();
-
     private QueueRules rules;
     private @Nullable Consumer active;
     private boolean hasDeadLetterRoute = true;
@@ -104,8 +101,6 @@ final class NaiveQueue {
      * priority goes next.
      */
     private int turns;
-
-    private record Trial(Message suspect, long untilMillis) {}
 
     private record Cancelled(Consumer consumer, long untilMillis) {}
 
@@ -161,8 +156,14 @@ final class NaiveQueue {
     }
 
     void requeue(List<Message> messages) {
-        messages.forEach(message -> message.isSuspect = false);
-        restore(messages, message -> true);
+        for (Message message : messages) {
+            if (isDeparting(message)) {
+                noteDeparture(message);
+            } else {
+                message.hasSeenDeparture = false;
+            }
+        }
+        restore(messages, message -> !message.hasSeenDeparture);
     }
 
     private void restore(List<Message> messages, Predicate<Message> hasFailed) {
@@ -194,38 +195,35 @@ final class NaiveQueue {
         if (consumer.equals(active)) {
             cancelled.add(new Cancelled(consumer, nowMillis + SUCCESSOR_WAIT_MILLIS));
         }
-        closeChannel(consumer, List.of(), List.of());
+        closeChannel(consumer, List.of(), false);
     }
 
-    /** Whether the consumer that has this message was cancelled. */
-    boolean isCancelled(Message message) {
-        return message.holder != null && !consumers.contains(message.holder);
+    /** Whether requeueing this message is part of a departure, because its consumer was cancelled. */
+    boolean isDeparting(Message message) {
+        return rules.hasRetry() && message.holder != null && !consumers.contains(message.holder);
     }
 
-    /**
-     * Whether the model cannot predict what happens if a consumer dies while it holds this message and others. That is
-     * so for a message that is already a {@linkplain Message#isSuspect suspect} or has failed before, and for a
-     * cancelled consumer's message, because the broker requeues those separately.
-     */
-    boolean complicatesDeath(Message message) {
-        return message.isSuspect || message.failures > 0 || isCancelled(message);
+    private static void noteDeparture(Message message) {
+        if (message.hasSeenDeparture) {
+            throw new UnspecifiedException();
+        }
+        message.hasSeenDeparture = true;
     }
 
     /**
      * Removes a consumer and requeues its messages in one step.
      *
-     * @param accused those of the messages that the broker treats as possible causes of the consumer's death
+     * @param isDeparture whether the client goes away, and is not interrupted by the broker
      */
-    void closeChannel(@Nullable Consumer consumer, List<Message> held, List<Message> accused) {
-        if (rules.hasRetry() && accused.size() > 1 && accused.stream().anyMatch(this::complicatesDeath)) {
-            throw new UnspecifiedException();
+    void closeChannel(@Nullable Consumer consumer, List<Message> held, boolean isDeparture) {
+        if (isDeparture && rules.hasRetry()) {
+            held.forEach(NaiveQueue::noteDeparture);
         }
         consumers.remove(consumer);
         if (!consumers.contains(active)) {
             active = null;
         }
-        accused.forEach(message -> message.isSuspect = rules.hasRetry());
-        restore(held, message -> accused.contains(message) && (!rules.hasRetry() || accused.size() == 1));
+        restore(held, message -> isDeparture && !rules.hasRetry());
     }
 
     void follow(QueueRules newRules) {
@@ -266,7 +264,7 @@ final class NaiveQueue {
             message.requeued = false;
             message.recovered |= crashed || marksTooMany;
         }
-        forgetSuspects();
+        forgetDepartures();
         consumers.clear();
         cancelled.clear();
         active = null;
@@ -284,16 +282,24 @@ final class NaiveQueue {
                     unacknowledged.stream().anyMatch(held -> rank(held) == rank(message) && held.id > message.id);
             message.recovered |= rules.quorum() || rules.maxPriority() > 0;
         }
-        forgetSuspects();
+        forgetDepartures();
         cancelled.clear();
         turns = 0;
         proceed();
     }
 
-    private void forgetSuspects() {
-        ready.forEach(message -> message.isSuspect = false);
-        unacknowledged.forEach(message -> message.isSuspect = false);
-        trials.clear();
+    private void forgetDepartures() {
+        ready.forEach(message -> message.hasSeenDeparture = false);
+        unacknowledged.forEach(message -> message.hasSeenDeparture = false);
+    }
+
+    List<Message> readyMessages() {
+        return List.copyOf(ready);
+    }
+
+    /** Whether the rules explain that a message which was ready has left the queue unprocessed by now. */
+    boolean mayHaveDied(Message message) {
+        return message.expiresAtMillis <= nowMillis || message.failures > rules.deliveryLimit();
     }
 
     int ready() {
@@ -407,9 +413,7 @@ final class NaiveQueue {
     }
 
     private boolean hasCapacity(Consumer consumer) {
-        Trial trial = trials.get(consumer);
-        return (trial == null || trial.untilMillis <= nowMillis)
-                && (consumer.prefetch == 0 || heldBy(consumer) < consumer.prefetch);
+        return consumer.prefetch == 0 || heldBy(consumer) < consumer.prefetch;
     }
 
     private long heldBy(Consumer consumer) {
@@ -422,16 +426,12 @@ final class NaiveQueue {
         Consumer consumer = deliveries.deliver(message, candidates());
         if (!consumer.noAck) {
             message.holder = consumer;
-            if (message.isSuspect) {
-                trials.putIfAbsent(consumer, new Trial(message, nowMillis + ALONE_MILLIS));
-            }
             unacknowledged.add(message);
         }
     }
 
     private void release(Message message) {
         unacknowledged.remove(message);
-        trials.values().removeIf(trial -> trial.suspect == message);
         message.holder = null;
     }
 

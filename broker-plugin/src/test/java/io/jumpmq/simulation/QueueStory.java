@@ -48,6 +48,7 @@ final class QueueStory extends Story {
     private static final long AMPLE_MEMORY = 1L << 30;
     private static final long DEAD_LETTER_RETRY_MILLIS = 1_000;
     private static final long CREDIT_RETRY_MILLIS = 100;
+    private static final int MAX_IDLE_SECONDS = 3;
     private static final int LARGE_BODY_BYTES = 120_000;
 
     /** As long as its unacknowledged messages total fewer bytes than this, a queue never has to wait for memory. */
@@ -219,7 +220,7 @@ final class QueueStory extends Story {
             assertThat(!noAck && mayLackMemory).as("may fail: %s", close).isTrue();
             counts.add("gets without memory");
             send(worker.channel, new Method.ChannelCloseOk());
-            closed(worker, List.copyOf(worker.held.values()));
+            closed(worker, true);
             return;
         }
         Optional<Message> expected = model.get(noAck);
@@ -243,14 +244,19 @@ final class QueueStory extends Story {
         Map<Long, Message> chosen = worker.held.subMap(multiple ? 0 : tag, true, tag, true);
         List<Message> messages = List.copyOf(chosen.values());
         chosen.clear();
-        switch (random.nextInt(5)) {
+        boolean leadsToTrial = messages.get(0).hasSeenDeparture && model.isDeparting(messages.get(0));
+        switch (random.nextInt(leadsToTrial ? 2 : 0, 5)) {
             case 0, 1 -> {
                 trace("requeue " + messages);
+                counts.add("deliveries returned after a cancel", model.isDeparting(messages.get(0)) ? 1 : 0);
                 send(
                         worker.channel,
                         rules.hasRetry()
                                 ? new Method.BasicReject(tag, true)
                                 : new Method.BasicNack(tag, multiple, true));
+                if (rules.hasRetry()) { // The broker holds a reject back until a frame shows that no cancel follows.
+                    call(worker.channel, new Method.ChannelFlow(true));
+                }
                 model.requeue(messages);
             }
             case 2 -> {
@@ -292,54 +298,36 @@ final class QueueStory extends Story {
             model.cancel(current);
             return;
         }
-        Consumer consumer = new Consumer(
-                "c" + ++lastId, oneOf(random, 1, 1, 2, 3, 5, 20, 0), random.nextInt(12) == 0, random.nextInt(3));
+        model.consume(consume(worker, random.nextInt(12) == 0));
+    }
+
+    private Consumer consume(Worker worker, boolean noAck) {
+        Consumer consumer = new Consumer("c" + ++lastId, oneOf(random, 1, 1, 2, 3, 5, 20, 0), noAck, random.nextInt(3));
         trace("consume on channel " + worker.channel + ": " + consumer);
         FieldTable arguments = FieldTable.of(Map.of("x-priority", consumer.priority()));
         call(worker.channel, new Method.BasicQos(0, consumer.prefetch(), false));
-        call(
-                worker.channel,
-                new Method.BasicConsume(QUEUE, consumer.tag(), false, consumer.noAck(), false, false, arguments));
+        call(worker.channel, new Method.BasicConsume(QUEUE, consumer.tag(), false, noAck, false, false, arguments));
         worker.consumer = consumer;
-        model.consume(consumer);
+        return consumer;
     }
 
     private void reopen(Worker worker) {
         boolean isDrained = drains && random.nextInt(4) == 0;
-        while (rules.hasRetry()
-                && !isDrained
-                && worker.held.size() > 1
-                && !accused(worker).isEmpty()
-                && simplifyDeath(worker)) {
+        while (!isDrained && avoidSecondDeparture(worker)) {
             compare();
         }
-        List<Message> accused = isDrained ? List.of() : accused(worker);
         trace("close channel " + worker.channel + (isDrained ? " for a drain" : ""));
-        counts.add(
-                isDrained ? "drained deliveries" : "deliveries returned after a cancel",
-                worker.held.size() - accused.size());
+        counts.add("drained deliveries", isDrained ? worker.held.size() : 0);
         node.broker().queues().interruptClients(isDrained);
         call(worker.channel, new Method.ChannelClose(200, "", 0, 0));
         node.broker().queues().interruptClients(false);
-        closed(worker, accused);
+        closed(worker, !isDrained);
     }
 
-    /**
-     * The deliveries that the broker would treat as possible causes of a crash if the worker closed its channel now.
-     */
-    private List<Message> accused(Worker worker) {
-        return worker.held.values().stream()
-                .filter(message -> !rules.hasRetry() || !model.isCancelled(message))
-                .toList();
-    }
-
-    /**
-     * Acknowledges one delivery for which the model {@linkplain NaiveQueue#complicatesDeath cannot predict a worker's
-     * death}. Returns whether there was one.
-     */
-    private boolean simplifyDeath(Worker worker) {
+    /** Acknowledges one delivery whose next departure would lead to a trial. Returns whether there was one. */
+    private boolean avoidSecondDeparture(Worker worker) {
         Optional<Long> tag = worker.held.keySet().stream()
-                .filter(held -> model.complicatesDeath(worker.held.get(held)))
+                .filter(held -> worker.held.get(held).hasSeenDeparture)
                 .findFirst();
         if (tag.isPresent()) {
             Message message = worker.held.remove(tag.get());
@@ -350,8 +338,12 @@ final class QueueStory extends Story {
         return tag.isPresent();
     }
 
-    private void closed(Worker worker, List<Message> accused) {
-        model.closeChannel(worker.consumer, List.copyOf(worker.held.values()), accused);
+    private void closed(Worker worker, boolean isDeparture) {
+        model.closeChannel(worker.consumer, List.copyOf(worker.held.values()), isDeparture);
+        openAgain(worker);
+    }
+
+    private void openAgain(Worker worker) {
         worker.consumer = null;
         worker.held.clear();
         call(worker.channel, new Method.ChannelOpen());
@@ -489,6 +481,9 @@ final class QueueStory extends Story {
         if (!hasDeadLetterRoute) {
             toggleDeadLetterRoute();
         }
+        if (rules.hasRetry()) {
+            endWithCrashLoop();
+        }
         while (model.ready() > 0) {
             get(workers.get(0), true);
         }
@@ -499,6 +494,61 @@ final class QueueStory extends Story {
         assertThat(node.broker().memory().heldBytes())
                 .as("memory in use when all queues are empty")
                 .isZero();
+    }
+
+    /** Lets the workers consume all messages, of which one is fatal. */
+    private void endWithCrashLoop() {
+        limitMemory(drawMemory());
+        repeat(40, this::publish);
+        awaitConfirms();
+        compareDeadLetters();
+        List<Message> fresh = model.readyMessages().stream()
+                .filter(message -> !message.hasSeenDeparture)
+                .toList();
+        if (fresh.isEmpty()) {
+            return;
+        }
+        CrashLoop loop = new CrashLoop(model.readyMessages(), fresh.get(random.nextInt(fresh.size())));
+        model.purge();
+        for (int idleSeconds = 0; figures().ready() + figures().unacknowledged() > 0; ) {
+            workers.stream().filter(worker -> worker.consumer == null).forEach(worker -> consume(worker, false));
+            if (!processOne(loop)) {
+                assertThat(++idleSeconds).as("seconds without a delivery").isLessThan(MAX_IDLE_SECONDS);
+                advance(1_000);
+            }
+        }
+        counts.add("crash loops with a trial", loop.hasFoundCause() ? 1 : 0);
+        assertThat(loop.unprocessed()).as("unprocessed messages").allMatch(model::mayHaveDied);
+        for (Worker worker : workers) {
+            call(worker.channel, new Method.ChannelClose(200, "", 0, 0));
+        }
+        releaseDeadLetters();
+        call(CONTROL, new Method.QueuePurge(DEAD_LETTERS, false));
+    }
+
+    /** Lets one worker process its oldest delivery. Returns false if none has any. */
+    private boolean processOne(CrashLoop loop) {
+        for (Received received = deliveries.poll(); received != null; received = deliveries.poll()) {
+            Method.BasicDeliver deliver = (Method.BasicDeliver) received.method;
+            Worker worker = workers.get(received.channel - FIRST_WORKER);
+            trace("channel " + worker.channel + " gets " + name(received));
+            Message message = loop.delivered(name(received), worker.held.values());
+            expect(message, received, deliver.redelivered());
+            worker.held.put(deliver.deliveryTag(), message);
+        }
+        List<Worker> busy = workers.stream().filter(one -> !one.held.isEmpty()).toList();
+        if (!busy.isEmpty()) {
+            Worker worker = busy.get(random.nextInt(busy.size()));
+            Map.Entry<Long, Message> oldest = worker.held.pollFirstEntry();
+            trace("channel " + worker.channel + " processes " + oldest.getValue());
+            if (loop.process(oldest.getValue())) {
+                send(worker.channel, new Method.BasicAck(oldest.getKey(), false));
+            } else {
+                call(worker.channel, new Method.ChannelClose(200, "", 0, 0));
+                openAgain(worker);
+            }
+        }
+        return !busy.isEmpty();
     }
 
     // The client's connection.
@@ -641,7 +691,7 @@ final class QueueStory extends Story {
         if (!consumer.noAck()) {
             worker.held.put(deliver.deliveryTag(), message);
         }
-        counts.add("deliveries of suspects", message.isSuspect ? 1 : 0);
+        counts.add("deliveries after a departure", message.hasSeenDeparture ? 1 : 0);
         counts.add(rules.singleActiveConsumer() ? "deliveries to a single active consumer" : "deliveries");
         return consumer;
     }
@@ -701,7 +751,7 @@ final class QueueStory extends Story {
     }
 
     private static void expectBody(Message message, Received received) {
-        assertThat(name(received)).as("the next message").isEqualTo(name(message));
+        assertThat(name(received)).as("the next message").isEqualTo(message.name());
         assertThat(Objects.requireNonNull(received.content).body().equals(body(message)))
                 .as("the body of %s is intact", message)
                 .isTrue();
@@ -714,16 +764,12 @@ final class QueueStory extends Story {
     }
 
     private static String body(Message message) {
-        String start = name(message) + " ";
+        String start = message.name() + " ";
         return start + String.valueOf((char) ('a' + message.id % 26)).repeat(message.bytes - start.length());
     }
 
-    private static String name(Message message) {
-        return "m" + message.id;
-    }
-
     private static String name(DeadLetter letter) {
-        return name(letter.message()) + " " + letter.reason();
+        return letter.message().name() + " " + letter.reason();
     }
 
     private static String name(Received received) {

@@ -26,7 +26,8 @@ class QueueStoryTest {
             "recovered messages",
             "claims",
             "drained deliveries",
-            "deliveries of suspects",
+            "deliveries after a departure",
+            "crash loops with a trial",
             "steps with paged messages",
             "steps with paged priorities");
 

@@ -36,10 +36,9 @@ import java.util.stream.Stream;
  *     get their buckets back.
  * <li>A preview equals the change that follows it.
  * <li>Nothing is lost, and the queue empties when consumers keep acknowledging.
- * <li>A key is parked exactly while it is delayed or paused, and pauses outlast a leader.
+ * <li>A key is parked exactly while it is delayed or paused, or waits for a trial, and pauses outlast a leader.
  * <li>A resent message is discarded, unless a crash has lost the original.
- * <li>A consumer gets nothing after a message that is suspected of crashing workers until it settles that message, and
- *     no message is blamed for another's failure.
+ * <li>Departures and trials keep the promises of {@link TrialModel}.
  * </ol>
  *
  * <p>With {@link Balance#LOAD} and {@link Balance#AUTO}, 5 and 6 hold apart from the balancer's moves. With {@link
@@ -93,13 +92,15 @@ final class ElasticModel {
     private final Map<String, Long> disconnectedAt = new HashMap<>();
 
     final RetryModel retries;
+    final TrialModel trials;
     ElasticSettings settings;
     boolean promisesOrder;
 
     /** Whether a new leader may have marked messages as redelivered that never were. */
     boolean hasRestarted;
 
-    ElasticModel(ElasticSettings settings, RetryModel retries, int keys) {
+    ElasticModel(ElasticSettings settings, RetryModel retries, TrialModel trials, int keys) {
+        this.trials = trials;
         this.retries = retries;
         this.settings = settings;
         this.promisesOrder = settings.bucketPrefetch() == 1;
@@ -115,6 +116,10 @@ final class ElasticModel {
 
     static String keyName(int key) {
         return "k" + key;
+    }
+
+    static int keyOf(String name) {
+        return Integer.parseInt(name.substring(1));
     }
 
     static void require(boolean holds, String rule, Object about) {
@@ -133,8 +138,15 @@ final class ElasticModel {
         readyByKey.get(item.key).put(item.position, item);
     }
 
-    /** Removes and returns the ready message at a position; null if there is none. */
+    /** Removes and returns a ready message that leaves the queue; null if there is none at this position. */
     Item removeReady(long position) {
+        Item item = takeReady(position);
+        trials.left(item);
+        return item;
+    }
+
+    /** Removes and returns a ready message that is handed out; null if there is none at this position. */
+    Item takeReady(long position) {
         for (TreeMap<Long, Item> list : readyByKey) {
             Item item = list.remove(position);
             if (item != null) {
@@ -208,7 +220,7 @@ final class ElasticModel {
     void delivered(QueueConsumer consumer, Delivery delivery, long nowMillis) {
         require(delivery.position() == oldest(delivery.bucket()), "2: not the oldest of its bucket", delivery);
         require(isOpen(delivery.bucket(), consumer, delivery.position()), "1: the bucket is held", delivery);
-        Item item = removeReady(delivery.position());
+        Item item = takeReady(delivery.position());
         require(item.expiresAtMillis > nowMillis, "delivered although expired", delivery);
         require(
                 item.wasDelivered ? delivery.redelivered() : hasRestarted || !delivery.redelivered(),
@@ -216,7 +228,10 @@ final class ElasticModel {
                 delivery);
         require(delivery.deliveryCount() == item.failures && !retries.mustDie(item), "wrong delivery count", delivery);
         item.wasDelivered = true;
-        retries.delivered(consumer, item, nowMillis);
+        long others = unsettled.stream()
+                .filter(one -> one.consumer == consumer && !one.item.isDeferred && !one.holdsBucketOnly())
+                .count();
+        trials.delivered(consumer, item, others, nowMillis);
         if (delivery.attempt() == 0) {
             acknowledged(item);
         } else {
@@ -231,9 +246,11 @@ final class ElasticModel {
         unsettled.add(added);
     }
 
-    void settled(Unsettled one, Settlement how, long nowMillis) {
-        boolean isGuilty = !one.holdsBucketOnly() && retries.endTrial(one, how, nowMillis);
+    /** @param isOnly whether no other delivery is settled together with this one */
+    void settled(Unsettled one, Settlement how, boolean isOnly, long nowMillis) {
+        boolean isGuilty = !one.holdsBucketOnly() && trials.settled(one, how, isOnly, nowMillis);
         if (how == Settlement.DEFER) {
+            one.item.isDeferred = true;
             return;
         }
         unsettled.remove(one);
@@ -254,6 +271,11 @@ final class ElasticModel {
     private void acknowledged(Item item) {
         require(!promisesOrder || item.position > lastAcknowledged[item.key], "3: out of order", item.position);
         lastAcknowledged[item.key] = item.position;
+        trials.left(item);
+    }
+
+    boolean isReadySuspect(long position) {
+        return readyByKey.stream().anyMatch(list -> trials.isSuspect(list.get(position)));
     }
 
     // Members.
@@ -324,14 +346,13 @@ final class ElasticModel {
     }
 
     /** Checks that no consumer is idle while it could get a message. */
-    void checkBusy(Assignment assignment, long knownParked, long nowMillis) {
+    void checkBusy(Assignment assignment, long knownParked) {
         Map<String, QueueConsumer> active = activeConsumers();
         for (QueueConsumer consumer : consumers) {
-            boolean mayWait = retries.isAlone(consumer, nowMillis) || retries.hasRetrial(nowMillis);
             boolean isFull = consumer.wantsCredit()
                     || consumer.windowBytes() <= 0
                     || (consumer.prefetch() > 0 && consumer.unacknowledged() >= consumer.prefetch());
-            require(consumer.hasRoom() || isFull || mayWait, "11: held back for nothing", consumer);
+            require(consumer.hasRoom() || isFull || consumer.isHeldBack(), "4: has no capacity", consumer);
         }
         for (int bucket = 0; bucket < settings.buckets(); bucket++) {
             long oldest = oldest(bucket);

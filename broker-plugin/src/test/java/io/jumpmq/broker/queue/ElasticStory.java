@@ -86,6 +86,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                     Map.of(),
                     oneOf(List.of(Balance.values()))),
             new RetryModel(retry, deliveryLimit),
+            new TrialModel(counts),
             keys);
     private final BucketLog log = new BucketLog();
     private final RecordingTarget target = new RecordingTarget(this::deadLetter);
@@ -153,6 +154,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             if (percent(6)) {
                 operate(oneOf(List.of(KeyOperations.Action.values())), anyKey());
             }
+            if (percent(1)) {
+                crashLoop();
+            }
             if (step == STEPS / 2 && movesBuckets()) {
                 surge();
             }
@@ -211,10 +215,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         noteWaitingDeaths();
         arrive();
         trace("  " + consumer.tag() + " gets " + delivery.position() + " of bucket " + delivery.bucket());
+        observeKeys();
         model.delivered(consumer, delivery, now);
         receivers.put(delivery.bucket(), consumer);
-        counts.add("suspects delivered alone", model.retries.isAlone(consumer, now) ? 1 : 0);
-        counts.add("deliveries during a retrial", model.retries.hasRetrial(now) ? 1 : 0);
         counts.add("deliveries by " + model.settings.balance().text());
     }
 
@@ -303,6 +306,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         // due at once.
         if (queue.nextDeadline() <= now) {
             checkReceivers(snapshot().assignment());
+            observeKeys();
             tick();
             confirmDeadLetters();
         }
@@ -318,16 +322,23 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         }
         checkReceivers(assignment);
         require(queue.ready() == model.readyCount(), "8: wrong number of ready messages", queue.ready());
+        observeKeys();
+        counts.add("suspects set aside", model.retries.keysSetAside());
+        model.trials.checkHeldBack(model.consumers, model.ready());
         model.checkParked(queue.keys().figures(), now);
         require(queue.nextDeadline() > now, "a deadline has passed", queue.nextDeadline());
         if (log.answers.isEmpty() && hasMemory) {
-            model.checkBusy(assignment, queue.keys().figures().parkedMessages(), now);
+            model.checkBusy(assignment, queue.keys().figures().parkedMessages());
             require(queue.ready() <= maxLength, "over the length limit", queue.ready());
         }
         if (!assignment.equals(before)) {
             model.checkSnapshot(snapshot);
             counts.add("hand-overs that wait", snapshot.figures().bucketsWaiting());
         }
+    }
+
+    private void observeKeys() {
+        model.retries.observe(queue.keys().stuck(NEVER, keys, now).oldestFirst(), model::isReadySuspect, now);
     }
 
     private void checkReceivers(Assignment owners) {
@@ -355,6 +366,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     private void tick() {
         counts.add("due retries", model.retries.release(now) ? 1 : 0);
+        model.trials.advance(now);
         queue.tick(now);
     }
 
@@ -423,7 +435,12 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
      * the end.
      */
     private void settle(Settlement how, List<Unsettled> settled) {
-        List<Unsettled> some = how == Settlement.REJECT ? settled.subList(0, 1) : settled;
+        List<Unsettled> some = switch (how) {
+            case REJECT -> settled.subList(0, 1);
+            case DEPARTURE ->
+                settled.stream().filter(model.trials::predictsDeparture).toList();
+            default -> settled;
+        };
         if (how == Settlement.ACK && !some.get(0).holdsBucketOnly()) {
             lastAcknowledgedItem = some.get(0).item();
             lastAcknowledged = log.kept.get(lastAcknowledgedItem.position);
@@ -433,7 +450,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private List<Delivery> settleInModel(Settlement how, List<Unsettled> settled) {
-        settled.forEach(one -> model.settled(one, how, now));
+        settled.forEach(one -> model.settled(one, how, settled.size() == 1, now));
         return settled.stream().map(Unsettled::delivery).toList();
     }
 
@@ -454,7 +471,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
      * returns the fetched one.
      */
     private Delivery fetch(long expected) {
-        Item item = model.removeReady(expected);
+        Item item = model.takeReady(expected);
         Unsettled standIn = new Unsettled(item, null, null);
         if (item != null) {
             model.hold(standIn);
@@ -491,6 +508,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             afterCall("ticked at " + now);
         }
         now = end;
+        model.trials.advance(now);
         if (log.answers.isEmpty() && hasMemory && model.readyCount() > 0) {
             long oldest = model.oldest(-1);
             require(
@@ -588,11 +606,35 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         if (random.nextBoolean()) {
             queue.remove(consumer, now);
         } else {
-            List<Unsettled> returned = heldBy(one -> one.consumer() == consumer && percent(90));
+            List<Unsettled> returned =
+                    heldBy(one -> one.consumer() == consumer && model.trials.predictsDeparture(one) && percent(90));
             queue.remove(List.of(consumer), settleInModel(Settlement.DEPARTURE, returned), now);
         }
         counts.add(MEMBERSHIP);
         afterCall(consumer.tag() + " left");
+    }
+
+    /** Consumers hand back all their deliveries as they do when they go away, several times in a row. */
+    private void crashLoop() {
+        for (int left = 2 + random.nextInt(6); left > 0 && !model.consumers.isEmpty(); left--) {
+            QueueConsumer consumer = oneOf(model.consumers);
+            for (int times = oneOf(1, 2, 2); times > 0; times--) {
+                settle(Settlement.DEPARTURE, heldBy(one -> one.consumer() == consumer));
+                answerLoad();
+            }
+            if (percent(10)) {
+                stall();
+            }
+        }
+    }
+
+    /** Lets time pass while no consumer settles anything, until nothing waits for a trial. */
+    private void stall() {
+        long end = now + model.trials.longestWaitMillis();
+        while (model.retries.keysSetAside() > 0 || model.consumers.stream().anyMatch(QueueConsumer::isHeldBack)) {
+            require(now <= end + RetryModel.SET_ASIDE_MILLIS, "11: a wait for a trial does not end", model.consumers);
+            passTime(RetryModel.SET_ASIDE_MILLIS);
+        }
     }
 
     /**
@@ -694,6 +736,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         model.hasRestarted = true;
         model.restartGracePeriods();
         model.retries.restart();
+        model.trials.restart();
         counts.add("pauses across leaders", IntStream.range(0, keys).anyMatch(model.retries::isPaused) ? 1 : 0);
         assignment = log.table == null ? Assignment.empty(before.bucketCount()) : Assignment.decode(log.table);
         queue = new MessageQueue("q", queue.settings(), this, log, now);
@@ -783,6 +826,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             giveCapacity();
             if (!model.unsettled.isEmpty()) {
                 settle(Settlement.ACK, List.of(model.unsettled.get(0)));
+            } else if (log.answers.isEmpty() && model.retries.keysSetAside() > 0) {
+                passTime(RetryModel.SET_ASIDE_MILLIS);
             }
         }
         require(

@@ -1,40 +1,40 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.ElasticModel.require;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.jumpmq.broker.queue.ElasticModel.Item;
-import io.jumpmq.broker.queue.ElasticModel.Unsettled;
-import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.stats.StuckKey;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongPredicate;
 
 /** The part of {@link ElasticModel} that knows which keys are parked, and until when. Its delays are linear. */
 final class RetryModel {
+    /** The queue offers a suspect that it has set aside again after this time at the latest. */
+    static final long SET_ASIDE_MILLIS = 1_000;
+
     private static final long AT_LIMIT = Long.MAX_VALUE;
-    private static final long[] ALONE_MILLIS = {5_000, 30_000, 300_000};
 
-    private record Wait(Item item, long dueMillis) {}
+    private record Wait(long position, long dueMillis) {}
 
-    /**
-     * A trial: the delivery of a message that is suspected of crashing consumer processes (a suspect). Its consumer
-     * gets nothing else until it settles the message, or until {@code untilMillis}.
-     */
-    private record Trial(Item item, long untilMillis) {}
-
-    /**
-     * The suspects, each with the number of its next trial, counted from 0. The production class {@code Suspects}
-     * explains the rules.
-     */
-    private final Map<Item, Integer> suspects = new HashMap<>();
-
-    private final Map<QueueConsumer, Trial> trials = new HashMap<>();
     private final RetrySettings settings;
     private final int deliveryLimit;
     private final Map<Integer, Wait> waits = new HashMap<>();
     private final Set<Integer> paused = new HashSet<>();
+
+    /** The keys that wait for a suspect's trial. The queue chooses them, and {@link #observe} checks its choice. */
+    private final Map<Integer, Wait> setAside = new HashMap<>();
+
+    /** The delays that apply only if the queue has stopped setting their keys aside earlier in the same call. */
+    private final Map<Integer, List<Wait>> possibleWaits = new HashMap<>();
 
     RetryModel(RetrySettings settings, int deliveryLimit) {
         this.settings = settings;
@@ -42,7 +42,11 @@ final class RetryModel {
     }
 
     boolean isParked(int key) {
-        return waits.containsKey(key) || paused.contains(key);
+        return waits.containsKey(key) || paused.contains(key) || setAside.containsKey(key);
+    }
+
+    int keysSetAside() {
+        return setAside.size();
     }
 
     boolean isPaused(int key) {
@@ -53,68 +57,61 @@ final class RetryModel {
         return item.failures > deliveryLimit && !settings.pausesAtLimit();
     }
 
-    /** Whether a consumer must get nothing more until it has settled a suspect. */
-    boolean isAlone(QueueConsumer consumer, long nowMillis) {
-        return trials.containsKey(consumer) && trials.get(consumer).untilMillis > nowMillis;
-    }
-
-    /** Whether some suspect is in its second or a later trial. Only one such trial may run at a time. */
-    boolean hasRetrial(long nowMillis) {
-        return trials.values().stream()
-                .anyMatch(trial -> trial.untilMillis > nowMillis && suspects.get(trial.item) > 0);
-    }
-
-    void delivered(QueueConsumer consumer, Item item, long nowMillis) {
-        ElasticModel.require(!isAlone(consumer, nowMillis), "11: a suspect is not alone", item.position);
-        Integer round = suspects.get(item);
-        if (round != null && !consumer.noAck() && !trials.containsKey(consumer)) {
-            ElasticModel.require(round == 0 || !hasRetrial(nowMillis), "11: a second retrial", item.position);
-            trials.put(consumer, new Trial(item, nowMillis + ALONE_MILLIS[round]));
-        }
-    }
-
-    /** Ends a delivery's trial, and returns whether the message counts as the cause of its worker's death. */
-    boolean endTrial(Unsettled one, Settlement how, long nowMillis) {
-        Item item = one.item();
-        Trial trial = trials.get(one.consumer());
-        boolean wasTried = trial != null && trial.item == item && trials.remove(one.consumer(), trial);
-        if (how != Settlement.DEPARTURE) {
-            if (how == Settlement.DEFER) {
-                item.isDeferred = true;
-            } else if (how != Settlement.RELEASE) {
-                suspects.remove(item);
+    /** Learns from the queue's list of stuck keys which of them it has set aside, and checks that it may. */
+    void observe(List<StuckKey> stuck, LongPredicate isReadySuspect, long nowMillis) {
+        Map<Integer, Wait> before = Map.copyOf(setAside);
+        setAside.clear();
+        for (StuckKey listed : stuck) {
+            int key = ElasticModel.keyOf(new String(listed.key(), UTF_8));
+            boolean isAtLimit = listed.state() == StuckKey.State.PAUSED;
+            if (isParked(key) || (!isAtLimit && listed.nextAttemptInMillis() < 0)) {
+                continue;
             }
-            return false;
+            Wait wait = new Wait(listed.position(), isAtLimit ? AT_LIMIT : nowMillis + listed.nextAttemptInMillis());
+            if (possibleWaits.getOrDefault(key, List.of()).contains(wait)) {
+                waits.put(key, wait);
+                continue;
+            }
+            boolean isKnown = before.containsKey(key) && before.get(key).dueMillis == wait.dueMillis;
+            require(isKnown || isReadySuspect.test(wait.position), "9: parked without a reason", key);
+            require(wait.dueMillis <= nowMillis + SET_ASIDE_MILLIS, "9: set aside for too long", key);
+            setAside.put(key, wait);
         }
-        Integer round = suspects.putIfAbsent(item, 0);
-        boolean wasFetched = round != null && (one.consumer() == null || item.isDeferred);
-        if (!(wasTried || wasFetched)) {
-            return false;
-        }
-        boolean isConclusive = round >= (wasFetched || trial.untilMillis > nowMillis ? 1 : 2);
-        suspects.put(item, isConclusive ? round : round + 1);
-        return isConclusive;
+        possibleWaits.clear();
     }
 
     void returned(Item item, Settlement how, long nowMillis) {
-        boolean failed =
-                how == Settlement.REQUEUE || (how == Settlement.NACK && settings.type() == RetrySettings.Type.DISABLED);
+        boolean isNack = how == Settlement.NACK || how == Settlement.TIMEOUT;
+        boolean failed = how == Settlement.REQUEUE || (isNack && settings.type() == RetrySettings.Type.DISABLED);
         item.failures += failed ? 1 : 0;
-        Wait earlier = waits.get(item.key);
-        if (how == Settlement.RELEASE || mustDie(item) || (earlier != null && earlier.item.position < item.position)) {
+        if (how == Settlement.RELEASE || mustDie(item) || paused.contains(item.key) || isBehind(item, waits)) {
             return;
         }
         if (failed && item.failures > deliveryLimit) {
-            waits.put(item.key, new Wait(item, AT_LIMIT));
+            delay(item, AT_LIMIT);
         } else if (settings.type() == RetrySettings.Type.ALL
                 || settings.type() == (failed ? RetrySettings.Type.FAILED : RetrySettings.Type.RETURNED)) {
             long delay = Math.min(settings.maxMillis(), settings.minMillis() * Math.max(1, item.failures));
-            waits.put(item.key, new Wait(item, Math.min(nowMillis + delay, item.expiresAtMillis)));
+            delay(item, Math.min(nowMillis + delay, item.expiresAtMillis));
+        }
+    }
+
+    /** Whether an item's key already waits for an earlier message. Then it keeps that wait. */
+    private static boolean isBehind(Item item, Map<Integer, Wait> byKey) {
+        return byKey.containsKey(item.key) && byKey.get(item.key).position < item.position;
+    }
+
+    private void delay(Item item, long dueMillis) {
+        Wait wait = new Wait(item.position, dueMillis);
+        if (isBehind(item, setAside)) {
+            possibleWaits.computeIfAbsent(item.key, key -> new ArrayList<>()).add(wait);
+        } else {
+            waits.put(item.key, wait);
         }
     }
 
     void left(Item item) {
-        waits.values().removeIf(wait -> wait.item == item);
+        waits.values().removeIf(wait -> wait.position == item.position);
     }
 
     /** Ends the delays that are due, and returns whether there were any. */
@@ -122,19 +119,26 @@ final class RetryModel {
         return waits.values().removeIf(wait -> wait.dueMillis <= nowMillis);
     }
 
-    /** Forgets all delays and suspects, since a new leader knows only the pauses. */
+    /** Forgets all delays, since a new leader knows only the pauses. */
     void restart() {
         release(AT_LIMIT - 1);
-        suspects.clear();
-        trials.clear();
+        setAside.clear();
     }
 
     Outcome retry(int key) {
-        return paused.contains(key) ? Outcome.PAUSED : waits.remove(key) == null ? Outcome.NOT_PARKED : Outcome.DONE;
+        if (paused.contains(key)) {
+            return Outcome.PAUSED;
+        }
+        Outcome outcome = isParked(key) ? Outcome.DONE : Outcome.NOT_PARKED;
+        waits.remove(key);
+        setAside.remove(key);
+        return outcome;
     }
 
+    /** Pauses a key. Its delay no longer matters, because resuming ends that too. */
     Outcome pause(int key) {
         paused.add(key);
+        waits.remove(key);
         return Outcome.DONE;
     }
 
