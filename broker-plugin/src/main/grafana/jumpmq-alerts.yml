@@ -135,6 +135,34 @@ groups:
         annotations:
           summary: "A consumer of queue {{ $labels.queue }} in {{ $labels.vhost }} has no prefetch limit, and delays {{ $value | humanize }} messages"
           description: "No other consumer can get them. 'jumpmq queues members {{ $labels.queue }}' names it: set a prefetch limit, and close its connection if it hangs."
+      - alert: JumpMqAllKeysFail
+        expr: max by (job, vhost, queue) (jumpmq_elastic_outage_seconds) > 120
+        labels:
+          severity: critical
+        annotations:
+          summary: "All keys of queue {{ $labels.queue }} in {{ $labels.vhost }} have failed for {{ $value | humanizeDuration }}"
+          description: "Check the service behind its consumers. 'jumpmq queues stuck {{ $labels.queue }}' shows how the keys fail."
+      - alert: JumpMqOutagesRecur
+        expr: max by (job, vhost, queue) (changes(jumpmq_elastic_recovering[30m])) > 5
+        labels:
+          severity: warning
+        annotations:
+          summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} keeps recovering from outages"
+          description: "The service behind its consumers fails again and again. The backlog may overload it: lower the consumers' prefetch or number."
+      - alert: JumpMqDeliveriesTimeOut
+        expr: sum by (job, vhost, queue) (increase(jumpmq_elastic_timeouts_total[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Deliveries of queue {{ $labels.queue }} in {{ $labels.vhost }} have exceeded the consumer timeout"
+          description: "A handler hangs, or x-consumer-timeout is too short. The log category elastic names the keys."
+      - alert: JumpMqQueueIsPaused
+        expr: max by (job, vhost, queue) (jumpmq_queue_paused_seconds) > 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has been paused for {{ $value | humanizeDuration }}"
+          description: "It delivers nothing, and its backlog grows. 'jumpmq queues resume {{ $labels.queue }} --all' resumes it."
       - alert: JumpMqMembersFlap
         expr: sum by (job, vhost, queue) (changes(jumpmq_elastic_buckets_moved_total[10m])) > 2
         for: 30m
@@ -166,7 +194,9 @@ groups:
           summary: "Nearly all messages of queue {{ $labels.queue }} in {{ $labels.vhost }} fall into one bucket"
           description: "One consumer gets them all. Check that publishers set the key; jumpmq_elastic_messages_without_key_total counts messages that have none."
       - alert: JumpMqMemberFallsBehind
-        expr: max by (job, vhost, queue) (jumpmq_elastic_largest_backlog_messages) > 10000
+        expr: |
+          max by (job, vhost, queue) (jumpmq_elastic_largest_backlog_messages) > 10000
+            unless max by (job, vhost, queue) (jumpmq_elastic_outage + jumpmq_queue_paused) > 0
         for: 15m
         labels:
           severity: warning

@@ -216,6 +216,63 @@ tests:
       - expr: *firing
         eval_time: 17m
         exp_samples: [{labels: '{alertname="JumpMqConsumerHasNoPrefetchLimit"}', value: 1}]
+  - name: a short outage is silent, and a long one is not
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_outage_seconds{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 0 60 0 0+60x5 0x5
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+      - expr: *firing
+        eval_time: 7m
+        exp_samples: [{labels: '{alertname="JumpMqAllKeysFail"}', value: 1}]
+      - expr: *firing
+        eval_time: 12m
+  - name: one recovery is silent, and three are not
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_recovering{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 0 1 0x5 1 0x5 1 0x5
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+      - expr: *firing
+        eval_time: 17m
+        exp_samples: [{labels: '{alertname="JumpMqOutagesRecur"}', value: 1}]
+  - name: a timeout is reported for a while
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_timeouts_total{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 0x5 1x30
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+      - expr: *firing
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="JumpMqDeliveriesTimeOut"}', value: 1}]
+      - expr: *firing
+        eval_time: 30m
+  - name: a pause is reported after an hour, and its backlog is not lag
+    interval: 1m
+    input_series:
+      - series: jumpmq_queue_paused_seconds{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 0+60x70 0x30
+      - series: jumpmq_queue_paused{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 1x70 0x30
+      - series: jumpmq_elastic_outage{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 0x100
+      - series: jumpmq_elastic_largest_backlog_messages{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 20000x100
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 50m
+      - expr: *firing
+        eval_time: 65m
+        exp_samples: [{labels: '{alertname="JumpMqQueueIsPaused"}', value: 1}]
+      - expr: *firing
+        eval_time: 95m
+        exp_samples: [{labels: '{alertname="JumpMqMemberFallsBehind"}', value: 1}]
   - name: a rolling restart of members is silent, and a restart loop is not
     interval: 1m
     input_series:

@@ -78,6 +78,12 @@ public sealed interface QueueEvent {
         }
     }
 
+    /** All keys of an elastic queue have failed for this time. */
+    record OutageBegan(long millis) implements QueueEvent {}
+
+    /** An elastic queue's outage has ended after about this time. */
+    record OutageEnded(long millis) implements QueueEvent {}
+
     /** An elastic queue has had messages and no consumer for some seconds, or that has ended. */
     record NoConsumers(boolean hasEnded) implements QueueEvent {}
 

@@ -638,6 +638,7 @@ public final class LocalQueue implements RunningQueue {
         }
         return core.unacknowledged() > 0
                 || core.keys().figures().stuckKeys() > 0
+                || core.statistics().awaitsReview()
                 || (queue.isElastic() && (core.ready() > 0 || core.figures().consumers() > 0));
     }
 

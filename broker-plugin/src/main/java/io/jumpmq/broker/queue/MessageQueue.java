@@ -29,6 +29,7 @@ import io.jumpmq.broker.queue.delivery.SingleActiveDispatcher;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.BucketBacklog;
 import io.jumpmq.broker.queue.elastic.ElasticFeed;
+import io.jumpmq.broker.queue.elastic.Interruptions;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.forward.ForwardPaging;
 import io.jumpmq.broker.queue.forward.Forwarding;
@@ -44,6 +45,7 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.Failures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
@@ -131,7 +133,8 @@ public final class MessageQueue {
             this.feed = new HeadFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage, output);
             this.ready = backlog;
         } else {
-            BucketBacklog backlog = new BucketBacklog(elastic, storage, output);
+            BucketBacklog backlog =
+                    new BucketBacklog(elastic, storage, output, new Interruptions(this::pausePeriod, this::failures));
             this.consumers = new Consumers(false, backlog.members);
             this.gate = new Gate(settings, backlog, storage);
             this.feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
@@ -323,6 +326,10 @@ public final class MessageQueue {
     /** The operations that operators apply to the queue's keys. */
     public KeyControl keys() {
         return new KeyControl(ready, unacked, deliveries, retries, overdue, storage);
+    }
+
+    private Failures failures() {
+        return retries.failures();
     }
 
     /** Looks for consumers that hang, or whose settings limit an elastic queue. It is called periodically. */

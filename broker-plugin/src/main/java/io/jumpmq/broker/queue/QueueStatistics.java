@@ -128,7 +128,7 @@ public final class QueueStatistics {
     /** Null unless the queue is elastic. On the queue's loop. */
     public @Nullable ElasticSnapshot snapshot(long nowMillis) {
         return ready instanceof BucketBacklog buckets
-                ? ElasticStatistics.snapshot(buckets, hasStuckKeys(), nowMillis)
+                ? ElasticStatistics.snapshot(buckets, unacked, hasStuckKeys(), nowMillis)
                 : null;
     }
 
@@ -145,6 +145,11 @@ public final class QueueStatistics {
             buckets.review.sample(nowMillis);
             buckets.lag.review(unacked, nowMillis);
         }
+    }
+
+    /** Whether {@link #reviewConsumers} has yet to report the end of a state. Any thread may call it. */
+    public boolean awaitsReview() {
+        return ready instanceof BucketBacklog buckets && buckets.lag.awaitsReview();
     }
 
     /**

@@ -37,6 +37,13 @@ public final class QueueEventLog {
                     crowded.source());
         } else if (event instanceof QueueEvent.ConsumerWarning warning) {
             ELASTIC.warn("{}: {}", queue, warning.text());
+        } else if (event instanceof QueueEvent.OutageBegan outage) {
+            ELASTIC.warn(
+                    "{}: an outage has begun: all keys have failed for {} s. Check the service behind its consumers",
+                    queue,
+                    outage.millis() / 1000);
+        } else if (event instanceof QueueEvent.OutageEnded outage) {
+            ELASTIC.info("{}: the outage has ended after about {} s", queue, outage.millis() / 1000);
         } else if (event instanceof QueueEvent.NoConsumers none && none.hasEnded()) {
             ELASTIC.info("{}: messages no longer wait for a consumer to subscribe", queue);
         } else if (event instanceof QueueEvent.NoConsumers) {

@@ -5,7 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.OutageFigures;
+import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.Verdict;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -24,13 +28,21 @@ final class VerdictDocument {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("kind", verdict.kind().text());
         map.put("summary", summary(verdict, now));
-        map.put("advice", advice(verdict, now.load().balance()));
+        map.put("advice", advice(verdict, now));
         map.put("needed_consumers", verdict.neededConsumers());
         map.put("lag_milliseconds", verdict.lagMillis());
         map.put("member", verdict.member());
         map.put("bucket", verdict.bucket() < 0 ? null : verdict.bucket());
         map.put("messages_prefetched_without_limit", verdict.prefetched());
+        OutageFigures outage = now.figures().outage();
+        map.put("outage_since", outage == null ? null : time(outage.sinceMillis()));
+        map.put("outage_milliseconds", outage == null ? null : outage.durationMillis());
+        map.put("failures_per_second", outage == null ? null : outage.failuresPerSecond());
         return map;
+    }
+
+    private static String time(long millis) {
+        return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
     private static String summary(Verdict verdict, ElasticSnapshot now) {
@@ -45,7 +57,24 @@ final class VerdictDocument {
                         + (verdict.neededConsumers() == 1 ? " consumer." : " consumers.");
             case NO_CONSUMERS -> "The queue has no consumers.";
             case NO_PREFETCH_LIMIT -> "Member " + member(verdict, now) + " has no prefetch limit.";
+            case PAUSED -> paused(Objects.requireNonNull(now.figures().pause()));
+            case OUTAGE -> outage(Objects.requireNonNull(now.figures().outage()));
+            case RECOVERING -> "The queue is recovering from an outage.";
         };
+    }
+
+    private static String paused(PausePeriod pause) {
+        return "The queue is paused since " + time(pause.sinceMillis())
+                + (pause.hasEnd() ? ", until " + time(pause.untilMillis()) + "." : ".");
+    }
+
+    private static String outage(OutageFigures outage) {
+        return String.format(
+                Locale.ROOT,
+                "All keys fail since %s (%,d s ago), with %,.1f failures a second.",
+                time(outage.sinceMillis()),
+                outage.durationMillis() / 1000,
+                outage.failuresPerSecond());
     }
 
     /**
@@ -76,9 +105,9 @@ final class VerdictDocument {
                 .orElse("A key in bucket " + verdict.bucket());
     }
 
-    private static String advice(Verdict verdict, Balance balance) {
+    private static String advice(Verdict verdict, ElasticSnapshot now) {
         String lag = lag(verdict);
-        String useAuto = balance == Balance.AUTO ? "" : ", or set the policy key balance to auto";
+        String useAuto = now.load().balance() == Balance.AUTO ? "" : ", or set the policy key balance to auto";
         return switch (verdict.kind()) {
             case KEEPS_UP -> "";
             case HOT_KEY -> lag + "A key is never split: use a finer key or a faster consumer" + useAuto + ".";
@@ -90,10 +119,18 @@ final class VerdictDocument {
             case NEEDS_CONSUMERS -> lag + "Add consumers, or make them faster.";
             case NO_CONSUMERS -> lag + "Start a consumer.";
             case NO_PREFETCH_LIMIT -> lag + prefetchAdvice(verdict) + " If it hangs, close its connection.";
+            case PAUSED -> lag + "Publishing continues. 'jumpmq queues resume QUEUE --all' resumes the deliveries.";
+            case OUTAGE ->
+                lag + "Check the service behind the consumers; more consumers would not help."
+                        + " 'jumpmq queues stuck' shows how the keys fail.";
+            case RECOVERING -> lag + "Wait for the consumers to clear the backlog.";
         };
     }
 
     private static String lag(Verdict verdict) {
+        if (verdict.lagMillis() == 0) {
+            return "";
+        }
         return String.format(
                 Locale.ROOT,
                 "The oldest message has waited %.1f s%s. ",

@@ -2,6 +2,8 @@ package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
+import io.jumpmq.broker.queue.stats.OutageFigures;
+import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.node.Node;
 import java.util.Comparator;
 import java.util.List;
@@ -52,6 +54,28 @@ final class ElasticMetrics {
                 "elastic_prefetched_without_limit_messages",
                 "Messages that are delayed in the buffer of a consumer without a prefetch limit",
                 figures.verdict().prefetched(),
+                labels);
+        OutageFigures outage = figures.outage();
+        families.gauge("elastic_outage", "1 while all keys fail", outage == null ? 0 : 1, labels);
+        families.gauge(
+                "elastic_outage_seconds",
+                "For how long all keys have failed",
+                outage == null ? 0 : outage.durationMillis() / 1000.0,
+                labels);
+        families.gauge(
+                "elastic_recovering",
+                "1 while the consumers clear the backlog of an outage",
+                figures.verdict().kind() == Verdict.Kind.RECOVERING ? 1 : 0,
+                labels);
+        families.counter(
+                "elastic_failed_attempts",
+                "Deliveries that were requeued by their consumer, timed out, or made their consumer go away",
+                figures.failures().attempts(),
+                labels);
+        families.counter(
+                "elastic_timeouts",
+                "Deliveries that exceeded the consumer timeout",
+                figures.failures().timeouts(),
                 labels);
         families.counter(
                 "elastic_buckets_moved",

@@ -28,6 +28,7 @@ final class Metrics {
     private final RingMetrics rings;
     private final ElasticMetrics elastic;
     private final StuckMetrics stuck;
+    private final PauseMetrics pauses;
     private final DelayMetrics delays;
     private final ShovelMetrics shovels;
     private final DeduplicationMetrics deduplication;
@@ -47,6 +48,7 @@ final class Metrics {
         this.rings = new RingMetrics(node);
         this.elastic = new ElasticMetrics(node);
         this.stuck = new StuckMetrics(node);
+        this.pauses = new PauseMetrics(node);
         this.delays = new DelayMetrics(node);
         this.shovels = new ShovelMetrics(node.broker());
         this.deduplication = new DeduplicationMetrics(node);
@@ -108,6 +110,7 @@ final class Metrics {
         rings.addTo(own);
         elastic.addTo(own);
         stuck.addTo(own);
+        pauses.addTo(own);
         delays.addTo(own);
         shovels.addTo(own);
         deduplication.addTo(own);

@@ -8,24 +8,35 @@ import io.jumpmq.broker.queue.stats.ElasticLoad;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot.Member;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot.State;
+import io.jumpmq.broker.queue.stats.Failures;
+import io.jumpmq.broker.queue.stats.OutageFigures;
+import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.Traffic;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class VerdictDocumentTest {
+    private static final long NOON_MILLIS =
+            Instant.parse("2026-03-01T12:00:00.250Z").toEpochMilli();
+
     private static Object summary(Kind kind, String member) {
+        return document(new Verdict(kind, 2, Verdict.Age.NONE, member, -1, 0), null, null)
+                .get("summary");
+    }
+
+    private static Map<String, Object> document(Verdict verdict, PausePeriod pause, OutageFigures outage) {
         List<Member> members = List.of(
                 new Member("worker", true, State.ACTIVE, 1, 1, List.of("first"), 8, 0, 0, 0),
                 new Member("amq.member-1", false, State.ACTIVE, 1, 1, List.of("second"), 8, 0, 0, 0));
-        ElasticFigures figures = new ElasticFigures(
-                2, 0, 0, 0, 0, 0, -1, List.of(), new Verdict(kind, 2, Verdict.Age.NONE, member, -1, 0));
+        ElasticFigures figures =
+                new ElasticFigures(2, 0, 0, 0, 0, 0, -1, List.of(), verdict, Failures.NONE, pause, outage);
         ElasticLoad load = new ElasticLoad(Balance.AUTO, Traffic.none(16), Map.of(), List.of());
-        return VerdictDocument.of(new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load))
-                .get("summary");
+        return VerdictDocument.of(new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load));
     }
 
     @Test
@@ -33,5 +44,33 @@ class VerdictDocumentTest {
         assertThat(summary(Kind.SLOW_MEMBER, "amq.member-1"))
                 .isEqualTo("Member 'amq.member-1' (consumer tag 'second') is too slow for its keys.");
         assertThat(summary(Kind.BUSY_MEMBER, "worker")).isEqualTo("Member 'worker' has a backlog, but is not slow.");
+    }
+
+    @Test
+    void anOutageHasItsStartAndItsRateOfFailures() {
+        Verdict verdict = Verdict.forWholeQueue(Kind.OUTAGE, 1, new Verdict.Age(18_000, false));
+        assertThat(document(verdict, null, new OutageFigures(NOON_MILLIS, 18_000, 2.5)))
+                .containsEntry(
+                        "summary", "All keys fail since 2026-03-01T12:00:00Z (18 s ago), with 2.5 failures a second.")
+                .containsEntry("outage_since", "2026-03-01T12:00:00Z")
+                .containsEntry("failures_per_second", 2.5);
+    }
+
+    @Test
+    void aPauseHasItsStartAndItsEnd() {
+        Verdict verdict = Verdict.forWholeQueue(Kind.PAUSED, 0, Verdict.Age.NONE);
+        Map<String, Object> document = document(verdict, new PausePeriod(NOON_MILLIS, NOON_MILLIS + 60_000), null);
+        assertThat(document)
+                .containsEntry(
+                        "summary", "The queue is paused since 2026-03-01T12:00:00Z, until 2026-03-01T12:01:00Z.");
+        assertThat(document.get("advice")).asString().doesNotContain("has waited");
+    }
+
+    @Test
+    void theAgeOfARecoveredMessageSaysFromWhenItCounts() {
+        Verdict verdict = Verdict.forWholeQueue(Kind.NO_CONSUMERS, 1, new Verdict.Age(3_000, true));
+        assertThat(document(verdict, null, null).get("advice"))
+                .asString()
+                .contains("3.0 s since the queue last restarted");
     }
 }

@@ -159,7 +159,8 @@ final class Diagnosis {
         BucketLine longest = lag.lines.stream()
                 .max(Comparator.comparingDouble(line -> line.demand.backlog()))
                 .orElse(oldest);
-        if (hasTheBacklog(longest, lag)) {
+        // The backlog of an interruption always ends in some bucket, which need not be hot.
+        if (!lag.isCatchingUp && hasTheBacklog(longest, lag)) {
             return longest;
         }
         return bringsTooMuch(oldest, lag) ? oldest : null;

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticLoad;
@@ -42,11 +43,15 @@ public final class ElasticStatistics {
                 ready.keys.withoutKey(),
                 ready.keys.crowdedBucket(),
                 ready.review.warnings(),
-                hasStuckKeys ? ready.lag.verdict().withStuckKeys() : ready.lag.verdict());
+                hasStuckKeys ? ready.lag.verdict().withStuckKeys() : ready.lag.verdict(),
+                ready.lag.interruptions.failures(),
+                ready.lag.interruptions.pause(),
+                ready.lag.interruptions.outage());
     }
 
-    public static ElasticSnapshot snapshot(BucketBacklog ready, boolean hasStuckKeys, long nowMillis) {
-        ready.lag.refresh(nowMillis);
+    public static ElasticSnapshot snapshot(
+            BucketBacklog ready, UnackedMessages unacked, boolean hasStuckKeys, long nowMillis) {
+        ready.lag.refresh(unacked, nowMillis);
         Assignment assignment = ready.members.roster.assignment();
         IntFunction<@Nullable String> ownerOf = ready.buckets.isFree() ? bucket -> null : assignment::ownerOf;
         List<ElasticSnapshot.Bucket> buckets = new ArrayList<>(ready.buckets.size());

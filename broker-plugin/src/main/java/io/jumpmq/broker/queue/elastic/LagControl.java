@@ -1,13 +1,16 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.Interruptions.Phase;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import io.jumpmq.metrics.QueueEvent;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Triggers the {@link LagMeter}'s measurements of an elastic queue (<i>rounds</i>). After each, it updates the {@link
@@ -17,6 +20,7 @@ import java.util.stream.Collectors;
  */
 public final class LagControl {
     final LagMeter meter;
+    final Interruptions interruptions;
     private final Buckets buckets;
     private final ElasticMembers members;
     private final ArrivalTimes arrivals;
@@ -25,10 +29,19 @@ public final class LagControl {
     /** The verdict of the last round. */
     private Verdict measured = Verdict.IDLE;
 
+    /** The number of needed consumers that is reported throughout an interruption. */
+    private int neededBeforeInterruption;
+
     private volatile Verdict verdict = Verdict.IDLE;
 
-    LagControl(Buckets buckets, ElasticMembers members, ArrivalTimes arrivals, Consumer<QueueEvent> events) {
-        this.meter = new LagMeter(buckets, members, arrivals);
+    LagControl(
+            Buckets buckets,
+            ElasticMembers members,
+            ArrivalTimes arrivals,
+            Interruptions interruptions,
+            Consumer<QueueEvent> events) {
+        this.meter = new LagMeter(buckets, members, arrivals, interruptions);
+        this.interruptions = interruptions;
         this.buckets = buckets;
         this.members = members;
         this.arrivals = arrivals;
@@ -40,15 +53,65 @@ public final class LagControl {
         return verdict;
     }
 
+    /** Whether the backlog is not lag now; see {@link Interruptions}. */
+    boolean isInterrupted() {
+        return interruptions.phase() != Phase.NONE;
+    }
+
+    /** Whether {@link #review} must be called again, even if the queue stays idle. Any thread may call it. */
+    public boolean awaitsReview() {
+        return verdict.kind() != Kind.KEEPS_UP || events.hasOpenReport();
+    }
+
     /** Updates the verdict with the states that need no measurement. */
-    void refresh(long nowMillis) {
-        long oldest = buckets.firstPosition();
-        if (oldest != PositionLine.NONE && members.present().stream().allMatch(member -> member.active == null)) {
-            int needed = Math.max(measured.neededConsumers(), buckets.byAge.isEmpty() ? 0 : 1);
-            verdict = Verdict.forWholeQueue(Kind.NO_CONSUMERS, needed, arrivals.age(oldest, nowMillis));
+    void refresh(UnackedMessages unacked, long nowMillis) {
+        updateInterruptions(unacked, nowMillis);
+        long oldestReady = buckets.firstPosition();
+        boolean lacksConsumers = oldestReady != PositionLine.NONE && activeMembers() == 0;
+        int needed = isInterrupted()
+                ? neededBeforeInterruption
+                : Math.max(measured.neededConsumers(), lacksConsumers && !buckets.byAge.isEmpty() ? 1 : 0);
+        Kind kind = kindForWholeQueue(lacksConsumers);
+        if (kind == null) {
+            verdict = measured.withNeededConsumers(needed);
         } else {
-            verdict = measured;
+            long oldest = unacked.entries().mapToLong(QueueEntry::position).reduce(oldestReady, Math::min);
+            verdict = Verdict.forWholeQueue(kind, needed, arrivals.age(oldest, nowMillis));
         }
+    }
+
+    private void updateInterruptions(UnackedMessages unacked, long nowMillis) {
+        if (!isInterrupted()) {
+            neededBeforeInterruption = Math.min(verdict.neededConsumers(), activeMembers());
+        }
+        interruptions.update(unacked.count() > 0 || buckets.firstPosition() != PositionLine.NONE, nowMillis);
+        if (interruptions.phase() == Phase.OUTAGE || interruptions.phase() == Phase.RECOVERY) {
+            neededBeforeInterruption = Math.max(1, neededBeforeInterruption); // Only a consumer can end an outage.
+        }
+        long waitedMillis =
+                Math.max(measured.lagMillis(), arrivals.ageMillis(buckets.byAge.firstPosition(), nowMillis));
+        if (waitedMillis <= meter.toleranceMillis()) {
+            interruptions.caughtUp();
+        }
+    }
+
+    /** Null if the measured verdict applies. During a recovery, that can only be one about a stalled member. */
+    private @Nullable Kind kindForWholeQueue(boolean lacksConsumers) {
+        if (lacksConsumers && interruptions.phase() != Phase.PAUSE) {
+            return Kind.NO_CONSUMERS;
+        }
+        return switch (interruptions.phase()) {
+            case NONE -> null;
+            case PAUSE -> Kind.PAUSED;
+            case OUTAGE -> Kind.OUTAGE;
+            case RECOVERY -> measured.kind() == Kind.KEEPS_UP ? Kind.RECOVERING : null;
+        };
+    }
+
+    private int activeMembers() {
+        return (int) members.present().stream()
+                .filter(member -> member.active != null)
+                .count();
     }
 
     /** The next time at which {@link #balance} has work. */
@@ -60,8 +123,9 @@ public final class LagControl {
     void balance(UnackedMessages unacked, long nowMillis) {
         if (nextDeadline(unacked) <= nowMillis) {
             LagMeter.Round round = endRound(unacked, nowMillis);
+            boolean delivers = interruptions.phase() == Phase.NONE || interruptions.phase() == Phase.RECOVERY;
             members.roster.move(
-                    LagBalancer.moves(round, members.roster.assignment(), nowMillis),
+                    delivers ? LagBalancer.moves(round, members.roster.assignment(), nowMillis) : Map.of(),
                     round.members().stream()
                             .filter(lag -> lag.isStalled)
                             .map(lag -> lag.member.id)
@@ -75,8 +139,8 @@ public final class LagControl {
         if (!mayMove() && meter.roundEndMillis(unacked) <= nowMillis) {
             endRound(unacked, nowMillis);
         }
-        refresh(nowMillis);
-        events.review(verdict, nowMillis);
+        refresh(unacked, nowMillis);
+        events.review(verdict, interruptions, nowMillis);
     }
 
     private boolean mayMove() {
@@ -84,9 +148,10 @@ public final class LagControl {
     }
 
     private LagMeter.Round endRound(UnackedMessages unacked, long nowMillis) {
+        updateInterruptions(unacked, nowMillis);
         LagMeter.Round round = meter.endRound(unacked, nowMillis);
         measured = Diagnosis.of(round, members.roster.balance());
-        refresh(nowMillis);
+        refresh(unacked, nowMillis);
         return round;
     }
 }

@@ -2,13 +2,13 @@ package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.Interruptions.Phase;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stats.Verdict.Age;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +78,7 @@ final class LagMeter {
     private final Buckets buckets;
     private final ElasticMembers members;
     private final ArrivalTimes arrivals;
+    private final Interruptions interruptions;
 
     private long startMillis = Long.MIN_VALUE;
     private long toleranceMillis = MIN_TOLERANCE_MILLIS;
@@ -95,7 +96,8 @@ final class LagMeter {
 
     private boolean hadWork;
 
-    LagMeter(Buckets buckets, ElasticMembers members, ArrivalTimes arrivals) {
+    LagMeter(Buckets buckets, ElasticMembers members, ArrivalTimes arrivals, Interruptions interruptions) {
+        this.interruptions = interruptions;
         this.buckets = buckets;
         this.members = members;
         this.arrivals = arrivals;
@@ -124,6 +126,10 @@ final class LagMeter {
         }
     }
 
+    long toleranceMillis() {
+        return toleranceMillis;
+    }
+
     /** When the current round has lasted long enough; {@link QueueEntry#NEVER} while there is nothing to measure. */
     long roundEndMillis(UnackedMessages unacked) {
         return hadWork || unacked.count() > 0 || !buckets.byAge.isEmpty()
@@ -135,19 +141,22 @@ final class LagMeter {
         boolean isFirst = startMillis == Long.MIN_VALUE;
         long millis = isFirst ? ROUND_MILLIS : nowMillis - startMillis;
         startMillis = nowMillis;
+        Phase phase = interruptions.phase();
+        long uninterruptedMillis = interruptions.uninterruptedMillis(nowMillis);
         Map<ElasticMember, MemberLag> lags = new LinkedHashMap<>();
         for (ElasticMember member : members.present()) {
             if (member.active != null) {
-                lags.put(member, new MemberLag(member));
+                lags.put(member, new MemberLag(member, phase == Phase.NONE && !member.active.hasRoom()));
             }
         }
-        MemberLag unowned = new MemberLag(buckets.pool);
+        MemberLag unowned = new MemberLag(buckets.pool, false);
         buckets.forEach(line -> line.demand.isStuck = isStuck(line));
         unacked.entries().forEach(entry -> countBuffered(entry, lags, nowMillis));
         unacked.entries().forEach(entry -> examine(entry, lags, nowMillis));
         // The messages that the first round finds may have been recovered from the log, so they do not count as
-        // arrivals.
-        int bucketsWithWork = examineLines(lags, unowned, millis, isFirst ? 0 : rateWeight(millis));
+        // arrivals. Nor do those of the keys that return after an outage.
+        boolean countsArrivals = !isFirst && uninterruptedMillis >= millis;
+        int bucketsWithWork = examineLines(lags, unowned, millis, countsArrivals ? rateWeight(millis) : 0);
         hadWork = bucketsWithWork > 0;
 
         List<MemberLag> all = new ArrayList<>(lags.values());
@@ -156,7 +165,9 @@ final class LagMeter {
         for (MemberLag lag : all) {
             lag.millis = age(lag.oldestPosition, nowMillis);
             long waited = buckets.isFree() ? Math.max(lag.millis, unowned.millis) : lag.millis;
-            lag.member.pace.endRound(millis, decay, waited >= millis && lag.isAwaited, lag.isAwaited);
+            lag.isCatchingUp = arrivals.ageMillis(lag.oldestPosition, nowMillis) > uninterruptedMillis;
+            boolean isAwaited = lag.isAwaited && phase != Phase.OUTAGE; // No member can acknowledge in an outage.
+            lag.member.pace.endRound(millis, decay, waited >= millis && isAwaited, isAwaited, phase == Phase.PAUSE);
         }
         updateTolerance(all, millis);
         all.forEach(lag -> judge(lag, nowMillis));
@@ -216,7 +227,7 @@ final class LagMeter {
      */
     private boolean delaysOnlyItsBucket(MemberLag holder, BucketLine line) {
         return capacity > 0
-                && Objects.requireNonNull(holder.member.active).hasRoom()
+                && !holder.isFull
                 && holder.buffered <= MAX_WAITING_DELIVERIES
                 && (line.count() == 0 || holder.member.pace.lastMillis() <= toleranceMillis);
     }
@@ -241,8 +252,9 @@ final class LagMeter {
         return withWork[0];
     }
 
+    /** The part of a message's age that counts as lag. */
     private long age(long position, long nowMillis) {
-        return arrivals.ageMillis(position, nowMillis);
+        return Math.min(arrivals.ageMillis(position, nowMillis), interruptions.uninterruptedMillis(nowMillis));
     }
 
     private double decay(long millis, int tolerances) {

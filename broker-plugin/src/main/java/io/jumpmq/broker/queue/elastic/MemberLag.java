@@ -17,7 +17,10 @@ final class MemberLag {
      */
     final List<BucketLine> lines = new ArrayList<>();
 
-    /** The age of the oldest message that waits for it, in the queue or in its consumer's prefetch buffer. */
+    /**
+     * The age of the oldest message that waits for it, in the queue or in its consumer's prefetch buffer. The time
+     * until the end of the last {@linkplain Interruptions interruption} does not count.
+     */
     long millis;
 
     /** The work that it can do per second, or a typical member's capacity while its own is unknown. */
@@ -26,7 +29,13 @@ final class MemberLag {
     /** The work that arrives per second in its buckets. */
     double load;
 
+    /** Whether its consumer takes no further message, and the cause is not that the queue is interrupted. */
+    final boolean isFull;
+
     boolean isBehind;
+
+    /** Whether its oldest message arrived before the end of an {@linkplain Interruptions interruption}. */
+    boolean isCatchingUp;
 
     /** Whether more than one of its buckets has a message that has waited longer than the tolerated lag. */
     boolean isWidelyBehind;
@@ -60,9 +69,10 @@ final class MemberLag {
     /** The position of its oldest message in any other bucket. */
     long secondPosition = PositionLine.NONE;
 
-    MemberLag(ElasticMember member) {
+    MemberLag(ElasticMember member, boolean isFull) {
         this.member = member;
-        this.isAwaited = member.active != null && !member.active.hasRoom();
+        this.isFull = isFull;
+        this.isAwaited = isFull;
     }
 
     void waitsWith(BucketLine line, long position) {

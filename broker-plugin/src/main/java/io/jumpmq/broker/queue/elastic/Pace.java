@@ -90,9 +90,10 @@ final class Pace {
      * @param decay the weight that the earlier rounds keep
      * @param wasSaturated whether a message waited for the member throughout the round
      * @param isAwaited whether the member has unacknowledged deliveries, or does not take its ready messages
+     * @param isPaused whether the queue is paused, so that the member cannot show that it still works
      */
-    void endRound(long millis, double decay, boolean wasSaturated, boolean isAwaited) {
-        silentMillis = roundWork == 0 && wasAwaited && isAwaited ? silentMillis + millis : 0;
+    void endRound(long millis, double decay, boolean wasSaturated, boolean isAwaited, boolean isPaused) {
+        silentMillis = roundWork == 0 && wasAwaited && isAwaited ? silentMillis + (isPaused ? 0 : millis) : 0;
         wasAwaited = isAwaited;
         work = decay * work + roundWork;
         busyMillis = decay * busyMillis + (wasSaturated ? millis : Math.min(millis, roundBusyMillis));

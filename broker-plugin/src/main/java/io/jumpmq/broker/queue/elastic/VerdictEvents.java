@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.elastic;
 
+import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.Objects;
@@ -13,7 +14,7 @@ final class VerdictEvents {
 
     /** A condition that counts as changed once the change has lasted. */
     private static final class Condition {
-        boolean holds;
+        volatile boolean holds;
         private boolean lastSample;
         private long sinceMillis;
 
@@ -22,7 +23,7 @@ final class VerdictEvents {
             sinceMillis = sample == lastSample ? sinceMillis : nowMillis;
             lastSample = sample;
             boolean changes = sample != holds && nowMillis - sinceMillis >= LASTING_MILLIS;
-            holds ^= changes;
+            holds = changes ? sample : holds;
             return changes;
         }
     }
@@ -34,18 +35,42 @@ final class VerdictEvents {
     /** The member that was last reported to have no prefetch limit. */
     private @Nullable String unlimited;
 
+    /** The outage whose start has been reported, but not its end. */
+    private volatile @Nullable OutageFigures outage;
+
     VerdictEvents(Consumer<QueueEvent> events) {
         this.events = events;
     }
 
+    /** Whether the start of a state has been reported, but not its end. Any thread may call it. */
+    boolean hasOpenReport() {
+        return outage != null || noConsumers.holds || noPrefetchLimit.holds;
+    }
+
     /** To be called every few seconds. */
-    void review(Verdict verdict, long nowMillis) {
+    void review(Verdict verdict, Interruptions interruptions, long nowMillis) {
+        reviewOutage(interruptions, nowMillis);
         if (noConsumers.changes(verdict.kind() == Verdict.Kind.NO_CONSUMERS, nowMillis)) {
             events.accept(new QueueEvent.NoConsumers(!noConsumers.holds));
         }
         if (noPrefetchLimit.changes(verdict.prefetched() > 0, nowMillis)) {
             unlimited = noPrefetchLimit.holds ? verdict.member() : unlimited;
             events.accept(new QueueEvent.NoPrefetchLimit(Objects.requireNonNull(unlimited), !noPrefetchLimit.holds));
+        }
+    }
+
+    /** An outage that returns while the queue still raises its rate of deliveries counts as the same one. */
+    private void reviewOutage(Interruptions interruptions, long nowMillis) {
+        OutageFigures reported = outage;
+        OutageFigures current = interruptions.outage();
+        if (reported == null && current != null) {
+            outage = current;
+            events.accept(new QueueEvent.OutageBegan(current.durationMillis()));
+        } else if (reported != null
+                && current == null
+                && !interruptions.failures().isThrottled()) {
+            outage = null;
+            events.accept(new QueueEvent.OutageEnded(nowMillis - reported.sinceMillis()));
         }
     }
 }

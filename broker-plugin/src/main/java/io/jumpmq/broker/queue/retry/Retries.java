@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.stats.Failures;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.metrics.QueueEvent;
@@ -75,6 +76,8 @@ public final class Retries {
     private final ChosenTimes chosenTimes = new ChosenTimes();
 
     private QueueSettings settings;
+    private long failedAttempts;
+    private long timeouts;
 
     public Retries(
             QueueSettings settings,
@@ -201,7 +204,9 @@ public final class Retries {
     private Cost count(QueueEntry entry, KeyState state, Requeue requeue, long nowMillis) {
         RetrySettings retry = settings.retry();
         boolean isTimeout = requeue.how == Settlement.TIMEOUT && settings.elastic() != null;
+        failedAttempts += requeue.recipient == Recipient.CONSUMER ? 1 : 0;
         if (isTimeout) {
+            timeouts++;
             output.report(new QueueEvent.DeliveryTimedOut(state.key));
         }
         boolean countsTimeout = isTimeout && retry.incidents().limitsTimeouts() && state.position == entry.position();
@@ -291,9 +296,9 @@ public final class Retries {
         return outage.sinceMillis();
     }
 
-    /** Whether an outage has just ended, and the queue still limits its deliveries. Any thread may call it. */
-    public boolean isRecovering() {
-        return throttle.isRecovering();
+    /** Any thread may call it, and the values may be slightly stale. */
+    public Failures failures() {
+        return new Failures(failedAttempts, timeouts, outageSinceMillis(), throttle.isRecovering());
     }
 
     /** Restores a message's delivery counts just before it is delivered. They are lost if the message was paged out. */

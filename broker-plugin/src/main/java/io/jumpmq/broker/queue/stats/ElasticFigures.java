@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.stats;
 
 import io.jumpmq.metrics.QueueEvent;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An elastic queue's statistics. The counters start at 0 with each new leader.
@@ -13,6 +14,8 @@ import java.util.List;
  * @param largestBacklog the most ready messages of one member
  * @param withoutKey how many published messages had no key
  * @param crowdedBucket the bucket that received nearly all recent messages; -1 if there is none
+ * @param pause null unless an operator has paused the whole queue
+ * @param outage null unless all keys fail
  */
 public record ElasticFigures(
         int members,
@@ -23,7 +26,10 @@ public record ElasticFigures(
         long withoutKey,
         int crowdedBucket,
         List<QueueEvent.ConsumerWarning> warnings,
-        Verdict verdict) {
+        Verdict verdict,
+        Failures failures,
+        @Nullable PausePeriod pause,
+        @Nullable OutageFigures outage) {
 
     public long longestWaitMillis(long nowMillis) {
         return Math.max(0, nowMillis - waitingSinceMillis);

@@ -44,7 +44,13 @@ public record Verdict(
         /** The queue has messages, and no consumer. */
         NO_CONSUMERS,
         /** Messages wait in the buffer of a consumer without a prefetch limit, where no other consumer can get them. */
-        NO_PREFETCH_LIMIT;
+        NO_PREFETCH_LIMIT,
+        /** An operator has paused the whole queue. */
+        PAUSED,
+        /** All keys fail. */
+        OUTAGE,
+        /** An outage has ended, and the consumers are clearing its backlog. */
+        RECOVERING;
 
         public String text() {
             return name().toLowerCase(Locale.ROOT);
@@ -62,6 +68,10 @@ public record Verdict(
     /** A verdict that names no member. */
     public static Verdict forWholeQueue(Kind kind, int neededConsumers, Age lag) {
         return new Verdict(kind, neededConsumers, lag, null, -1, 0);
+    }
+
+    public Verdict withNeededConsumers(int needed) {
+        return new Verdict(kind, needed, lag, member, bucket, prefetched);
     }
 
     public long lagMillis() {
