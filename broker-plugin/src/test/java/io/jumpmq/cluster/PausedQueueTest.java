@@ -10,7 +10,6 @@ import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -160,18 +159,20 @@ class PausedQueueTest extends SimulatedRing {
     }
 
     @Test
-    void theConsumersOfAPausedQueueGetNoRelayedMessages() throws IOException {
+    void aPausedQueueLeavesRelayedMessagesToOtherQueuesAtOnce() throws IOException {
         declare(600_000, Map.of(), Map.of());
-        publish("old");
+        for (int i = 0; i < 20; i++) {
+            publisher.publish("k" + i, "old");
+        }
+        run(100);
         bind("b");
+        bind("c");
         pause("b", UNTIL_RESUMED);
-        RingClient consumer = consume("b");
+        RingClient ofPaused = consume("b");
+        RingClient ofRunning = connect().consume("c", 0);
         command(RingCommands.retire("a"));
-        run(10_000);
-        assertThat(consumer.held()).isEmpty();
-
-        resume("b");
-        run(1_000);
-        assertThat(consumer.held()).isEqualTo(List.of("old"));
+        run(2_000);
+        assertThat(ofPaused.held()).isEmpty();
+        assertThat(ofRunning.held()).hasSize(20);
     }
 }

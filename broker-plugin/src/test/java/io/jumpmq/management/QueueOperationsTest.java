@@ -285,6 +285,19 @@ class QueueOperationsTest extends KeyScenario {
         assertThat(drain("work")).hasSize(1_500).allMatch(body -> body.startsWith("k1 "));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void purgingKeysOneAfterAnotherLeavesTheOthersInOrder(boolean isElastic) throws Exception {
+        declareRetrying(isElastic);
+        for (int round = 0; round < 3; round++) {
+            publishToEach(keys(3), " " + round);
+        }
+        assertThat(queues(0, "purge work k2 --yes")).endsWith("Messages purged: 3\n");
+        assertThat(queues(0, "purge work k0 --yes")).endsWith("Messages purged: 3\n");
+        assertThat(channel.messageCount("work")).isEqualTo(3);
+        assertThat(drain("work")).containsExactly("k1 0", "k1 1", "k1 2");
+    }
+
     @Test
     void aPurgeLeavesHeldMessagesAndThosePublishedAfterItsPreview() throws Exception {
         declareRetrying(true);

@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.retry.KeyState;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,21 +111,15 @@ public final class KeyBacklog {
      */
     public KeyPage purge(KeyPage page, LogListener.@Nullable Stored failing, long nowMillis) {
         long kept = page.isLast() ? KeyState.NO_MESSAGE : failingPosition();
-        int dropped = failing != null && drop(failing) ? 1 : 0;
-        for (LogListener.Stored stored : page.messages()) {
-            dropped += stored.position() != kept && drop(stored) ? 1 : 0;
-        }
-        int unsettled = countUnsettled(page.messages());
-        deliveries.deliverReady(nowMillis);
-        return new KeyPage(page.messages(), dropped, unsettled, page.unreadable(), page.next(), page.before());
-    }
-
-    private boolean drop(LogListener.Stored stored) {
-        QueueEntry entry = isUnsettled(stored) ? null : ready.remove(stored);
-        if (entry != null) {
+        List<QueueEntry> dropped = ready.removeAll(Stream.concat(Stream.ofNullable(failing), page.messages().stream())
+                .filter(stored -> stored.position() != kept && !isUnsettled(stored))
+                .toList());
+        for (QueueEntry entry : dropped) {
             storage.discard(entry);
             retries.forget(entry);
         }
-        return entry != null;
+        int unsettled = countUnsettled(page.messages());
+        deliveries.deliverReady(nowMillis);
+        return new KeyPage(page.messages(), dropped.size(), unsettled, page.unreadable(), page.next(), page.before());
     }
 }

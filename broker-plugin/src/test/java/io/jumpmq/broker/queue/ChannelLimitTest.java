@@ -58,6 +58,17 @@ class ChannelLimitTest {
     }
 
     @Test
+    void aPausedQueueEndsADrainAtOnce() {
+        QueueConsumer consumer = test.consumeLimited("c1");
+        test.queue.pause(Long.MAX_VALUE, test.now);
+        test.publish("a");
+
+        test.queue.credit(consumer, 3, true, test.now);
+
+        assertThat(test.channel.heard()).containsExactly("c1 returns 3");
+    }
+
+    @Test
     void unusedCreditIsKeptForLaterMessagesUnlessItIsDrained() {
         QueueConsumer consumer = test.consumeLimited("c1");
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.value.FieldTable;
@@ -79,6 +81,23 @@ class FlowControlTest {
         publish(WINDOW);
         assertThat(publisher.isPaused()).isFalse();
         assertThat(state(publisher)).isEqualTo(ConnectionInfo.State.RUNNING);
+    }
+
+    @Test
+    void theBacklogOfAPausedQueueThrottlesNobody() {
+        publish(200);
+        consume();
+        broker.advance(10);
+        acknowledge(PREFETCH);
+        broker.advance(10);
+        QueueLeader leader = broker.broker()
+                .queues()
+                .localQueue(broker.broker().catalog().vhost("/").queue("q").id());
+        Loop loop = broker.broker().loops().get(0);
+        loop.run(() -> leader.pauseDeliveries(loop, Long.MAX_VALUE, reply -> {}));
+        broker.advance(1);
+        publish(WINDOW);
+        assertThat(publisher.isPaused()).isFalse();
     }
 
     @Test

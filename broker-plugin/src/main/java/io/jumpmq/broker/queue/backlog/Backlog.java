@@ -4,7 +4,9 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Stamp;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A queue's ready messages, in memory or paged out. Its {@code Feed} takes them out for delivery. */
@@ -97,6 +99,13 @@ public interface Backlog {
      * read since this backlog was recovered, because a recovered range of positions may have gaps.
      */
     @Nullable QueueEntry remove(LogListener.Stored stored);
+
+    /** As {@link #remove}, for many messages in the order of their positions. Returns those that were ready. */
+    default List<QueueEntry> removeAll(List<LogListener.Stored> messages) {
+        return messages.stream()
+                .flatMap(stored -> Stream.ofNullable(remove(stored)))
+                .toList();
+    }
 
     /** Visits the messages in memory. */
     void forEachHeld(Consumer<QueueEntry> visitor);

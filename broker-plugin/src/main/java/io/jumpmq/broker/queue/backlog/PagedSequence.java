@@ -9,7 +9,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -213,6 +215,22 @@ public final class PagedSequence {
             }
         }
         return null;
+    }
+
+    /** Removes the {@link #inserted} messages that have one of these positions. */
+    List<QueueEntry> removeInserted(Set<Long> wanted) {
+        Predicate<QueueEntry> isWanted = entry -> wanted.contains(entry.position());
+        List<QueueEntry> removed = inserted.stream().filter(isWanted).toList();
+        if (!removed.isEmpty()) {
+            inserted.removeIf(isWanted);
+        }
+        for (QueueEntry entry : removed) {
+            insertedBytes -= entry.footprint();
+            countHeld(-1, entry);
+            total.add(-1, -entry.bodyBytes());
+            passed(entry);
+        }
+        return removed;
     }
 
     /** Records that a message has left the sequence, so that it is recognized as requeued if it returns. */

@@ -8,8 +8,10 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.broker.queue.stored.Stamp;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -220,6 +222,20 @@ public final class PriorityBacklog implements Backlog {
         unpark(stored.position());
         PagedSequence sequence = byLevel[levelOf(stored.message().header().priority())];
         return sequence == null || stored.death() != null ? null : sequence.remove(stored);
+    }
+
+    /** Searches the sequences' requeued messages once for all, because a search for each would take quadratic time. */
+    @Override
+    public List<QueueEntry> removeAll(List<LogListener.Stored> messages) {
+        Set<Long> positions = new HashSet<>();
+        messages.forEach(stored -> positions.add(stored.position()));
+        List<QueueEntry> removed = new ArrayList<>();
+        sequences.forEach(sequence -> removed.addAll(sequence.removeInserted(positions)));
+        removed.forEach(entry -> positions.remove(entry.position()));
+        removed.addAll(Backlog.super.removeAll(messages.stream()
+                .filter(stored -> positions.contains(stored.position()))
+                .toList()));
+        return removed;
     }
 
     @Override

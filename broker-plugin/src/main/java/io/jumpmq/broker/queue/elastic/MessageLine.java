@@ -13,7 +13,10 @@ sealed class MessageLine permits KeyLine {
     private @Nullable BucketEntry last;
     private int inMemory;
 
-    /** The message inserted last. Loads and requeues insert in ascending order, so the next search starts here. */
+    /**
+     * The message that was inserted last, or that preceded the last one removed. Loads, requeues and purges work in
+     * ascending order, so the next search starts here.
+     */
     private @Nullable BucketEntry inserted;
 
     /**
@@ -84,7 +87,7 @@ sealed class MessageLine permits KeyLine {
             before.next = entry.next;
         }
         last = last == entry ? before : last;
-        inserted = inserted == entry ? null : inserted;
+        inserted = before != null || inserted == entry ? before : inserted;
         entry.next = null;
         inMemory--;
         return entry;
