@@ -78,6 +78,9 @@ public sealed interface QueueEvent {
         }
     }
 
+    /** An operator's pause of a whole queue has begun, or continues on a new leader, or has ended. */
+    record Paused(boolean hasEnded) implements QueueEvent {}
+
     /** All keys of an elastic queue have failed for this time. */
     record OutageBegan(long millis) implements QueueEvent {}
 

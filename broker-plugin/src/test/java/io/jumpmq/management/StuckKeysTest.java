@@ -93,7 +93,7 @@ class StuckKeysTest extends KeyScenario {
         declareRetrying(type);
         stick("a&b+é");
 
-        assertThat(queues(0, "stuck work")).containsPattern("a&b\\+é\tretrying\t\\d+ s\t1\t3\\d{3} s\t\t2\n");
+        assertThat(queues(0, "stuck work")).containsPattern("a&b\\+é\tretrying\t\\d+ s\t1\t3\\d{3} s\t\t2\trejected\n");
         assertThat(queues(0, "peek work --key a&b+é")).contains("payload\tpoison");
         assertThat(queues(0, "peek work 3")).contains("payload\t3");
         assertThat(queues(0, "skip work a&b+é")).contains("dead-lettered");
@@ -131,7 +131,8 @@ class StuckKeysTest extends KeyScenario {
 
         JsonNode row = await().until(() -> api.get(KEYS + "stuck").json().at("/keys/0"), JsonNode::isObject);
         assertThat(row.path("note").asText()).contains("basic.nack", "delivery limit");
-        assertThat(queues(0, "stuck work")).contains(row.path("note").asText());
+        assertThat(queues(0, "stuck work")).contains(row.path("note").asText(), "last_outcome", "nacked");
+        assertThat(row.path("last_outcome").asText()).isEqualTo("nacked");
     }
 
     @Test

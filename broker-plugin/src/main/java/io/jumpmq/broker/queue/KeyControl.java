@@ -324,6 +324,8 @@ public final class KeyControl {
                 entry.position(),
                 overdue.ageMillis(entry, nowMillis),
                 Math.max(0, entry.acquiredCount()),
+                null,
+                null,
                 -1,
                 holder,
                 readyCount,

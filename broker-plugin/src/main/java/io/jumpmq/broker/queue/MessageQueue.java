@@ -149,7 +149,7 @@ public final class MessageQueue {
         this.window = new Deduplication(settings.deduplication(), storage, output, counters);
         this.intake = new Intake(ready, gate, feed, deliveries, deadLetters, storage, output, counters, window);
         this.lease = new Lease(consumers);
-        this.pause = new QueuePause(storage.states(), consumers, lease);
+        this.pause = new QueuePause(storage.states(), consumers, lease, output::report);
         this.statistics = new QueueStatistics(
                 ready, unacked, consumers, deadLetters, forwarding, retries, overdue, storage, counters);
         deadLetters.adopt(settings);

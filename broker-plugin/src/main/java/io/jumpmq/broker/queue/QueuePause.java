@@ -5,7 +5,9 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.stats.PausePeriod;
+import io.jumpmq.metrics.QueueEvent;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,9 +18,11 @@ final class QueuePause {
     private final StateRecords records;
     private final Consumers consumers;
     private final Lease lease;
+    private final Consumer<QueueEvent> events;
     private volatile @Nullable PausePeriod period;
 
-    QueuePause(StateRecords records, Consumers consumers, Lease lease) {
+    QueuePause(StateRecords records, Consumers consumers, Lease lease, Consumer<QueueEvent> events) {
+        this.events = events;
         this.records = records;
         this.consumers = consumers;
         this.lease = lease;
@@ -58,6 +62,9 @@ final class QueuePause {
     }
 
     private void apply(@Nullable PausePeriod next, long nowMillis) {
+        if ((period == null) != (next == null)) {
+            events.accept(new QueueEvent.Paused(next == null));
+        }
         period = next;
         consumers.setPaused(Consumers.Pause.OPERATOR, next != null);
         lease.renew(nowMillis);

@@ -120,8 +120,10 @@ final class KeyVerbs {
     static Rows table(List<JsonNode> keys) {
         List<JsonNode> rows = keys.stream().map(KeyVerbs::row).toList();
         List<String> columns = new ArrayList<>(STUCK_COLUMNS);
-        if (rows.stream().anyMatch(row -> row.hasNonNull("note"))) {
-            columns.add("note");
+        for (String optional : List.of("last_outcome", "note")) {
+            if (rows.stream().anyMatch(row -> row.hasNonNull(optional))) {
+                columns.add(optional);
+            }
         }
         return Rows.of(columns, rows);
     }

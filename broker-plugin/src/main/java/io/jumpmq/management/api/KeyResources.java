@@ -82,8 +82,28 @@ final class KeyResources {
         map.put("holder", key.holder());
         map.put("messages_waiting", key.waiting());
         map.put("messages_waiting_at_most", key.waitingAtMost());
-        map.put("note", key.isUncounted() ? UNCOUNTED : null);
+        StuckKey.Outcome outcome = key.lastOutcome();
+        map.put("last_outcome", outcome == null ? null : outcome.name().toLowerCase(Locale.ROOT));
+        map.put("note", note(key));
         return map;
+    }
+
+    /** Explains why the last attempt did not count, and what the key waits for if its retry has no time. */
+    private static @Nullable String note(StuckKey key) {
+        StuckKey.Exemption exemption = key.exemption();
+        if (exemption == null) {
+            return null;
+        }
+        boolean waits = key.state() == StuckKey.State.RETRYING && key.holder() == null && key.nextAttemptInMillis() < 0;
+        return switch (exemption) {
+            case OUTCOME -> UNCOUNTED;
+            case OUTAGE ->
+                "It failed during an outage, which does not count towards a delivery limit."
+                        + (waits ? " It is retried as a probe, or when the outage has ended." : "");
+            case SUSPECT ->
+                "It was unsettled each time consumers went away, but has not failed."
+                        + (waits ? " It waits for its trial, in which a consumer gets it alone." : "");
+        };
     }
 
     private Answer act(Call call, QueueRecord queue, Action action) {

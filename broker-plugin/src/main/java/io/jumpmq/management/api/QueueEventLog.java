@@ -37,6 +37,11 @@ public final class QueueEventLog {
                     crowded.source());
         } else if (event instanceof QueueEvent.ConsumerWarning warning) {
             ELASTIC.warn("{}: {}", queue, warning.text());
+        } else if (event instanceof QueueEvent.Paused pause) {
+            SERVER.info(
+                    "{} {}",
+                    queue,
+                    pause.hasEnded() ? "has resumed its deliveries" : "is paused, and delivers nothing");
         } else if (event instanceof QueueEvent.OutageBegan outage) {
             ELASTIC.warn(
                     "{}: an outage has begun: all keys have failed for {} s. Check the service behind its consumers",

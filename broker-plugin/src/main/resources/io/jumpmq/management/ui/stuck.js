@@ -105,6 +105,7 @@ export class StuckKeys {
         return [
             { title: "Key", cell: keyName },
             { title: "State", cell: state },
+            { title: "Last outcome", minor: true, cell: row => row.last_outcome?.replaceAll("_", " ") ?? "–" },
             { title: "Age", numeric: true, cell: row => duration(row.age_milliseconds) },
             { title: "Attempts", numeric: true, minor: true, cell: row => count(row.attempts) },
             { title: "Next attempt", numeric: true, minor: true, cell: row => duration(row.next_attempt_milliseconds) },

@@ -151,7 +151,8 @@ class DelayedRetryTest {
         pass(70);
         assertThat(test.queue.keys().stuck(0, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
-                .containsExactly(new StuckKey(KEY, StuckKey.State.REDELIVERED, 0, 70, 3, -1, "c", 0, 0));
+                .containsExactly(new StuckKey(
+                        KEY, StuckKey.State.REDELIVERED, 0, 70, 3, StuckKey.Outcome.REJECTED, null, -1, "c", 0, 0));
         assertThat(test.queue.keys().figures().oldestAgeMillis(test.now)).isEqualTo(70);
     }
 

@@ -16,6 +16,7 @@ import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import io.jumpmq.metrics.QueueEvent.OutageBegan;
 import io.jumpmq.metrics.QueueEvent.OutageEnded;
+import io.jumpmq.metrics.QueueEvent.Paused;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,5 +167,8 @@ class InterruptionTest {
                 .extracting(Verdict::kind)
                 .doesNotContain(Kind.PAUSED, Kind.HOT_KEY, Kind.SLOW_MEMBER)
                 .endsWith(Kind.KEEPS_UP);
+        assertThat(test.output.events)
+                .filteredOn(Paused.class::isInstance)
+                .containsExactly(new Paused(false), new Paused(true));
     }
 }

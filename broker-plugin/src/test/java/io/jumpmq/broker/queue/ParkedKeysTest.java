@@ -125,7 +125,8 @@ class ParkedKeysTest {
         KeyControl keys = test.queue.keys();
         assertThat(keys.stuck(30_000, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
-                .containsExactly(new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 30_000, 0, -1, null, 0, 0));
+                .containsExactly(
+                        new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 30_000, 0, null, null, -1, null, 0, 0));
 
         keys.find(BAD, 0, found -> keys.skip(found, test.now));
 
@@ -170,7 +171,18 @@ class ParkedKeysTest {
         test.pass(4);
         assertThat(test.queue.keys().stuck(0, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
-                .containsExactly(new StuckKey(BAD, StuckKey.State.RETRYING, 0, 4, 1, true, 6, null, 1_000, 1_000));
+                .containsExactly(new StuckKey(
+                        BAD,
+                        StuckKey.State.RETRYING,
+                        0,
+                        4,
+                        1,
+                        StuckKey.Outcome.NACKED,
+                        StuckKey.Exemption.OUTCOME,
+                        6,
+                        null,
+                        1_000,
+                        1_000));
 
         for (int i = 0; i < 1_000; i++) {
             test.pass(10);
@@ -227,7 +239,8 @@ class ParkedKeysTest {
         assertThat(keys.stuck(501, 9, test.now).total()).isZero();
         assertThat(keys.stuck(500, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
-                .containsExactly(new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 500, 0, -1, "m", 2, 2));
+                .containsExactly(
+                        new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 500, 0, null, null, -1, "m", 2, 2));
 
         List<Outcome> outcomes = new ArrayList<>();
         keys.find(BAD, hung.position(), found -> outcomes.add(keys.skip(found, test.now)));

@@ -32,8 +32,8 @@ public final class KeyState {
     int deliveryCount;
     int delays;
 
-    /** Whether the message's last requeue did not count as a failure. */
-    boolean isUncounted;
+    /** Why the message's last requeue did not count as a failure; null if it did. */
+    StuckKey.@Nullable Exemption exemption;
 
     /** How the message was last requeued; null if that is not known. */
     @Nullable Settlement lastOutcome;
@@ -77,19 +77,9 @@ public final class KeyState {
         return position;
     }
 
-    /** How the failing message was last requeued; null if there is none, or an earlier leader has requeued it. */
-    public @Nullable Settlement lastOutcome() {
-        return lastOutcome;
-    }
-
     /** Whether its retry waits for the end of an outage, or for its turn as a probe. */
     public boolean awaitsEndOfOutage() {
         return dueMillis == AFTER_OUTAGE;
-    }
-
-    /** Whether its message is a suspect that has not failed, and waits for its trial or is in it. */
-    public boolean awaitsTrial() {
-        return lastOutcome == Settlement.DEPARTURE && isUncounted;
     }
 
     /** Makes the message at this position the failing one. */
@@ -100,18 +90,18 @@ public final class KeyState {
             deliveryCount = 0;
             delays = 0;
             timeouts = 0;
-            isUncounted = false;
+            exemption = null;
             lastOutcome = null;
             successesAtFirstFailure = -1;
         }
     }
 
     /** Notes the counts of a message that a consumer has requeued, and makes it the failing one. */
-    void requeued(QueueEntry entry, Settlement how, boolean hasFailed) {
+    void requeued(QueueEntry entry, Settlement how, StuckKey.@Nullable Exemption uncounted) {
         follow(entry.position());
         acquiredCount = entry.acquiredCount();
         deliveryCount = entry.deliveryCount();
-        isUncounted = !hasFailed;
+        exemption = uncounted;
         lastOutcome = how;
     }
 
@@ -134,6 +124,9 @@ public final class KeyState {
 
     /** The time until both its delay and its pause have ended; -1 if it has neither, or if one has no known end. */
     private long nextAttemptInMillis(long nowMillis) {
+        if (exemption == StuckKey.Exemption.SUSPECT && !isPaused()) {
+            return -1; // Its delay ends only so that the queue checks whether its turn has come.
+        }
         long atMillis = Math.max(dueMillis, isPausedByOperator ? pausedUntilMillis : NOT_DELAYED);
         return atMillis == NOT_DELAYED || atMillis >= AFTER_OUTAGE ? -1 : Math.max(0, atMillis - nowMillis);
     }
@@ -143,17 +136,31 @@ public final class KeyState {
     }
 
     public StuckKey describe(@Nullable String holder, int waiting, int waitingAtMost, long nowMillis) {
-        StuckKey.State failing = delays > 0 || isDelayed() ? StuckKey.State.RETRYING : StuckKey.State.REDELIVERED;
+        boolean waits = delays > 0 || isDelayed() || exemption == StuckKey.Exemption.OUTAGE;
+        StuckKey.State failing =
+                waits || exemption == StuckKey.Exemption.SUSPECT ? StuckKey.State.RETRYING : StuckKey.State.REDELIVERED;
         return new StuckKey(
                 key,
                 isPaused() ? StuckKey.State.PAUSED : failing,
                 position,
                 Math.max(0, nowMillis - sinceMillis),
                 acquiredCount,
-                isUncounted,
+                lastOutcome == null ? null : outcomeOf(lastOutcome),
+                exemption,
                 nextAttemptInMillis(nowMillis),
                 holder,
                 waiting,
                 waitingAtMost);
+    }
+
+    private static StuckKey.@Nullable Outcome outcomeOf(Settlement how) {
+        return switch (how) {
+            case REQUEUE -> StuckKey.Outcome.REJECTED;
+            case NACK -> StuckKey.Outcome.NACKED;
+            case RETURN -> StuckKey.Outcome.RETURNED;
+            case TIMEOUT -> StuckKey.Outcome.TIMED_OUT;
+            case DEPARTURE -> StuckKey.Outcome.CONSUMER_WENT_AWAY;
+            case ACK, REJECT, RELEASE, DEFER -> null;
+        };
     }
 }

@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.Failures;
 import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.broker.queue.stats.StuckKey.Exemption;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.Map;
@@ -114,7 +115,7 @@ public final class Retries {
             if (state.position != entry.position()) {
                 state.follow(entry.position());
                 state.lastOutcome = Settlement.DEPARTURE;
-                state.isUncounted = true;
+                state.exemption = Exemption.SUSPECT;
             }
             delay(state, entry, nowMillis + SET_ASIDE_MILLIS);
             keys.awaitTurn(state, consumer);
@@ -185,7 +186,8 @@ public final class Retries {
                 || settings.retry().delays(failed);
         // A key that is already delayed for an earlier message keeps that delay.
         if (state.position == entry.position() || (waits && !state.isDelayed())) {
-            state.requeued(entry, requeue.how, failed);
+            Exemption uncounted = cost == Cost.WAIT_FOR_SERVICE ? Exemption.OUTAGE : Exemption.OUTCOME;
+            state.requeued(entry, requeue.how, failed ? null : uncounted);
             if (waits) {
                 park(state, entry, cost, chosenMillis, nowMillis);
             } else if (!isListed) {

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param position the position of the message that fails or is unacknowledged; -1 for a paused key without one
  * @param ageMillis for how long the key has been stuck. Unless it is paused, this restarts at 0 with a new leader
  * @param attempts how many deliveries of that message were requeued
- * @param isUncounted whether the last requeue was not a failure, and so did not count towards the delivery limit
+ * @param lastOutcome how that message's last attempt ended; null if this leader has seen none end
+ * @param exemption why that attempt did not count towards the delivery limit; null if it did, or if there was none
  * @param nextAttemptInMillis the time until the next retry, or until the end of a pause with a duration; -1 if none is scheduled
  * @param holder the member, or in a plain queue the consumer tag, that has the message now
  * @param waiting the number of the key's ready messages behind that one. Paged-out ones count only once the queue has
@@ -24,26 +25,13 @@ public record StuckKey(
         long position,
         long ageMillis,
         int attempts,
-        boolean isUncounted,
+        @Nullable Outcome lastOutcome,
+        @Nullable Exemption exemption,
         long nextAttemptInMillis,
         @Nullable String holder,
         int waiting,
         int waitingAtMost) {
     public static final int MAX_KEY_BYTES = 1024;
-
-    /** Creates a stuck key with {@code isUncounted} false. */
-    public StuckKey(
-            byte[] key,
-            State state,
-            long position,
-            long ageMillis,
-            int attempts,
-            long nextAttemptInMillis,
-            @Nullable String holder,
-            int waiting,
-            int waitingAtMost) {
-        this(key, state, position, ageMillis, attempts, false, nextAttemptInMillis, holder, waiting, waitingAtMost);
-    }
 
     /** Why a key is stuck. */
     public enum State {
@@ -57,5 +45,27 @@ public record StuckKey(
          * A consumer has not settled its message. In a plain queue, only the oldest unacknowledged message is listed.
          */
         UNACKNOWLEDGED
+    }
+
+    /** How an attempt ended. */
+    public enum Outcome {
+        /** By {@code basic.reject} with requeue, or {@code modified} with {@code delivery-failed}. */
+        REJECTED,
+        /** By {@code basic.nack} with requeue, or {@code basic.recover}. */
+        NACKED,
+        /** By {@code released}, or {@code modified} without {@code delivery-failed}. */
+        RETURNED,
+        TIMED_OUT,
+        CONSUMER_WENT_AWAY
+    }
+
+    /** Why an attempt did not count towards the delivery limit. */
+    public enum Exemption {
+        /** The queue's settings do not count this outcome. */
+        OUTCOME,
+        /** It failed during an outage. */
+        OUTAGE,
+        /** The message is only suspected of making consumers go away, and has not failed a trial. */
+        SUSPECT
     }
 }
