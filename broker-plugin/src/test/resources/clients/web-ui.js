@@ -202,6 +202,16 @@ const scenarios = {
     await page.getByRole('button', {name: `Stop ${destination}`}).click();
     await page.getByRole('button', {name: 'Stop', exact: true}).click();
     await page.getByRole('table', {name: 'Change history'}).getByText('ended before its backlog had moved').waitFor();
+
+    await api('DELETE', ['policies', '/', 'full']);
+    await api('POST', ['rings', '/', 'orders', 'retirements'], {queues: [destination]});
+    while ((await api('GET', ['rings', '/', 'orders', 'retirements'])).length > 0) {
+      await page.waitForTimeout(100);
+    }
+    await api('POST', ['exchanges', '/', 'amq.default', 'publish'], {properties: {}, routing_key: destination, payload: '', payload_encoding: 'string'});
+    await page.getByRole('button', {name: `Drain ${destination}`}).click();
+    await page.getByRole('button', {name: 'Drain', exact: true}).click();
+    await page.getByText('has received messages and has no consumer').waitFor({state: 'detached'});
     await window.close();
   },
 

@@ -108,6 +108,34 @@ class RetirementApiTest {
     }
 
     @Test
+    void anExportHasTheDeferredBindingAndCanBeImportedTwice() throws Exception {
+        channel.exchangeDeclare("durable", "x-consistent-hash", true);
+        channel.queueUnbind("old", "x", "1");
+        channel.queueBind("old", "durable", "1");
+        channel.queueBind("new", "durable", "1");
+        channel.basicGet("old", false);
+        api.post("rings/%2F/durable/retirements", OLD).expect(200);
+        channel.queueBind("old", "durable", "2");
+        String export = api.get("definitions").expect(200).text();
+
+        try (JumpMq other =
+                JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
+            Api restored = Api.of(other);
+            for (int i = 0; i < 2; i++) {
+                restored.post("definitions", export).expect(204);
+                assertThat(restored.get("bindings/%2F/e/durable/q/old").json())
+                        .extracting(binding -> binding.path("routing_key").asText())
+                        .containsExactly("2");
+                assertThat(restored.get("rings/%2F/durable")
+                                .json()
+                                .path("bucket_count")
+                                .asInt())
+                        .isEqualTo(3);
+            }
+        }
+    }
+
+    @Test
     void badRequestsChangeNothing() {
         api.post(PATH, "{\"queues\": \"old\"}").expect(400);
         api.post(PATH, "{\"queues\": [\"old\", \"missing\"]}").expect(404);

@@ -2,6 +2,8 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.Detour;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.ring.RingState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -105,6 +107,7 @@ public final class Retirements {
      */
     public List<Change.BindingAdded> deferredBindings(String vhost) {
         return byQueue.values().stream()
+                .sorted(OLDEST_FIRST)
                 .flatMap(one -> one.binds().stream()
                         .map(bind -> new Change.BindingAdded(
                                 vhost,
@@ -114,6 +117,15 @@ public final class Retirements {
                                 bind.key(),
                                 bind.arguments())))
                 .toList();
+    }
+
+    /** The ring as it would be if its {@link #deferredBindings} took effect now. Call it on the catalog's loop. */
+    public RingState<RingMember> withDeferredBindings(VirtualHost vhost, String exchange) {
+        RingDraft draft = new RingDraft(vhost, exchange);
+        deferredBindings(vhost.name()).stream()
+                .filter(binding -> binding.source().equals(exchange))
+                .forEach(draft::apply);
+        return draft.change().after();
     }
 
     /** Whether a binding is one of the {@link #deferredBindings}. */

@@ -6,7 +6,6 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.AccessResources;
 import io.jumpmq.management.api.BindingResources;
@@ -31,6 +30,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Exports definitions as a JSON document, including the rings. */
@@ -128,11 +128,13 @@ final class DefinitionExport {
                 if (!exchange.name().isEmpty() && !exchange.name().startsWith("amq.")) {
                     exchanges.add(EncodedArguments.addTo(Documents.exchange(exchange), exchange.arguments()));
                 }
-                if (exchange.router() instanceof ConsistentHashRouter router) {
-                    ring(exchange, router.state(), isOmitted).ifPresent(rings::add);
+                if (exchange.hasRing()) {
+                    // An import removes the bindings of queues that the ring lacks.
+                    RingState<RingMember> state = vhost.retirements().withDeferredBindings(vhost, exchange.name());
+                    ring(exchange, state, isOmitted).ifPresent(rings::add);
                 }
             }
-            catalog.bindings(vhost).stream()
+            Stream.concat(catalog.bindings(vhost).stream(), vhost.retirements().deferredBindings(vhost.name()).stream())
                     .filter(binding -> binding.kind() == DestinationKind.EXCHANGE
                             || !isOmitted.test(vhost.requireQueue(binding.destination())))
                     .forEach(binding -> bindings.add(

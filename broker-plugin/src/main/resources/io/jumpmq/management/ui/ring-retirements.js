@@ -28,6 +28,18 @@ async function retire(view, ring, queue) {
     }
 }
 
+async function moveLateMessages(view, ring, queue) {
+    const sure = await confirm({
+        title: `Drain ${queue}?`,
+        told: [h("p", null, "Each message moves to its key's queue, where it arrives behind that key's newer messages.")],
+        button: "Drain",
+    });
+    if (sure) {
+        await view.send("POST", [...pathOf(ring), "retirements"], { body: { queues: [queue] } });
+        await view.refresh();
+    }
+}
+
 async function cancel(view, ring, queue) {
     const sure = await confirm({
         title: `Stop retiring ${queue}?`,
@@ -44,12 +56,13 @@ function button(label, queue, action) {
     return h("button", { type: "button", "aria-label": `${label} ${queue}`, onclick: () => attempt(action) }, `${label}…`);
 }
 
-/** The card with the retiring queues and those without consumers, or null if there are none. */
+/** The card with the queues that are retiring, have no consumers or are retired and have messages, or null if there are none. */
 export function retirementsCard(view, ring) {
     const abandoned = ring.destinations
         .filter(one => one.destination_type === "queue" && one.consumers === 0 && ring.destinations.length > 1)
         .map(one => ({ queue: one.destination, messages: one.messages, isBound: true }));
-    const rows = [...ring.retirements, ...abandoned];
+    const stranded = (ring.stranded ?? []).map(one => ({ ...one, isStranded: true }));
+    const rows = [...ring.retirements, ...stranded, ...abandoned];
     if (rows.length === 0) {
         return null;
     }
@@ -57,21 +70,26 @@ export function retirementsCard(view, ring) {
         if (row.isBound) {
             return "no consumers";
         }
+        if (row.isStranded) {
+            return [badge("stranded", "bad"), " retired, but has received messages and has no consumer"];
+        }
         const move = row.obstacle === null ? [badge("moving", "change")] : [badge("waiting", "bad"), " ", row.obstacle];
         return row.bind_deferred ? [...move, " (bound again; returns afterwards)"] : move;
+    };
+    const action = row => {
+        if (row.isStranded) {
+            return button("Drain", row.queue, () => moveLateMessages(view, ring, row.queue));
+        }
+        return row.isBound
+            ? button("Retire", row.queue, () => retire(view, ring, row.queue))
+            : button("Stop", row.queue, () => cancel(view, ring, row.queue));
     };
     const columns = [
         { title: "Queue", cell: row => h("a", { href: href("queues", ring.vhost, row.queue) }, row.queue) },
         { title: "State", cell: state },
         { title: "Messages", numeric: true, cell: row => count(row.messages) },
-        { title: "Moved", numeric: true, cell: row => (row.isBound ? "" : count(row.moved)) },
-        {
-            title: "Actions",
-            cell: row =>
-                row.isBound
-                    ? button("Retire", row.queue, () => retire(view, ring, row.queue))
-                    : button("Stop", row.queue, () => cancel(view, ring, row.queue)),
-        },
+        { title: "Moved", numeric: true, cell: row => (row.isBound || row.isStranded ? "" : count(row.moved)) },
+        { title: "Actions", cell: action },
     ];
     return card("Retire queues", table({ caption: "Queues that are retiring or have no consumers", columns, rows, key: row => row.queue }));
 }
