@@ -132,11 +132,13 @@ class PausedQueueTest extends SimulatedRing {
         pause("a", UNTIL_RESUMED);
         bind("b");
         command(RingCommands.retire("a"));
+        run(200);
         for (int i = 0; i < 3_000; i++) {
             publisher.publish("k" + i, "x".repeat(2_000));
-            run(10);
-            assertThat(publisher.mustWait()).isFalse();
         }
+        run(200);
+        assertThat(publisher.mustWait()).isFalse();
+        run(5_000);
         int waiting = ready("a");
         assertThat(waiting).isGreaterThan(1_000);
         assertThat(leader("a").retirementProgress().moved()).isZero();

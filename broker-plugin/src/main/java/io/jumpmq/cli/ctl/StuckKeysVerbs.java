@@ -94,13 +94,14 @@ final class StuckKeysVerbs {
     void skip() {
         String path = command.keysPath(queue, "stuck/skip");
         Map<String, JsonNode> bySequence = new LinkedHashMap<>();
-        int total = 1;
-        for (int offset = 0; offset < Math.min(total, MAX_SKIPPED); ) {
+        int offset = 0;
+        int total;
+        do {
             JsonNode page = command.client().get(path + "?offset=" + offset);
             page.path("keys").forEach(key -> bySequence.put(key.path("sequence").asText(), key));
             total = page.path("total").asInt();
             offset += page.path("keys").size();
-        }
+        } while (offset < Math.min(total, MAX_SKIPPED));
         List<JsonNode> keys = List.copyOf(bySequence.values());
         String question = command.line("Skip the first message of each of these %,d keys?", keys.size());
         if (!previewAndConfirm("skip", keys, Math.max(total, keys.size()), question)) {

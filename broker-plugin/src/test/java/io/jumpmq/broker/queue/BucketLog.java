@@ -182,7 +182,15 @@ final class BucketLog implements MessageLog {
     public void read(long from, int maxCount, int maxBytes, Receiver<Loaded> receiver) {
         TreeMap<Long, Stored> all = new TreeMap<>(kept.tailMap(from));
         all.putAll(states.tailMap(from));
-        receiver.receive(new Loaded(0, all.values().stream().limit(maxCount).toList()));
+        List<Stored> page = all.values().stream().limit(maxCount).toList();
+        List<Stored> messages =
+                page.stream().filter(one -> !damaged.contains(one.position())).toList();
+        List<LogListener.Unreadable> unreadable = page.stream()
+                .filter(one -> damaged.contains(one.position()))
+                .map(one ->
+                        new LogListener.Unreadable(one.position(), one.message().bodyBytes(), false))
+                .toList();
+        receiver.receive(new Loaded(0, messages, unreadable, false));
     }
 
     @Override

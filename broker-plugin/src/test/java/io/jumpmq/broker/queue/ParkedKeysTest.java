@@ -2,11 +2,14 @@ package io.jumpmq.broker.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import io.jumpmq.broker.queue.port.KeyPage;
+import io.jumpmq.broker.queue.port.KeyRange;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
@@ -284,5 +287,21 @@ class ParkedKeysTest {
         test.pass(10);
         assertThat(next().position()).isOne();
         assertThat(test.queue.keys().figures().stuckKeys()).isZero();
+    }
+
+    @Test
+    void aPurgeOfAKeyReportsADamagedMessageThatMayBelongToIt() {
+        start(16, Balance.KEYS, RETRY);
+        test.queue.pause(Long.MAX_VALUE, test.now);
+        List.of("bad", "bad", "good").forEach(this::publish);
+        test.queue.pageOut(0);
+        log.damaged.add(log.kept.firstKey());
+
+        KeyBacklog backlog = test.queue.keys().backlog(new KeyRange(BAD, message -> false, 0, Long.MAX_VALUE));
+        List<KeyPage> pages = new ArrayList<>();
+        backlog.read(page -> pages.add(backlog.purge(page, null, test.now)));
+
+        assertThat(pages).extracting(KeyPage::ready, KeyPage::unreadable).containsExactly(tuple(1, 1));
+        assertThat(test.queue.ready()).isEqualTo(2);
     }
 }
