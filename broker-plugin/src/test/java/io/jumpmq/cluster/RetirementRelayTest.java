@@ -4,6 +4,7 @@ import static io.jumpmq.cluster.RingClient.RING;
 import static io.jumpmq.simulation.SimulatedNode.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.queue.port.KeyOperations;
@@ -235,6 +236,26 @@ class RetirementRelayTest extends SimulatedRing {
         hanging.close();
         work(20_000, false);
         assertThat(isRetiring()).isFalse();
+    }
+
+    @Test
+    void aPurgeDropsTheFetchedMessagesThatAreNotInFlight() throws IOException {
+        start(Map.of("x-ordered-timeout", 0), Map.of(), Map.of());
+        moveTo("a");
+        publish(100);
+        moveTo("c");
+        serve("c", 1);
+        command(RingCommands.retire("a"));
+        run(500);
+
+        var unused = new OperatorChannel(node.broker()).purge(node.vhost().queue("a"));
+        run(500);
+        work(5_000, false);
+
+        assertThat(isRetiring()).isFalse();
+        assertThat(processed)
+                .as("the messages that were in flight, one for each key")
+                .hasSize(KEYS);
     }
 
     @Test

@@ -187,6 +187,28 @@ class TransferOrderTest extends ReplicationScenario {
         assertThat(consumeAll("b").held()).isEqualTo(published);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPurgeDropsTheMessagesThatABlockedRetirementHolds(boolean hasOneInFlight) {
+        declare(second, "a", Map.of());
+        declare(third, "b", Map.of());
+        limit("b", "max-length", 0);
+        bindBesideA("b");
+        publish(50, 0);
+        retireInto("b");
+        run(2_000);
+        if (hasOneInFlight) {
+            stallEventLoops(third, 600);
+            run(300);
+        }
+
+        CompletableFuture<Integer> purged = new OperatorChannel(second.broker().broker())
+                .purge(second.broker().vhost().queue("a"));
+        cluster.await("the retirement has ended", () -> !isRetiring());
+
+        assertThat(purged.join()).isBetween(49, 50);
+    }
+
     @Test
     void aLengthLimitThatIsNotReachedDoesNotMakeATransferWaitForEachConfirm() {
         declare(second, "a", Map.of());

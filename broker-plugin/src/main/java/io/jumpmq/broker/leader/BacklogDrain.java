@@ -13,6 +13,12 @@ sealed interface BacklogDrain permits BacklogMove, BacklogRelay {
     /** Sends no more messages. Those that have not left return to their places. */
     void cancel();
 
+    /**
+     * Drops the messages that it holds, and returns their number. That leaves out the messages in flight, which are
+     * dropped only if they come back.
+     */
+    int purge();
+
     /** Whether it has stopped, and holds no message. */
     boolean hasEnded();
 

@@ -45,6 +45,7 @@ final class BacklogMove implements BacklogDrain, Transfer.Source, QueueTarget.Se
     private boolean isRequested;
     private boolean isFetching;
     private boolean isStopping;
+    private boolean isPurged;
     private boolean hasEnded;
 
     /**
@@ -96,6 +97,20 @@ final class BacklogMove implements BacklogDrain, Transfer.Source, QueueTarget.Se
     public void cancel() {
         isStopping = true;
         transfer.stop();
+    }
+
+    @Override
+    public int purge() {
+        isStopping = true;
+        isPurged = true;
+        List<Delivery> unsent = transfer.stopAndWithdraw();
+        drop(unsent);
+        return unsent.size();
+    }
+
+    private void drop(List<Delivery> purged) {
+        core.settle(Settlement.ACK, purged, loop.nowMillis());
+        leader.countPurged(purged.size());
     }
 
     @Override
@@ -164,7 +179,11 @@ final class BacklogMove implements BacklogDrain, Transfer.Source, QueueTarget.Se
     @Override
     public void stop(List<Delivery> kept, Runnable stopped) {
         mailbox.send(loop, () -> {
-            core.settle(Settlement.RELEASE, kept, loop.nowMillis());
+            if (isPurged) {
+                drop(kept);
+            } else {
+                core.settle(Settlement.RELEASE, kept, loop.nowMillis());
+            }
             stopped.run();
         });
     }

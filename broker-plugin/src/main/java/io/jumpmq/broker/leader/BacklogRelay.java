@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.ring.RingState;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -62,6 +63,9 @@ final class BacklogRelay implements BacklogDrain {
 
     /** The queues that have declined a message or were unreachable. They are asked again once no other is left. */
     private final Set<QueueRecord> declining = new HashSet<>();
+
+    /** The keys whose message was in flight during a purge. That message is dropped unless a consumer settles it. */
+    private final Set<Long> purged = new HashSet<>();
 
     // The ring's members at an epoch. Listing them takes a step for each bucket.
     private List<RingMember> members = List.of();
@@ -165,6 +169,7 @@ final class BacklogRelay implements BacklogDrain {
     }
 
     private void answered(long key, QueueRecord target, QueueReply<Optional<Settlement>> reply) {
+        boolean wasPurged = purged.remove(key);
         if (reply instanceof QueueReply.Answered<Optional<Settlement>> answer
                 && answer.value().isPresent()) {
             settle(key, answer.value().get());
@@ -172,7 +177,10 @@ final class BacklogRelay implements BacklogDrain {
             return;
         }
         declining.add(target);
-        if (reply instanceof QueueReply.Unreachable) {
+        if (wasPurged) {
+            drop(List.of(lineOf(key).remove()));
+            release(key);
+        } else if (reply instanceof QueueReply.Unreachable) {
             release(key); // A consumer may have received the message, so it must be flagged as redelivered.
         } else {
             send(key);
@@ -233,6 +241,26 @@ final class BacklogRelay implements BacklogDrain {
     @Override
     public void cancel() {
         state = State.CANCELLED;
+    }
+
+    @Override
+    public int purge() {
+        List<Delivery> unsent = new ArrayList<>();
+        takeIdle().forEach(key -> unsent.addAll(Objects.requireNonNull(byKey.remove(key))));
+        for (ArrayDeque<Delivery> line : byKey.values()) {
+            while (line.size() > 1) {
+                unsent.add(line.removeLast());
+            }
+        }
+        purged.addAll(byKey.keySet());
+        drop(unsent);
+        return unsent.size();
+    }
+
+    private void drop(List<Delivery> dropped) {
+        dropped.forEach(this::forget);
+        core.settle(Settlement.ACK, dropped, loop.nowMillis());
+        leader.countPurged(dropped.size());
     }
 
     @Override

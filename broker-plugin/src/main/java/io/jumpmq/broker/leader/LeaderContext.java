@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.metrics.DropReason;
 
 /** What the parts of one queue's leader share: the node's services, the queue, its loop and its mailbox. */
 record LeaderContext(QueueContext node, QueueRecord queue, Loop loop, QueueMailbox mailbox) {
@@ -17,6 +18,11 @@ record LeaderContext(QueueContext node, QueueRecord queue, Loop loop, QueueMailb
         return !mailbox.isClosed()
                 && queue.leaderNode().node().equals(self)
                 && availability().isUp(self);
+    }
+
+    /** Counts messages that a purge has dropped. */
+    void countPurged(int messages) {
+        node.counters().drops().count(DropReason.PURGED, queue, messages);
     }
 
     NodeAvailability availability() {

@@ -60,6 +60,7 @@ public final class LocalQueue implements RunningQueue {
     private final Loop loop;
     private final WriteBehindLog log;
     private final QueueMailbox mailbox;
+    private final LeaderContext leader;
     private final QueueMemory memory;
     private final LocalOutput output;
     private final MessageQueue core;
@@ -101,7 +102,7 @@ public final class LocalQueue implements RunningQueue {
         this.loop = loop;
         this.log = new WriteBehindLog(open.apply(this), context.queues().writeBehind(loop));
         this.mailbox = new QueueMailbox(loop, context.memory(), this::afterWork);
-        LeaderContext leader = new LeaderContext(context, queue, loop, mailbox);
+        this.leader = new LeaderContext(context, queue, loop, mailbox);
         this.memory = new QueueMemory(context.memory(), this::wake);
         this.output = new LocalOutput(leader, memory, log, this::wake);
         this.core = output.core();
@@ -513,7 +514,6 @@ public final class LocalQueue implements RunningQueue {
             return;
         }
         Consumer<Redrive.Result> done = result -> loop.send(from, answer, new QueueReply.Answered<>(result));
-        LeaderContext leader = new LeaderContext(context, queue, loop, mailbox);
         requests.ask(
                 from,
                 answer,
@@ -549,7 +549,7 @@ public final class LocalQueue implements RunningQueue {
 
     @Override
     public KeyOperations keys() {
-        return new LocalKeys(core.keys(), loop, requests, this::countPurged);
+        return new LocalKeys(core.keys(), loop, requests, leader::countPurged);
     }
 
     @Override
@@ -591,18 +591,16 @@ public final class LocalQueue implements RunningQueue {
     @Override
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
         requests.ask(from, answer, () -> {
-            int purged = core.purge();
-            countPurged(purged);
+            int ready = core.purge();
+            leader.countPurged(ready);
+            RetirementWatch retiring = retirement;
+            int purged = ready + (retiring == null ? 0 : retiring.purge());
             if (queue.replicas() == null) {
                 loop.send(from, answer, new QueueReply.Answered<>(purged));
             } else {
                 requests.answerWhenSafe(from, answer, () -> purged);
             }
         });
-    }
-
-    private void countPurged(int messages) {
-        context.counters().drops().count(DropReason.PURGED, queue, messages);
     }
 
     @Override
@@ -670,7 +668,6 @@ public final class LocalQueue implements RunningQueue {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
         RetirementWatch watch = retirement;
         if (watch == null && vhost != null && vhost.retirements().of(queue) != null) {
-            LeaderContext leader = new LeaderContext(context, queue, loop, mailbox);
             watch = new RetirementWatch(leader, vhost, core, gate, safety, grants, output.forwarder());
             retirement = watch;
         }

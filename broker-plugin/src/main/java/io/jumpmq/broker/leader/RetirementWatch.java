@@ -122,6 +122,11 @@ final class RetirementWatch {
         backlog.cancel();
     }
 
+    /** See {@link BacklogDrain#purge}. */
+    int purge() {
+        return backlog.purge();
+    }
+
     /**
      * Moves more messages, proposes the CLOSING phase when few are left, and throttles publishers. It is called after
      * each piece of the queue's work.

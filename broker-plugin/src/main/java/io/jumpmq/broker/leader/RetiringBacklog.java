@@ -112,6 +112,11 @@ final class RetiringBacklog {
         }
     }
 
+    /** See {@link BacklogDrain#purge}. */
+    int purge() {
+        return drain == null ? 0 : drain.purge();
+    }
+
     boolean isDraining() {
         return drain != null;
     }

@@ -166,6 +166,17 @@ public final class Transfer {
         sourceEnded(null);
     }
 
+    /**
+     * Stops, and hands over the offered messages that are not in flight. The caller must settle them, because they do
+     * not return to the source.
+     */
+    public List<Delivery> stopAndWithdraw() {
+        takeBackFailed();
+        List<Delivery> withdrawn = takeWaiting();
+        stop();
+        return withdrawn;
+    }
+
     /** How many messages the target has accepted. */
     public long transferred() {
         return transferred;
@@ -254,14 +265,18 @@ public final class Transfer {
             }
         } else if (state == State.STOPPING || (state == State.RUNNING && transferred == limit)) {
             takeBackFailed();
-            List<Delivery> kept =
-                    waiting.stream().map(flight -> flight.delivery).toList();
+            List<Delivery> kept = takeWaiting();
             oldestKept = kept.isEmpty() ? null : kept.get(0);
-            waiting.clear();
             state = State.ENDED;
             target.stop();
             source.stop(kept, () -> listener.ended(problem));
         }
+    }
+
+    private List<Delivery> takeWaiting() {
+        List<Delivery> taken = waiting.stream().map(flight -> flight.delivery).toList();
+        waiting.clear();
+        return taken;
     }
 
     private void takeBackFailed() {
