@@ -1,0 +1,76 @@
+package io.jumpmq.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.DeliverCallback;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** An outage and a pause appear in the API, the commands and the metrics. */
+class QueueStatesTest extends KeyScenario {
+    private static final String WORK = "queues/%2F/work/";
+
+    private volatile boolean isRepaired;
+
+    private double metric(String name) throws Exception {
+        return Scrape.of(broker.prometheusPort(), "/metrics").value(name, Map.of("vhost", "/", "queue", "work"));
+    }
+
+    private JsonNode verdict() throws Exception {
+        return api.get(WORK + "members").json().path("verdict");
+    }
+
+    @Test
+    void anOutageIsReportedUntilTheServiceReturns() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer"));
+        for (int key = 0; key < 200; key++) {
+            publish("", "work", Map.of("customer", "k" + key), "m");
+        }
+        Channel worker = connection.createChannel();
+        DeliverCallback process = (tag, delivery) -> {
+            if (isRepaired) {
+                worker.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+            } else {
+                worker.basicNack(delivery.getEnvelope().getDeliveryTag(), false, true);
+            }
+        };
+        worker.basicConsume("work", false, process, tag -> {});
+
+        JsonNode verdict =
+                await().until(this::verdict, now -> now.path("kind").asText().equals("outage"));
+        assertThat(verdict.path("failures_per_second").asDouble()).isPositive();
+        assertThat(queues(0, "members work"))
+                .contains("All keys fail since " + verdict.path("outage_since").asText());
+        await().untilAsserted(
+                        () -> assertThat(queues(0, "stuck work")).contains("nacked", "when the outage has ended"));
+        assertThat(metric("jumpmq_elastic_outage")).isEqualTo(1);
+        assertThat(metric("jumpmq_elastic_failed_attempts_total")).isGreaterThanOrEqualTo(5);
+        assertThat(metric("jumpmq_elastic_needed_consumers")).isEqualTo(1);
+
+        isRepaired = true;
+        await().until(() -> verdict().path("kind").asText().equals("keeps_up"));
+        assertThat(metric("jumpmq_elastic_outage")).isZero();
+    }
+
+    @Test
+    void aPausedElasticQueueSaysSo() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic"));
+        queues(0, "pause work --all");
+        assertThat(queues(0, "members work")).contains("The queue is paused since");
+        assertThat(metric("jumpmq_queue_paused")).isEqualTo(1);
+
+        queues(0, "resume work --all");
+        assertThat(verdict().path("kind").asText()).isEqualTo("keeps_up");
+        assertThat(metric("jumpmq_queue_paused")).isZero();
+    }
+
+    @Test
+    void aPausedClassicQueueHasTheMetric() throws Exception {
+        declare("work", Map.of());
+        queues(0, "pause work --all");
+        assertThat(metric("jumpmq_queue_paused")).isEqualTo(1);
+    }
+}
