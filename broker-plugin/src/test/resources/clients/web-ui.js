@@ -1290,6 +1290,7 @@ const scenarios = {
     await page.locator('.badge.bad', {hasText: '3 stuck keys'}).waitFor();
     await press(await unfold(page, 'Get messages'), 'Get');
     await page.getByText('No message can be fetched now: all 30 that are ready').waitFor();
+    await row('customer-13').getByText('rejected', {exact: true}).waitFor();
     await press(row('customer-13'), 'Peek');
     await page.locator('.message', {hasText: 'customer-13'}).waitFor();
     await page.getByText('Give each thread its own x-member-id').waitFor();

@@ -115,7 +115,7 @@ final class VerdictDocument {
                 lag + "Check its consumer" + useAuto + "."
                         + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));
             case BUSY_MEMBER -> lag + "Wait for it to catch up" + useAuto + ".";
-            case STUCK_KEYS -> "The other keys keep up. 'jumpmq queues stuck' lists the stuck ones.";
+            case STUCK_KEYS -> "No other key is behind. 'jumpmq queues stuck' lists the stuck ones.";
             case NEEDS_CONSUMERS -> lag + "Add consumers, or make them faster.";
             case NO_CONSUMERS -> lag + "Start a consumer.";
             case NO_PREFETCH_LIMIT -> lag + prefetchAdvice(verdict) + " If it hangs, close its connection.";

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
@@ -79,6 +80,16 @@ class ConsumerReviewTest {
             test.publish(Letter.of("m").key("k" + i % 30));
         }
         test.acknowledge(other.taken().get(0));
+        assertThat(review(9, 0)).isEmpty();
+    }
+
+    @Test
+    void aConsumerWhoseMessagesAllFailGetsNoAdviceOnBatches() {
+        join(250, 0);
+        for (int i = 0; i < 400; i++) {
+            test.publish(Letter.of("m").key("k" + i % 200));
+        }
+        test.queue.settle(Settlement.NACK, test.channel.taken(), test.now);
         assertThat(review(9, 0)).isEmpty();
     }
 

@@ -32,13 +32,15 @@ public final class ConsumerReview {
 
     private final Buckets buckets;
     private final ElasticMembers members;
+    private final Interruptions interruptions;
     private final Consumer<QueueEvent> events;
     private final Map<Kind, Long> quietUntilMillis = new EnumMap<>(Kind.class);
     private Map<QueueConsumer, Integer> deliveredBefore = Map.of();
     private Map<ConsumerWarning, Integer> streaks = Map.of();
     private volatile List<ConsumerWarning> warnings = List.of();
 
-    ConsumerReview(Buckets buckets, ElasticMembers members, Consumer<QueueEvent> events) {
+    ConsumerReview(Buckets buckets, ElasticMembers members, Interruptions interruptions, Consumer<QueueEvent> events) {
+        this.interruptions = interruptions;
         this.buckets = buckets;
         this.members = members;
         this.events = events;
@@ -93,7 +95,7 @@ public final class ConsumerReview {
             }
         }
         deliveredBefore = delivered;
-        if (!batching.isEmpty()) {
+        if (!batching.isEmpty() && interruptions.outage() == null) { // In an outage, nobody acknowledges.
             buckets.forEach(line -> {
                 String member = line.count() > 0 ? batching.remove(line.holder()) : null;
                 if (member != null) {

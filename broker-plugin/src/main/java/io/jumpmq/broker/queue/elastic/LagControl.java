@@ -80,6 +80,7 @@ public final class LagControl {
         }
     }
 
+    /** Also fixes the number of needed consumers when an interruption begins, and ends a recovery that is complete. */
     private void updateInterruptions(UnackedMessages unacked, long nowMillis) {
         if (!isInterrupted()) {
             neededBeforeInterruption = Math.min(verdict.neededConsumers(), activeMembers());

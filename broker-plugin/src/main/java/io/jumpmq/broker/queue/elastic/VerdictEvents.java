@@ -23,7 +23,9 @@ final class VerdictEvents {
             sinceMillis = sample == lastSample ? sinceMillis : nowMillis;
             lastSample = sample;
             boolean changes = sample != holds && nowMillis - sinceMillis >= LASTING_MILLIS;
-            holds = changes ? sample : holds;
+            if (changes) {
+                holds = sample;
+            }
             return changes;
         }
     }
