@@ -4,14 +4,23 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 
 /**
  * Limits a queue's deliveries to a few probes during an {@link Outage}, and raises the limit step by step afterwards, so
- * that the backlog does not hit the recovering service in one burst.
+ * that the backlog does not hit the recovering service in one burst. The time between probes and the duration of the
+ * recovery are proportional to the outage, so that a service which fails briefly and often is used while it works.
  */
 final class OutageThrottle {
     private static final long STEP_MILLIS = 250;
     private static final long MAX_PROBE_INTERVAL_MILLIS = 5_000;
 
-    /** By this time the limit has doubled to more than 100,000 deliveries a second. */
-    private static final long MAX_RECOVERY_MILLIS = 3_500;
+    /** The outage's duration so far, divided by this, is the time until the next probe. */
+    private static final int PROBE_INTERVAL_DIVISOR = 6;
+
+    /** The outage's duration, divided by this, is that of the recovery, unless its steps would be too long. */
+    private static final int RECOVERY_DIVISOR = 4;
+
+    /** In this many steps the limit doubles to more than 100,000 deliveries a second. */
+    private static final int RECOVERY_STEPS = 14;
+
+    private static final int FIRST_PERMITS = 4;
 
     private enum Phase {
         OFF,
@@ -27,10 +36,10 @@ final class OutageThrottle {
     /** The number of further deliveries that are allowed. */
     private int permits;
 
-    private int permitsPerStep;
     private long probeIntervalMillis;
     private long beganMillis;
-    private long recoveredAtMillis;
+    private int recoverySteps;
+    private long recoveryStepMillis;
     private long nextStepMillis = QueueEntry.NEVER;
 
     OutageThrottle(ConsumerControl consumers) {
@@ -48,16 +57,22 @@ final class OutageThrottle {
 
     /** @param untried how many more deliveries of untried keys are allowed before probes are spaced out */
     void beginProbes(int untried, long nowMillis) {
-        beganMillis = isRecovering() ? beganMillis : nowMillis;
+        beganMillis = nowMillis;
+        recoveryStepMillis = isRecovering() ? recoveryStepMillis : 1;
         probeIntervalMillis = STEP_MILLIS;
         enter(Phase.AWAITING_PROBE, untried, nowMillis + STEP_MILLIS);
     }
 
-    /** Begins to raise the limit. That takes no longer than the outage did. */
+    /** Begins to raise the limit. If the outage has interrupted a recovery, this one is no faster. */
     void beginRecovery(long nowMillis) {
-        recoveredAtMillis = nowMillis + Math.min(MAX_RECOVERY_MILLIS, nowMillis - beganMillis);
-        permitsPerStep = 4;
-        enter(Phase.RECOVERING, permitsPerStep, Math.min(recoveredAtMillis, nowMillis + STEP_MILLIS));
+        long stepMillis = (nowMillis - beganMillis) / RECOVERY_DIVISOR / RECOVERY_STEPS;
+        recoveryStepMillis = Math.max(recoveryStepMillis, Math.min(STEP_MILLIS, stepMillis));
+        recoverySteps = 0;
+        raiseLimit(nowMillis);
+    }
+
+    private void raiseLimit(long nowMillis) {
+        enter(Phase.RECOVERING, FIRST_PERMITS << recoverySteps++, nowMillis + recoveryStepMillis);
     }
 
     void stop() {
@@ -91,11 +106,11 @@ final class OutageThrottle {
             enter(Phase.AWAITING_PROBE, permits, nowMillis - STEP_MILLIS + probeIntervalMillis);
             return true;
         } else if (phase == Phase.AWAITING_PROBE) {
-            probeIntervalMillis = Math.min(MAX_PROBE_INTERVAL_MILLIS, 2 * probeIntervalMillis);
+            long intervalMillis = (nowMillis - beganMillis) / PROBE_INTERVAL_DIVISOR;
+            probeIntervalMillis = Math.max(STEP_MILLIS, Math.min(MAX_PROBE_INTERVAL_MILLIS, intervalMillis));
             enter(Phase.OFFERING_PROBE, Math.max(1, permits), nowMillis + STEP_MILLIS);
-        } else if (nowMillis < recoveredAtMillis) {
-            permitsPerStep *= 2;
-            enter(phase, permitsPerStep, Math.min(recoveredAtMillis, nowMillis + STEP_MILLIS));
+        } else if (recoverySteps < RECOVERY_STEPS) {
+            raiseLimit(nowMillis);
         } else {
             stop();
         }
