@@ -64,7 +64,7 @@ public final class Deliveries implements Claimable {
 
     /**
      * Whether a consumer may get this ready message now. If so, the caller must deliver it. If not, the message is
-     * suspected of making consumers go away, and either it is parked or the consumer is held back.
+     * suspected of making consumers go away or hang, and either it is parked or the consumer is held back.
      */
     public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
         return retries.admit(consumer, entry, nowMillis);

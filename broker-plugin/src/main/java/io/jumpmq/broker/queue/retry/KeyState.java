@@ -41,6 +41,9 @@ public final class KeyState {
     /** How many of the message's deliveries have timed out, outside an outage. */
     int timeouts;
 
+    /** The queue's number of timeouts when the message last let other keys go first. */
+    long timeoutsAtYield;
+
     /** Whether a consumer has chosen {@link #dueMillis}, so that only an operator can bring it forward. */
     boolean isDueByChoice;
 

@@ -79,6 +79,11 @@ final class Outage {
         }
     }
 
+    /** Whether an outage that is not yet recognised could explain a key's failures, because nothing has succeeded since. */
+    boolean mayExplain(KeyState key) {
+        return !isOn() && key.successesAtFirstFailure == successes;
+    }
+
     void end() {
         keys.clear();
         failures = 0;

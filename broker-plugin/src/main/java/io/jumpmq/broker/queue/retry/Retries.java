@@ -67,6 +67,8 @@ public final class Retries {
     /** Each hang may cost a consumer or one of its threads, so a message gets fewer timeouts than other failures. */
     private static final int MAX_TIMEOUTS = 2;
 
+    private static final long YIELD_MILLIS = 100;
+
     private final Backlog ready;
     private final QueueStorage storage;
     private final KeyTable keys;
@@ -109,6 +111,9 @@ public final class Retries {
 
     /** See {@code Deliveries.admit}. */
     public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
+        if (entry.redelivered() && yieldsToOtherKeys(entry, nowMillis)) {
+            return false;
+        }
         Suspects.Admission admission = suspects.admit(consumer, entry, nowMillis);
         if (admission == Suspects.Admission.SET_ASIDE && !entry.relayed()) {
             KeyState state = stateOf(entry, nowMillis);
@@ -121,6 +126,25 @@ public final class Retries {
             keys.awaitTurn(state, consumer);
         }
         return admission == Suspects.Admission.DELIVER;
+    }
+
+    /**
+     * Briefly delays a message whose next timeout would be its last, so that other keys show first whether there is an
+     * outage. Otherwise the oldest messages would occupy a small fleet until they reach the limit. A message yields once
+     * after each timeout in the queue.
+     */
+    private boolean yieldsToOtherKeys(QueueEntry entry, long nowMillis) {
+        KeyState state = failureOf(entry);
+        if (state == null
+                || state.timeouts == 0
+                || state.timeoutsAtYield == timeouts
+                || !settings.retry().incidents().probesOutages()
+                || !outage.mayExplain(state)) {
+            return false;
+        }
+        state.timeoutsAtYield = timeouts;
+        delay(state, entry, nowMillis + YIELD_MILLIS);
+        return true;
     }
 
     /** Counts a delivery to a consumer against the limit that applies during and after an outage. */
