@@ -151,6 +151,16 @@ class PausedQueueTest extends SimulatedRing {
     }
 
     @Test
+    void theRetirementOfAnEmptyQueueEndsAlthoughItIsPaused() throws IOException {
+        startRing(Map.of());
+        pause("a", UNTIL_RESUMED);
+        bind("b");
+        command(RingCommands.retire("a"));
+        run(10_000);
+        assertThat(node.vhost().retirements().of(RING)).isEmpty();
+    }
+
+    @Test
     void aPausedQueueWithoutConsumersDoesNotRetireByItself() throws IOException {
         startRing(Map.of("x-retire-after", 1_000));
         pause("a", UNTIL_RESUMED);

@@ -245,7 +245,6 @@ final class RetirementWatch {
                 && loop.nowMillis() - phaseMillis >= SETTLE_MILLIS
                 && !awaitsEarlierChange()
                 && !context.commands().isCutOff()
-                && !core.isPaused()
                 && !hasParkedMessages();
     }
 
