@@ -212,6 +212,21 @@ class LagTest {
     }
 
     @Test
+    void aFewDeliveriesAreLagWhileTheirConsumerWorksSlowlyThroughThem() {
+        working.add(new RecordingChannel());
+        join("a", working.get(0), 0);
+        joinWorking("b");
+        run(5, test::acknowledge);
+        working.forEach(channel -> channel.taken().forEach(test::acknowledge));
+        publishFor("a", 8);
+        for (Delivery delivery : working.get(0).taken().subList(0, 7)) {
+            test.pass(500);
+            test.acknowledge(delivery);
+        }
+        assertThat(verdict().lagMillis()).isGreaterThan(2_000);
+    }
+
+    @Test
     void aMemberWhoseOnlyPrefetchSlotWaitsLosesItsBuckets() {
         working.add(new RecordingChannel());
         join("a", working.get(0), 1);

@@ -213,7 +213,7 @@ final class LagMeter {
             if (holder != null) {
                 holder.hasPassedDelivery = true;
             }
-        } else if (hasFailed(entry) || (heldMillis > toleranceMillis && delaysOnlyItsBucket(holder, line))) {
+        } else if (hasFailed(entry) || (heldMillis > toleranceMillis && delaysOnlyItsBucket(holder, line, nowMillis))) {
             line.demand.isStuck = true;
         } else {
             holder.isAwaited = true;
@@ -223,11 +223,13 @@ final class LagMeter {
 
     /**
      * Whether a late delivery says nothing about its holder's speed, because the holder has free capacity and has
-     * ignored only a few deliveries. A holder that was also late with its last message, and so has a backlog, is slow.
+     * ignored only a few deliveries. A holder is slow instead if it is still working through them, or if it was also
+     * late with its last message and so has a backlog.
      */
-    private boolean delaysOnlyItsBucket(MemberLag holder, BucketLine line) {
+    private boolean delaysOnlyItsBucket(MemberLag holder, BucketLine line, long nowMillis) {
         return capacity > 0
                 && !holder.isFull
+                && !holder.member.pace.hasAcknowledgedSince(nowMillis - toleranceMillis)
                 && holder.buffered <= MAX_WAITING_DELIVERIES
                 && (line.count() == 0 || holder.member.pace.lastMillis() <= toleranceMillis);
     }

@@ -123,6 +123,10 @@ final class Pace {
         return acknowledgedMillis != Long.MIN_VALUE;
     }
 
+    boolean hasAcknowledgedSince(long millis) {
+        return acknowledgedMillis >= millis;
+    }
+
     boolean acknowledgesEachMessage() {
         return Integer.numberOfTrailingZeros(singleBatches) < RECENT_BATCHES;
     }
