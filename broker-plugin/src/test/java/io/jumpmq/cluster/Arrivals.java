@@ -61,6 +61,10 @@ final class Arrivals {
         of(job).isDead = true;
     }
 
+    boolean isDead(Job job) {
+        return of(job).isDead;
+    }
+
     boolean isProcessed(Job job) {
         return of(job).processedAt >= 0;
     }

@@ -13,7 +13,11 @@ final class Job {
         /** Every attempt fails. */
         POISON,
         /** Every attempt kills the consumer. */
-        FATAL
+        FATAL,
+        /** During an incident, every attempt ends the consumer, by a crash or in order, and no consumer gives up. */
+        CRASH_LOOP,
+        /** During an incident, every attempt hangs its handler. */
+        HANGING
     }
 
     /** The jobs are numbered in the order of their creation. */
@@ -39,6 +43,9 @@ final class Job {
     int publishes;
     int failures;
     boolean isConfirmed;
+
+    /** Whether an attempt has failed because of an outage. */
+    boolean hasMetOutage;
 
     /** Whether an operator has fetched it in order to move it. It may then arrive out of order or twice. */
     boolean isMoved;

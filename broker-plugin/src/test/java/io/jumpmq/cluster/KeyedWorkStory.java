@@ -11,7 +11,9 @@ import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Story;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * A seeded simulation of all per-key features together, on three whole brokers. A ring feeds queues with random
@@ -19,10 +21,11 @@ import java.util.List;
  *
  * <ul>
  * <li>{@link WorkClients}: consumers fail, die and are redeployed.
- * <li>{@link QueueOperator}: operators pause keys, inspect and move messages, and move leaders.
+ * <li>{@link QueueOperator}: operators pause keys and queues, inspect and move messages, and move leaders.
  * <li>{@link RingOperator}, {@link RetirementChanges}: they change the ring, and retire and delete its queues.
  * <li>{@link ShovelOperator}: they redefine and restart shovels.
  * <li>{@link WorkFaults}: with most seeds, nodes crash, stall and are partitioned.
+ * <li>{@link WorkIncidents}: with most seeds, a queue meets an outage, a hang, a crash loop and a pause.
  * </ul>
  *
  * <p>Some runs end with a node permanently down. In the end the running nodes must serve every key, and no ring wait,
@@ -52,13 +55,14 @@ final class KeyedWorkStory extends Story {
     private final RetirementChanges retirementChanges;
     private final ShovelOperator shovels;
     private final WorkFaults faults;
+    private final WorkIncidents incidents;
 
     KeyedWorkStory(long seed) {
         super(seed);
         this.seed = seed;
         plan = WorkPlan.draw(seed, dice);
         cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
-        jobs = new WorkLedger(counts, cluster::trace);
+        jobs = new WorkLedger(counts, cluster::nowMillis, cluster::trace);
         nodes = new WorkNodes(cluster, jobs);
         WorkContext context = new WorkContext(plan, dice, counts, cluster, nodes, jobs);
         clients = new WorkClients(context);
@@ -67,6 +71,7 @@ final class KeyedWorkStory extends Story {
         retirementChanges = new RetirementChanges(context, clients, ring);
         shovels = new ShovelOperator(context, clients, seed);
         faults = new WorkFaults(context, clients, queues, ring, shovels);
+        incidents = new WorkIncidents(context, clients, queues, ring, faults);
     }
 
     @Override
@@ -74,7 +79,16 @@ final class KeyedWorkStory extends Story {
         declare();
         int retirementStep = dice.below(STEPS);
         int shovelStep = dice.below(STEPS);
+        Map<WorkIncidents.Kind, Integer> incidentSteps = new EnumMap<>(WorkIncidents.Kind.class);
+        for (WorkIncidents.Kind kind : WorkIncidents.Kind.values()) {
+            incidentSteps.put(kind, dice.below(STEPS));
+        }
         for (int i = 0; i < STEPS; i++) {
+            for (WorkIncidents.Kind kind : incidentSteps.keySet()) {
+                if (plan.hasIncidents() && i == incidentSteps.get(kind)) {
+                    incidents.strike(kind);
+                }
+            }
             if (plan.hasFailures() && i == retirementStep) {
                 faults.stallRetiringLeader();
             }
@@ -126,7 +140,7 @@ final class KeyedWorkStory extends Story {
     private void operate(ClusteredNode node, ClusteredNode other, String queue) throws IOException {
         String backlogged = !QUEUES.contains(clients.slowQueue()) || dice.oneIn(4) ? queue : clients.slowQueue();
         String relocated = dice.oneIn(2) ? queue : dice.pick(shovels.queues());
-        switch (dice.below(29)) {
+        switch (dice.below(32)) {
             case 0, 1 -> queues.transferLead(node, relocated, other);
             case 2 -> queues.moveQueue(node, relocated, other);
             case 3 -> queues.returnLeads(node);
@@ -152,6 +166,8 @@ final class KeyedWorkStory extends Story {
             }
             case 19, 20, 21 -> ring.retire(node, backlogged);
             case 22, 23 -> retirementChanges.replaceInstance(node);
+            case 24 -> queues.pauseQueue(queue, dice.oneIn(2) ? Long.MAX_VALUE : dice.between(100, 5_000));
+            case 25, 26 -> queues.resumeQueue(queue);
             default -> ring.changeWeights(node, queue);
         }
     }
@@ -225,7 +241,8 @@ final class KeyedWorkStory extends Story {
             List<Job> probes = new ArrayList<>();
             queues.await("a new message of " + key + " is processed", () -> {
                 if (probes.isEmpty() || dice.oneIn(50)) { // A probe may be refused, dropped or expire like any message.
-                    probes.add(clients.publish(dice.pick(nodes.serving().toList()), RingClient.RING, key));
+                    probes.add(clients.publish(
+                            dice.pick(nodes.serving().toList()), RingClient.RING, key, Job.Fate.HEALTHY));
                 }
                 return probes.stream().anyMatch(jobs::isProcessedOnRing);
             });

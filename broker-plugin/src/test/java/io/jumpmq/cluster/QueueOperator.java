@@ -21,7 +21,10 @@ import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.simulation.EventCounts;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
 /** What the operators of a {@link KeyedWorkStory} do to single queues, their keys and their messages. */
@@ -32,6 +35,9 @@ final class QueueOperator {
     private final WorkNodes nodes;
     private final WorkLedger jobs;
     private final WorkClients clients;
+
+    /** By queue, how often an operator has asked to pause or resume it. */
+    private final Map<String, Integer> requests = new HashMap<>();
 
     QueueOperator(WorkContext context, WorkClients clients) {
         this.dice = context.dice();
@@ -84,30 +90,73 @@ final class QueueOperator {
                 queue -> act(queue, Action.RESUME, key, () -> cluster.trace(queue + " resumes " + key)));
     }
 
-    /** Waits for a condition, while consumers work and an operator resumes paused keys. */
+    /** @param durationMillis the time after which the queue resumes by itself; {@link Long#MAX_VALUE} for never */
+    void pauseQueue(String queue, long durationMillis) {
+        cluster.trace("pause " + queue + " for " + durationMillis + " ms");
+        int request = newRequest(queue);
+        long untilMillis = durationMillis == Long.MAX_VALUE ? durationMillis : cluster.nowMillis() + durationMillis;
+        atLeader(
+                queue,
+                (leader, loop) -> leader.pauseDeliveries(loop, durationMillis, reply -> {
+                    if (reply instanceof QueueReply.Answered<Boolean> && requests.get(queue) == request) {
+                        counts.add("pauses of queues");
+                        jobs.queuePaused(queue, untilMillis);
+                    }
+                }));
+    }
+
+    void resumeQueue(String queue) {
+        newRequest(queue);
+        atLeader(queue, (leader, loop) -> leader.resumeDeliveries(loop, reply -> {}));
+    }
+
+    /** Notes a request that may end a queue's pause, and returns its number. */
+    private int newRequest(String queue) {
+        jobs.queueMayResume(queue);
+        return requests.merge(queue, 1, Integer::sum);
+    }
+
+    /** Whether a queue has a leader, and is not paused there. */
+    boolean isRunning(ClusteredNode asked, String queue) {
+        QueueRecord record = record(asked, queue);
+        ClusteredNode node = cluster.node(record.leaderNode().node());
+        QueueLeader leader = node.hasBegun() ? leaderOn(node, record) : null;
+        return leader != null && leader.pausePeriod() == null;
+    }
+
+    /** Waits for a condition, while consumers work and an operator resumes paused keys and queues. */
     void await(String what, BooleanSupplier condition) {
         clients.await(what, () -> {
             if (dice.oneIn(3)) {
                 resume(dice.pick(WorkClients.KEYS));
             }
+            if (dice.oneIn(10)) {
+                resumeQueue(dice.pick(RingOperator.QUEUES));
+            }
             return condition.getAsBoolean();
         });
     }
 
-    /** Pauses or resumes a key at the queue's leader, if one runs. */
+    /** Pauses or resumes a key. */
     private void act(String queue, Action action, String key, Runnable done) {
+        atLeader(
+                queue,
+                (leader, loop) -> leader.keys()
+                        .act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, reply -> {
+                            if (reply.equals(new QueueReply.Answered<>(Outcome.DONE))) {
+                                done.run();
+                            }
+                        }));
+    }
+
+    /** Sends a request to the queue's leader, if one runs. */
+    private void atLeader(String queue, BiConsumer<QueueLeader, Loop> request) {
         for (ClusteredNode node : nodes.running().toList()) {
             QueueRecord record = record(node, queue);
             QueueLeader leader = record == null ? null : leaderOn(node, record);
             if (leader != null) {
                 Loop loop = node.broker().loops().get(0);
-                Runnable request = () -> leader.keys()
-                        .act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, reply -> {
-                            if (reply.equals(new QueueReply.Answered<>(Outcome.DONE))) {
-                                done.run();
-                            }
-                        });
-                node.broker().execute(loop, () -> loop.run(request));
+                node.broker().execute(loop, () -> loop.run(() -> request.accept(leader, loop)));
             }
         }
     }

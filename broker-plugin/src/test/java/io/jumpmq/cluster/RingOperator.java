@@ -69,7 +69,9 @@ final class RingOperator {
 
     private void declareQueue(String name) {
         boolean isQuorum = !plan.hasClassicQueues() || dice.oneIn(2);
-        WorkQueue queue = WorkQueue.draw(name, isQuorum, plan.protectsOrder(), dice.random());
+        WorkQueue queue = plan.hasIncidents() && name.equals(WorkQueue.STANDARD)
+                ? WorkQueue.standard()
+                : WorkQueue.draw(name, isQuorum, plan.protectsOrder(), dice.random());
         queues.put(name, queue);
         jobs.declared(name, queue.deduplicates());
         keepsOrder &= !queue.dropsHead();

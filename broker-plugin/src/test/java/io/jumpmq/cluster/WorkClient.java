@@ -4,6 +4,7 @@ import io.jumpmq.amqp.Method;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -25,10 +26,15 @@ final class WorkClient implements SimulatedClient.Listener {
     private final SimulatedClient peer;
     private final NavigableMap<Long, Job> unconfirmed = new TreeMap<>();
     private final NavigableMap<Long, Job> held = new TreeMap<>();
+
+    /** The tags of deliveries whose handlers hang, while other handlers go on. */
+    private final List<Long> hung = new ArrayList<>();
+
     private String queue = "";
     private long published;
     private boolean isOpen = true;
     private boolean isLeaving;
+    private boolean isBlocked;
 
     WorkClient(ClusteredNode node, int id, WorkLedger jobs) {
         this.node = node;
@@ -71,7 +77,9 @@ final class WorkClient implements SimulatedClient.Listener {
 
     /** The job of its oldest unsettled delivery; null if it has none, or has stopped working. */
     Job next() {
-        return held.isEmpty() || isLeaving ? null : held.firstEntry().getValue();
+        return held.isEmpty() || isLeaving || isBlocked
+                ? null
+                : held.firstEntry().getValue();
     }
 
     void ack() {
@@ -84,6 +92,21 @@ final class WorkClient implements SimulatedClient.Listener {
 
     void nack() {
         send(new Method.BasicNack(held.pollFirstEntry().getKey(), false, true));
+    }
+
+    /** Lets the handler of the oldest delivery hang. If that is the only handler, the client settles nothing more. */
+    void hang(boolean isOnlyHandler) {
+        hung.add(held.pollFirstEntry().getKey());
+        isBlocked = isOnlyHandler;
+    }
+
+    /** Lets the hanging handlers fail at last. The broker must ignore that if it has taken their deliveries back. */
+    void endHangs() {
+        if (!isLeaving) {
+            hung.forEach(tag -> send(new Method.BasicNack(tag, false, true)));
+        }
+        hung.clear();
+        isBlocked = false;
     }
 
     /** Leaves as in a deployment: it cancels its consumer, and then closes its channel with deliveries unsettled. */
@@ -103,9 +126,15 @@ final class WorkClient implements SimulatedClient.Listener {
         isOpen = false;
         jobs.consumerLeft(queue);
         held.clear();
+        hung.clear();
         List.copyOf(unconfirmed.values()).forEach(jobs::unanswered);
         unconfirmed.clear();
         peer.hangUp();
+    }
+
+    /** Lets the broker check the timeouts of this connection. */
+    void tick() {
+        peer.tick();
     }
 
     void listen() {

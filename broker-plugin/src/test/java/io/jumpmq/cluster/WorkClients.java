@@ -44,6 +44,12 @@ final class WorkClients {
     /** The queue that gets no new consumers; empty for none. */
     private String abandonedQueue = "";
 
+    /** Whether the consumers of the standard queue fail every message, because their service is down. */
+    private boolean isServiceDown;
+
+    /** The fate of an incident that affects the standard queue's consumers now; {@link Fate#HEALTHY} for none. */
+    private Fate affectedBy = Fate.HEALTHY;
+
     private int connections;
 
     WorkClients(WorkContext context) {
@@ -83,6 +89,15 @@ final class WorkClients {
     void recover() {
         slowQueue = "";
         abandonedQueue = "";
+    }
+
+    void setServiceDown(boolean isDown) {
+        isServiceDown = isDown;
+    }
+
+    void setAffectedBy(Fate fate) {
+        affectedBy = fate;
+        clients.forEach(WorkClient::endHangs);
     }
 
     void deploy(String queue) {
@@ -161,9 +176,8 @@ final class WorkClients {
         return dice.oneIn(60) ? Fate.FATAL : dice.oneIn(40) ? Fate.POISON : dice.oneIn(8) ? Fate.FLAKY : Fate.HEALTHY;
     }
 
-    /** Publishes a job that no consumer fails. */
-    Job publish(ClusteredNode node, String exchange, String key) {
-        Job job = jobs.create(exchange, key, Fate.HEALTHY);
+    Job publish(ClusteredNode node, String exchange, String key, Fate fate) {
+        Job job = jobs.create(exchange, key, fate);
         publisherAt(node).publish(job);
         return job;
     }
@@ -204,6 +218,9 @@ final class WorkClients {
         }
         clients.forEach(WorkClient::listen);
         clients.removeIf(client -> !client.isOpen());
+        if (affectedBy == Fate.HANGING && dice.oneIn(20)) {
+            consumersOf(WorkQueue.STANDARD).forEach(WorkClient::tick);
+        }
         String wanted = dice.pick(List.copyOf(prefetches.keySet()));
         List<ClusteredNode> serving = nodes.serving().toList();
         if (!serving.isEmpty()
@@ -227,7 +244,10 @@ final class WorkClients {
     }
 
     private void process(WorkClient consumer, Job job) {
-        if (job.fate == Fate.HEALTHY || (job.fate == Fate.FLAKY && job.failures > 0)) {
+        if (consumer.queue().equals(WorkQueue.STANDARD) && suffersIncident(consumer, job)) {
+            return;
+        }
+        if (job.fate != Fate.POISON && job.fate != Fate.FATAL && (job.fate != Fate.FLAKY || job.failures > 0)) {
             cluster.trace(consumer.queue() + " processes " + job);
             jobs.processed(consumer.queue(), job);
             if (!outlets.contains(consumer.queue()) && dice.oneIn(30)) {
@@ -243,7 +263,35 @@ final class WorkClients {
             consumer.reject(false);
         } else if (job.fate == Fate.FATAL) {
             consumer.hangUp();
-        } else if (dice.oneIn(3)) {
+        } else {
+            requeue(consumer);
+        }
+    }
+
+    /** Lets an attempt fail because of the current incident, if that affects it. Returns whether it does. */
+    private boolean suffersIncident(WorkClient consumer, Job job) {
+        if (isServiceDown) {
+            counts.add("failures in outages");
+            job.hasMetOutage = true;
+            requeue(consumer);
+        } else if (job.fate != affectedBy || affectedBy == Fate.HEALTHY) {
+            return false;
+        } else if (job.fate == Fate.HANGING) {
+            counts.add("hangs");
+            consumer.hang(dice.oneIn(2));
+        } else if (dice.oneIn(2)) {
+            counts.add("crashes in a loop");
+            consumer.hangUp();
+        } else {
+            counts.add("orderly stops in a loop");
+            consumer.leaveInOrder();
+        }
+        cluster.trace("client " + consumer.id + " fails " + job + " in an incident");
+        return true;
+    }
+
+    private void requeue(WorkClient consumer) {
+        if (dice.oneIn(3)) {
             consumer.nack();
         } else {
             consumer.reject(true);

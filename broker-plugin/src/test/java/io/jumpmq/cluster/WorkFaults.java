@@ -151,7 +151,7 @@ final class WorkFaults {
     }
 
     /** Ends all faults of nodes and consumers, waits until the cluster knows that, and returns some node. */
-    private ClusteredNode recover() throws IOException {
+    ClusteredNode recover() throws IOException {
         nodes.heal();
         clients.recover();
         clients.await(

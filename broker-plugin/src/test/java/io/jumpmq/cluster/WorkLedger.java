@@ -15,12 +15,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /** Records the fate of each message of a {@link KeyedWorkStory}, and checks the guarantees that clients can observe. */
 final class WorkLedger {
     static final String DEAD_LETTERS = "dead";
 
+    /** The pause of a whole queue, with the jobs that were published since it was confirmed. */
+    private record QueuePause(long untilMillis, Set<Job> later) {}
+
     private final EventCounts counts;
+    private final LongSupplier clock;
     private final Consumer<String> trace;
     private final Map<String, Job> jobs = new HashMap<>();
     private final Deque<Job> toResend = new ArrayDeque<>();
@@ -41,6 +46,8 @@ final class WorkLedger {
     /** By queue and key, the jobs that were published while that key was paused there. */
     private final Map<List<String>, Set<Job>> paused = new HashMap<>();
 
+    private final Map<String, QueuePause> pausedQueues = new HashMap<>();
+
     /** Whether a leader may have been lost, and with it messages that it delivered before they were confirmed. */
     private boolean mayLoseUnconfirmed;
 
@@ -55,7 +62,8 @@ final class WorkLedger {
      */
     private int interruptedBelow;
 
-    WorkLedger(EventCounts counts, Consumer<String> trace) {
+    WorkLedger(EventCounts counts, LongSupplier clock, Consumer<String> trace) {
+        this.clock = clock;
         this.counts = counts;
         this.trace = trace;
         destinations.put(RingClient.RING, List.of(ring));
@@ -90,6 +98,7 @@ final class WorkLedger {
     /** Records a newly declared queue, which remembers none of the message ids of an earlier queue with that name. */
     void declared(String queue, boolean deduplicates) {
         paused.keySet().removeIf(place -> place.get(0).equals(queue));
+        pausedQueues.remove(queue);
         deduplicated.remove(queue);
         if (deduplicates) {
             deduplicated.put(queue, new HashSet<>());
@@ -118,6 +127,7 @@ final class WorkLedger {
         job.publisher = publisher;
         if (++job.publishes == 1) {
             paused.forEach((place, later) -> later.add(job));
+            pausedQueues.values().forEach(pause -> pause.later.add(job));
         }
     }
 
@@ -151,6 +161,18 @@ final class WorkLedger {
         paused.keySet().removeIf(place -> place.get(1).equals(key));
     }
 
+    void queuePaused(String queue, long untilMillis) {
+        pausedQueues.put(queue, new QueuePause(untilMillis, new HashSet<>()));
+    }
+
+    void queueMayResume(String queue) {
+        pausedQueues.remove(queue);
+    }
+
+    boolean isPaused(String queue) {
+        return pausedQueues.containsKey(queue) && clock.getAsLong() < pausedQueues.get(queue).untilMillis;
+    }
+
     Job delivered(String queue, int consumer, SimulatedClient.Content content, boolean redelivered) {
         Job job = jobs.get(content.body().stripTrailing());
         trace.accept(queue + (redelivered ? " redelivers " : " delivers ") + job + " to client " + consumer);
@@ -160,6 +182,9 @@ final class WorkLedger {
         }
         assertThat(paused.getOrDefault(List.of(queue, job.key), Set.of()).contains(job))
                 .as("%s delivers %s, whose key is paused", queue, job)
+                .isFalse();
+        assertThat(isPaused(queue) && pausedQueues.get(queue).later.contains(job))
+                .as("the paused queue %s delivers %s", queue, job)
                 .isFalse();
         boolean isFirst = arrivalsAt(queue).delivered(consumer, job);
         if (!redelivered && !job.isMoved && (job.isConfirmed || !mayLoseUnconfirmed)) {
@@ -200,8 +225,10 @@ final class WorkLedger {
         String reason = headers.text("x-last-death-reason");
         counts.add("dead letters: " + reason);
         ring.died(job);
-        if (reason.equals("delivery_limit")) {
-            assertThat(job.fate).as("%s has reached the delivery limit", job).isIn(Fate.POISON, Fate.FATAL);
+        // A queue with a limit of its own counts every failure, also of a message that it relays into an outage.
+        boolean isExcused = job.hasMetOutage && !WorkQueue.STANDARD.equals(headers.text("x-last-death-queue"));
+        if (reason.equals("delivery_limit") && !isExcused) {
+            assertThat(job.fate).as("%s has reached the delivery limit", job).isNotIn(Fate.HEALTHY, Fate.FLAKY);
         }
     }
 
@@ -213,6 +240,10 @@ final class WorkLedger {
                     .as("arrivals of %s in %s without a failure", job, queue)
                     .isLessThanOrEqualTo(maxCopies(job));
         }
+    }
+
+    boolean isDead(Job job) {
+        return ring.isDead(job);
     }
 
     boolean isProcessedOnRing(Job job) {

@@ -15,6 +15,8 @@ import java.util.List;
  * @param timeoutMillis the timeout of the ring's waits; 0 for none
  * @param retiresAbandonedQueues whether the ring has the policy key {@code retire-after}, which retires queues without
  *     consumers. If so, a queue whose consumers are redeployed gets no new ones until the next deployment
+ * @param hasIncidents whether the ring has a {@linkplain WorkQueue#STANDARD standard queue}, which {@link
+ *     WorkIncidents} strike
  */
 record WorkPlan(
         boolean hasFailures,
@@ -24,7 +26,8 @@ record WorkPlan(
         boolean protectsOrder,
         boolean isOrdered,
         long timeoutMillis,
-        boolean retiresAbandonedQueues) {
+        boolean retiresAbandonedQueues,
+        boolean hasIncidents) {
     static WorkPlan draw(long seed, Dice dice) {
         boolean hasFailures = seed % 3 != 0;
         boolean protectsOrder = seed % 5 < 2;
@@ -36,6 +39,7 @@ record WorkPlan(
                 protectsOrder,
                 seed % 10 != 2,
                 protectsOrder ? 0 : dice.pick(List.of(0, 0, 2_000, 10_000)),
-                seed % 4 == 0);
+                seed % 4 == 0,
+                seed % 11 < 7);
     }
 }

@@ -9,8 +9,21 @@ import java.util.SplittableRandom;
 record WorkQueue(String name, Map<String, Object> arguments) {
     static final int DELIVERY_LIMIT = 3;
 
+    /** The queue that has the defaults of the type elastic, in runs with incidents. Only its retries are faster. */
+    static final String STANDARD = "d";
+
+    static final int STANDARD_DELAY_MILLIS = 500;
+
     private static final Map<String, Object> DEAD_LETTERING =
             Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", WorkLedger.DEAD_LETTERS);
+
+    static WorkQueue standard() {
+        Map<String, Object> arguments = new HashMap<>(DEAD_LETTERING);
+        arguments.put("x-queue-type", "elastic");
+        arguments.put("x-delayed-retry-min", STANDARD_DELAY_MILLIS / 2);
+        arguments.put("x-delayed-retry-max", STANDARD_DELAY_MILLIS);
+        return new WorkQueue(STANDARD, arguments);
+    }
 
     static WorkQueue draw(String name, boolean isQuorum, boolean protectsOrder, SplittableRandom random) {
         Map<String, Object> arguments = new HashMap<>();
