@@ -9,11 +9,13 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Delivery;
 import io.jumpmq.management.Api;
 import io.jumpmq.session.ConnectionSettings;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -148,6 +150,53 @@ class RemoteShovelFlowTest {
         assertThat(there.channel.consumerCount("a")).isEqualTo(1);
 
         assertThat(failures(here, "b", 0, 300)).containsOnly(0L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "quorum"})
+    void aSingleActiveConsumerKeepsItsRoleWhileItsPrefetchGrowsAndItsMemoryRunsOut(String type) throws Exception {
+        there.queue("a", Map.of("x-queue-type", type, "x-single-active-consumer", true));
+        limitDestination(100);
+        pull(", 'src-prefetch-count': 20");
+        List<Delivery> standby = there.consumeBesideShovel("a", 10);
+        publish(there, 0, 100, 10);
+        publish(there, 100, 110, LARGE_BYTES);
+        publish(there, 110, 150, 10);
+        await().until(() -> !standby.isEmpty()
+                || here.api.get(STATUS).json().path("pending").asInt() == 3);
+        assertThat(standby).isEmpty();
+
+        limitDestination(1_000);
+        assertThat(failures(here, "b", 0, 150)).allMatch(count -> count <= 1);
+        assertThat(standby).isEmpty();
+    }
+
+    @Test
+    void aSingleActiveConsumerKeepsItsRoleWithoutThePermissionToLookUpItsQueue() throws Exception {
+        there.queue("a", Map.of("x-single-active-consumer", true));
+        there.api.put("users/reader", "{\"password\": \"p\", \"tags\": \"\"}").expect(201);
+        there.api.put("permissions/%2F/reader", "{\"configure\": \"\", \"write\": \"\", \"read\": \".*\"}");
+        String source = uri(therePort).replace("guest:guest", "reader:p");
+        ShovelSite.declare(here.api, source, "amqp://", A_TO_B + ", 'src-predeclared': true");
+        List<Delivery> standby = there.consumeBesideShovel("a", 10);
+        there.publish("", "a", 0, 20);
+
+        await().until(() -> !standby.isEmpty() || here.channel.messageCount("b") == 20);
+        assertThat(standby).isEmpty();
+    }
+
+    @Test
+    void aShovelTakesNoPrecedenceOverTheOtherConsumersOfAnOrdinaryQueue() throws Exception {
+        there.queue("a", Map.of());
+        pull("");
+        List<Delivery> other = there.consumeBesideShovel("a", 1_000);
+        for (int i = 0; i < 20; i++) {
+            there.publish("", "a", i, i + 1);
+            int published = i + 1;
+            await().pollInterval(Duration.ofMillis(10))
+                    .until(() -> other.size() + here.channel.messageCount("b") == published);
+        }
+        assertThat(other).hasSizeGreaterThanOrEqualTo(10);
     }
 
     @ParameterizedTest

@@ -9,6 +9,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.GetResponse;
 import io.jumpmq.management.Api;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 
 /** A broker with helper methods for the tests of shovels. The bodies of its messages are numbers. */
@@ -79,6 +81,15 @@ final class ShovelSite implements AutoCloseable {
             channel.basicPublish("", queue, properties, Long.toString(i).getBytes(UTF_8));
         }
         channel.waitForConfirmsOrDie(30_000);
+    }
+
+    /** Waits for the shovel's consumer, and starts a second one that acknowledges nothing. Returns its deliveries. */
+    List<Delivery> consumeBesideShovel(String queue, int prefetch) throws IOException {
+        await().until(() -> channel.consumerCount(queue) == 1);
+        List<Delivery> deliveries = new CopyOnWriteArrayList<>();
+        channel.basicQos(prefetch);
+        channel.basicConsume(queue, false, (tag, delivery) -> deliveries.add(delivery), tag -> {});
+        return deliveries;
     }
 
     GetResponse next(String queue) throws IOException {

@@ -124,6 +124,25 @@ class ShovelsWithRabbitMq {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"classic", "quorum"})
+    void aSingleActiveConsumerKeepsItsRoleWhileItsPrefetchGrowsAndItsMemoryRunsOut(String type) throws Exception {
+        try (JumpMq broker = withLittleMemory();
+                ShovelSite jumpMq = new ShovelSite(broker.uri(), Api.of(broker));
+                ShovelSite rabbit = new ShovelSite(rabbitUri, Api.asGuest())) {
+            rabbit.queue("a", Map.of("x-queue-type", type, "x-single-active-consumer", true));
+            jumpMq.queue("b", Map.of("x-max-length", 100, "x-overflow", "reject-publish"));
+            ShovelSite.declare(
+                    jumpMq.api, rabbitUri, "amqp://", "'src-queue': 'a', 'dest-queue': 'b', 'src-prefetch-count': 20");
+            List<?> standby = rabbit.consumeBesideShovel("a", 10);
+            publishLargeBetweenSmall(rabbit);
+            jumpMq.awaitStatus("pending", "3");
+
+            assertThat(jumpMq.take("b", 150)).isEqualTo(numbers(0, 150));
+            assertThat(standby).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"{}", "{'x-stream-offset': 'first'}"})
     void eachMessageOfAStreamArrivesOnceWhileThePrefetchGrowsAndTheMemoryRunsOut(String arguments) throws Exception {
         try (JumpMq broker = withLittleMemory();

@@ -43,7 +43,14 @@ final class Frames extends SocketFrameHandler {
 
     /** A delivery's method and header. */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    record Head(long tag, boolean redelivered, String exchange, byte[] routingKey, byte[] properties, long bodyBytes) {}
+    record Head(
+            String consumer,
+            long tag,
+            boolean redelivered,
+            String exchange,
+            byte[] routingKey,
+            byte[] properties,
+            long bodyBytes) {}
 
     /** Receives one channel's deliveries, on the reader thread. */
     interface Receiver {
@@ -135,8 +142,8 @@ final class Frames extends SocketFrameHandler {
 
         private Head head(byte[] header) {
             ByteBuf arguments = Unpooled.wrappedBuffer(method).skipBytes(Integer.BYTES);
-            arguments.skipBytes(arguments.readUnsignedByte()); // The consumer tag.
             return new Head(
+                    new String(ShortString.readBytes(arguments), UTF_8),
                     arguments.readLong(),
                     (arguments.readByte() & 1) != 0,
                     new String(ShortString.readBytes(arguments), UTF_8),

@@ -69,8 +69,9 @@ public final class RemoteEndpoint implements Endpoint {
      *
      * @param channel the channel of a destination; a source opens its own
      * @param queue the queue's name; empty if the destination is not a queue
+     * @param mayLookUp whether the user may ask for the queue's numbers of messages and consumers
      */
-    private record Opened(@Nullable Channel channel, String queue, String cluster) {}
+    private record Opened(@Nullable Channel channel, String queue, boolean mayLookUp, String cluster) {}
 
     private RemoteEndpoint(Request request, Owner owner, Wiring wiring) {
         this.request = request;
@@ -102,6 +103,7 @@ public final class RemoteEndpoint implements Endpoint {
         Opened result = new Opened(
                 channel,
                 queue == null ? Objects.requireNonNullElse(request.end().queue(), "") : queue.getQueue(),
+                queue != null,
                 String.valueOf(server.get("product")).equals("JumpMQ")
                         ? String.valueOf(server.get("cluster_name"))
                         : "");
@@ -263,7 +265,8 @@ public final class RemoteEndpoint implements Endpoint {
     public Transfer.Source source() {
         ShovelMemory.Account account = wiring.memory.open(request.shovel());
         memory = account;
-        return new RemoteSource(this, request, connection, Objects.requireNonNull(opened).queue, account, wiring);
+        Opened open = Objects.requireNonNull(opened);
+        return new RemoteSource(this, request, connection, open.queue, open.mayLookUp, account, wiring);
     }
 
     @Override

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +61,7 @@ final class RemoteSource implements Transfer.Source {
     private final Loop loop;
     private final OutgoingConnection connection;
     private final StreamPosition position;
+    private final Succession succession;
     private final SourceChannel channel;
     private final ShovelMemory.Account memory;
     private final RemoteEndpoint.Wiring wiring;
@@ -87,6 +89,7 @@ final class RemoteSource implements Transfer.Source {
 
     private boolean isRequested;
     private boolean isSettleDue;
+    private boolean isReplacing;
     private boolean isWithholding;
     private Timer withholding = Timer.NONE;
     private long nextWithholdingMillis;
@@ -97,18 +100,21 @@ final class RemoteSource implements Transfer.Source {
             Endpoint.Request request,
             OutgoingConnection connection,
             String queue,
+            boolean mayLookUp,
             ShovelMemory.Account memory,
             RemoteEndpoint.Wiring wiring) {
         this.endpoint = endpoint;
         this.loop = request.loop();
         this.connection = connection;
         this.position = new StreamPosition(connection, queue);
+        this.succession = new Succession(queue, mayLookUp);
         this.channel = new SourceChannel(
                 endpoint,
                 connection,
                 queue,
                 PlainValues.of(request.settings().source().consumerArguments()),
-                position);
+                position,
+                succession);
         this.memory = memory;
         this.wiring = wiring;
         this.shovel = request.shovel();
@@ -194,14 +200,13 @@ final class RemoteSource implements Transfer.Source {
     /** Changes the prefetch if that is due, and acknowledges the accepted messages unless it must wait for that. */
     private void settle() {
         isSettleDue = false;
-        if (transfer == null) {
+        if (transfer == null || isReplacing) {
             return;
         }
         int count = prefetch.count();
         int wanted = afterHeld == null && !accepted.isEmpty() ? prefetch.wanted(memory.shareBytes()) : count;
         if (isFull() && (wanted < count || (wanted > count && held.isEmpty() && isRequested))) {
-            connection.execute(() -> replaceConsumer(wanted));
-            started(wanted);
+            replaceConsumer(wanted);
         } else if (wanted > count && loop.nowMillis() >= nextWithholdingMillis) {
             withhold();
             return;
@@ -214,13 +219,35 @@ final class RemoteSource implements Transfer.Source {
         }
     }
 
+    /** Asks for a consumer with another prefetch. Later acknowledgements follow that request on the writer thread. */
+    private void replaceConsumer(int wanted) {
+        int count = prefetch.count();
+        long replacedBefore = replacedAtTag;
+        isReplacing = true;
+        started(wanted);
+        connection.execute(() -> {
+            boolean isReplaced = setPrefetch(wanted);
+            endpoint.onLoop(() -> {
+                isReplacing = false;
+                if (!isReplaced) {
+                    prefetch.set(count);
+                    replacedAtTag = replacedBefore;
+                    unacknowledged = (int) Stream.concat(held.keySet().stream(), accepted.stream())
+                            .filter(tag -> tag > replacedBefore)
+                            .count();
+                }
+                settleSoon();
+            });
+        });
+    }
+
     /**
      * Changes the prefetch, on the writer thread. A broker that allows only one consumer per channel closes the
      * connection instead, which counts towards the delivery limit. The shovel then keeps a prefetch of 1.
      */
-    private void replaceConsumer(int count) throws IOException, TimeoutException {
+    private boolean setPrefetch(int count) throws IOException, TimeoutException {
         try {
-            channel.setPrefetch(count);
+            return channel.setPrefetch(count);
         } catch (IOException e) {
             if (e.getCause() instanceof ShutdownSignalException signal
                     && signal.getReason() instanceof AMQP.Connection.Close close
@@ -294,6 +321,7 @@ final class RemoteSource implements Transfer.Source {
 
         @Override
         public boolean admits(Frames.Head head) {
+            succession.delivered(head.consumer());
             long bytes = footprint(head);
             if (!isSkipping) {
                 decide(head, bytes);

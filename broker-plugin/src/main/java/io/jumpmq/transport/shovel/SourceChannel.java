@@ -4,6 +4,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DefaultConsumer;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,11 +20,14 @@ import org.jspecify.annotations.Nullable;
  * otherwise be deleted with its messages.
  */
 final class SourceChannel {
+    private static final String PRIORITY = "x-priority";
+
     private final RemoteEndpoint endpoint;
     private final OutgoingConnection connection;
     private final String queue;
     private final Map<String, @Nullable Object> arguments;
     private final StreamPosition position;
+    private final Succession succession;
     private @Nullable Channel channel;
     private String consumerTag = "";
     private volatile long roundTripMillis;
@@ -33,12 +37,14 @@ final class SourceChannel {
             OutgoingConnection connection,
             String queue,
             Map<String, @Nullable Object> arguments,
-            StreamPosition position) {
+            StreamPosition position,
+            Succession succession) {
         this.endpoint = endpoint;
         this.connection = connection;
         this.queue = queue;
         this.arguments = arguments;
         this.position = position;
+        this.succession = succession;
     }
 
     /** How long the broker took to start the latest consumer. */
@@ -63,7 +69,7 @@ final class SourceChannel {
         Channel opened = endpoint.openChannel();
         channel = opened;
         connection.receive(opened.getChannelNumber(), receiver);
-        consume(opened, 1, continuing);
+        consumerTag = overlaps ? succeed(opened, 1, continuing, false) : consume(opened, 1, continuing);
         if (previous != null && overlaps) {
             close(previous, previousTag, requeuing);
         }
@@ -78,18 +84,45 @@ final class SourceChannel {
     /**
      * Replaces the consumer, because RabbitMQ applies a prefetch only to new consumers. The present one must have
      * reached its prefetch: a quorum queue's deliveries to two consumers can arrive out of order.
+     *
+     * @return false if the present consumer stays, because the {@link Succession} needs a backlog
      */
-    void setPrefetch(int prefetch) throws IOException, TimeoutException {
+    boolean setPrefetch(int prefetch) throws IOException, TimeoutException {
         Channel open = Objects.requireNonNull(channel);
-        String previousTag = consumerTag;
-        consume(open, prefetch, position.addTo(arguments));
-        open.basicCancel(previousTag);
+        Map<String, @Nullable Object> continuing = position.addTo(arguments);
+        String successor =
+                !position.isStream() && succession.needsBacklog(open) ? "" : succeed(open, prefetch, continuing, true);
+        if (successor.isEmpty()) {
+            return false;
+        }
+        open.basicCancel(consumerTag);
+        consumerTag = successor;
+        return true;
     }
 
-    private void consume(Channel on, int prefetch, Map<String, @Nullable Object> consumerArguments) throws IOException {
+    private String succeed(Channel on, int prefetch, Map<String, @Nullable Object> continuing, boolean isOptional)
+            throws IOException {
+        if (position.isStream()) { // Each consumer of a stream gets all messages.
+            return consume(on, prefetch, continuing);
+        }
+        return succession.start(
+                on,
+                hasPrecedence -> consume(on, prefetch, hasPrecedence ? withNextPriority(continuing) : continuing),
+                isOptional);
+    }
+
+    private static Map<String, @Nullable Object> withNextPriority(Map<String, @Nullable Object> usual) {
+        Map<String, @Nullable Object> raised = new HashMap<>(usual);
+        long priority = usual.get(PRIORITY) instanceof Number given ? given.longValue() : 0;
+        raised.put(PRIORITY, Math.max(priority, priority + 1));
+        return raised;
+    }
+
+    private String consume(Channel on, int prefetch, Map<String, @Nullable Object> consumerArguments)
+            throws IOException {
         on.basicQos(prefetch);
         long startNanos = System.nanoTime();
-        consumerTag = on.basicConsume(
+        String started = on.basicConsume(
                 queue,
                 /* autoAck= */ false,
                 consumerArguments,
@@ -101,6 +134,7 @@ final class SourceChannel {
                     }
                 });
         roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+        return started;
     }
 
     /** Acknowledges these deliveries, and with {@code multiple} all earlier ones. */

@@ -58,6 +58,11 @@ final class StreamPosition {
         return continuing;
     }
 
+    /** Whether the queue has turned out to be a stream. */
+    boolean isStream() {
+        return Boolean.TRUE.equals(isStream);
+    }
+
     /**
      * Tries the argument on a channel of its own. The header is no proof of a stream, because a message keeps it when
      * it is shovelled to a queue, and RabbitMQ's queues refuse the argument. The trial consumer is exclusive, so that a
