@@ -34,30 +34,20 @@ public record MessageProperties(
 
     /** Returns a copy with other headers. */
     public MessageProperties with(FieldTable otherHeaders) {
-        return new MessageProperties(
-                contentType,
-                contentEncoding,
-                otherHeaders,
-                deliveryMode,
-                priority,
-                correlationId,
-                replyTo,
-                expiration,
-                messageId,
-                timestamp,
-                type,
-                userId,
-                appId,
-                clusterId);
+        return with(otherHeaders, deliveryMode);
     }
 
     /** Returns a copy with the delivery mode of a persistent message. */
     public MessageProperties persistent() {
+        return with(headers, 2);
+    }
+
+    private MessageProperties with(@Nullable FieldTable otherHeaders, @Nullable Integer otherDeliveryMode) {
         return new MessageProperties(
                 contentType,
                 contentEncoding,
-                headers,
-                2,
+                otherHeaders,
+                otherDeliveryMode,
                 priority,
                 correlationId,
                 replyTo,

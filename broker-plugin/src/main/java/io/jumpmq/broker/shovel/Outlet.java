@@ -9,7 +9,6 @@ import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.broker.transfer.Transfer.Sending;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
-import io.jumpmq.value.AmqpException;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -72,18 +71,12 @@ final class Outlet implements Transfer.Target {
             return Sending.BLOCKED;
         }
         Attempt attempt = new Attempt(answer);
-        attempts.add(attempt);
-        try {
-            Sending sending = target.send(delivery, attempt);
-            isBlocked = sending == Sending.BLOCKED;
-            if (isBlocked) {
-                attempts.removeLast();
-            }
-            return sending;
-        } catch (AmqpException e) {
-            attempt.failed(PublishOutcome.UNREACHABLE, String.valueOf(e.getMessage()));
-            return Sending.SENT;
+        Sending sending = target.send(delivery, attempt);
+        isBlocked = sending == Sending.BLOCKED;
+        if (!isBlocked && attempt.answer != null) {
+            attempts.add(attempt);
         }
+        return sending;
     }
 
     @Override
