@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.broker.ShovelWorkers.State;
 import io.jumpmq.broker.ShovelWorkers.Status;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.shovel.Endpoint;
@@ -63,7 +64,7 @@ final class ShovelWiring {
     }
 
     private static void log(Shovel shovel, Status status) {
-        if (status.reason().isEmpty()) {
+        if (status.state() != State.TERMINATED || status.reason().isEmpty()) {
             String ignored = shovel.settings().uris().stream()
                     .flatMap(uri -> uri.ignored().stream())
                     .distinct()

@@ -301,6 +301,13 @@ public final class OperatorChannel {
         return done.thenApply(QueueDeleter.Reply::orThrow);
     }
 
+    /** As {@link #delete}, for the buffer of a shovel that is about to get another source. */
+    public CompletableFuture<Integer> deleteBuffer(QueueRecord queue, DeleteRequest request) {
+        CompletableFuture<QueueDeleter.Reply> done = new CompletableFuture<>();
+        onOwnerLoop(done, () -> QueueDeleter.deleteForShovel(broker, ownerLoop, queue, request, done::complete));
+        return done.thenApply(QueueDeleter.Reply::orThrow);
+    }
+
     /** Returns the statistics of queues by id. Unreachable queues are omitted. */
     public CompletableFuture<Map<Long, QueueStat>> stat(List<QueueRecord> queues) {
         CompletableFuture<Map<Long, QueueStat>> done = new CompletableFuture<>();

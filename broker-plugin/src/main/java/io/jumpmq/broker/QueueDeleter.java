@@ -2,6 +2,7 @@ package io.jumpmq.broker;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ShovelBuffer;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -31,8 +32,19 @@ public final class QueueDeleter {
 
     private QueueDeleter() {}
 
-    /** Deletes a queue. The answer is received on {@code from}. */
+    /** Deletes a queue, unless it is the buffer of a shovel. The answer is received on {@code from}. */
     public static void delete(
+            Broker broker, Loop from, QueueRecord queue, DeleteRequest request, Receiver<Reply> answer) {
+        ShovelBuffer buffer = ShovelBuffer.guarded(broker.catalog(), queue.vhost(), queue.name());
+        if (buffer == null) {
+            deleteForShovel(broker, from, queue, request, answer);
+        } else {
+            from.submit(answer, reply(0, buffer.refusal("deleted")));
+        }
+    }
+
+    /** As {@link #delete}, but the queue may be the buffer of a shovel. */
+    static void deleteForShovel(
             Broker broker, Loop from, QueueRecord queue, DeleteRequest request, Receiver<Reply> answer) {
         queue.port().delete(from, request, reply -> {
             if (!(reply instanceof QueueReply.Answered<DeleteResult> answered)) {

@@ -41,7 +41,7 @@ public interface ShovelWorkers {
     /**
      * The status of a worker.
      *
-     * @param reason why it terminated, without passwords; otherwise empty
+     * @param reason why it terminated, or what it waits for in the state {@code FLOW}, without passwords; otherwise empty
      * @param sinceMillis when it entered this state, since 1970
      * @param sourceUri the index of the URI in use, among those of the source
      * @param targetUri the same for the destination

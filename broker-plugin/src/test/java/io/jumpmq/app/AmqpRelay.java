@@ -89,6 +89,11 @@ final class AmqpRelay implements AutoCloseable {
     @Override
     public void close() throws IOException {
         listener.close();
+        disconnect();
+    }
+
+    /** Closes the connections of all clients. */
+    void disconnect() throws IOException {
         for (Socket client : clients) {
             client.close();
         }

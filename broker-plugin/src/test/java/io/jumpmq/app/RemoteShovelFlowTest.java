@@ -16,8 +16,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -257,6 +259,41 @@ class RemoteShovelFlowTest {
         assertThat(here.take("b", 100)).isEqualTo(numbers(0, 100));
     }
 
+    /** With one channel, the shovel takes a queue for a stream if its messages have offsets. */
+    @Test
+    void aStreamsOffsetOutlastsAConnectionAndARestartButNotTheShovel() throws Exception {
+        AmqpRelay relay = started(new AmqpRelay(therePort, (frame, client) -> client.write(frame)));
+        String source = uri(relay.port()) + "?channel_max=1";
+        there.queue("a", Map.of());
+        there.publishWithStreamOffsets("a", 20);
+        ShovelSite.declare(here.api, source, "amqp://", A_TO_B);
+        here.awaitStatus("forwarded", "20");
+        await().until(() ->
+                there.api.get("queues/%2F/a").json().path("messages").asInt(-1) == 0);
+        assertThat(relay.connections())
+                .as("a record does not restart the shovel")
+                .isEqualTo(1);
+
+        relay.disconnect();
+        awaitOffset(relay, 2, "20");
+        here.api.delete(STATUS + "/restart").expect(204);
+        awaitOffset(relay, 3, "20");
+        assertThat(here.api.get(PARAMETER).text()).doesNotContain("offset");
+
+        deleteShovel();
+        ShovelSite.declare(here.api, source, "amqp://", A_TO_B);
+        awaitOffset(relay, 4, "");
+    }
+
+    /** Waits until the shovel has made this many connections, and consumes from this offset. */
+    private void awaitOffset(AmqpRelay relay, int connections, String offset) {
+        await().until(() -> relay.connections() >= connections);
+        await().untilAsserted(() -> assertThat(there.api.get("consumers").json())
+                .extracting(
+                        consumer -> consumer.at("/arguments/x-stream-offset").asText())
+                .containsExactly(offset));
+    }
+
     @Test
     void aShovelWaitsWhileAnotherHoldsTheMemory() throws Exception {
         there.queue("a", QUORUM);
@@ -422,15 +459,52 @@ class RemoteShovelFlowTest {
     }
 
     @Test
+    void propertiesAndHeaderNamesThatAreNotUtf8ArrivePercentEncoded() throws Exception {
+        there.queue("a", Map.of());
+        AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
+                .headers(Map.of("??%", List.of(1L, Map.of("a??%", "text")), "b", true))
+                .deliveryMode(2)
+                .correlationId("id??%")
+                .messageId("??%".repeat(80))
+                .timestamp(Date.from(Instant.ofEpochSecond(5)))
+                .appId("100% ä")
+                .build();
+        there.channel.basicPublish("", "a", properties, new byte[0]);
+        String source = uri(
+                replacing(therePort, AmqpRelay.HEADER, "??%", "\u00ff\u0080%").port());
+        ShovelSite.declare(here.api, source, "amqp://", A_TO_B);
+
+        AMQP.BasicProperties arrived = here.next("b").getProps();
+        assertThat(arrived.getCorrelationId()).isEqualTo("id%FF%80%25");
+        assertThat(arrived.getMessageId()).startsWith("%FF%80%25").hasSize(255);
+        assertThat(arrived.getHeaders().get("%FF%80%25")).hasToString("[1, {a%FF%80%25=text}]");
+        assertThat(arrived.getHeaders()).containsEntry("b", true);
+        assertThat(arrived.getTimestamp()).isEqualTo(Date.from(Instant.ofEpochSecond(5)));
+        assertThat(arrived.getAppId()).isEqualTo("100% ä");
+    }
+
+    @Test
     void aMessageWithUnreadablePropertiesStopsTheShovel() throws Exception {
         there.queue("a", Map.of());
-        there.publish("", "a", 1230, 1240);
+        there.publish("", "a", 0, 4);
+        there.channel.basicPublish(
+                "",
+                "a",
+                new AMQP.BasicProperties.Builder().headers(Map.of("sent", 1L)).build(),
+                new byte[0]);
+        there.publish("", "a", 5, 10);
         String source =
-                uri(replacing(therePort, AmqpRelay.HEADER, "1234", "\u00ff234").port());
+                uri(replacing(therePort, AmqpRelay.HEADER, "sentl", "sent?").port());
         ShovelSite.declare(here.api, source, "amqp://", A_TO_B);
-        here.awaitStatus("reason", "the properties of the next message cannot be read: Malformed UTF-8");
+        here.awaitStatus("reason", "the properties of the next message cannot be read: unknown field type");
         there.awaitReady("a", 6);
-        assertThat(here.take("b", 4)).isEqualTo(numbers(1230, 1234));
+        assertThat(here.take("b", 4)).isEqualTo(numbers(0, 4));
+    }
+
+    @Test
+    void aUriWithAnEmptyUserAndAFragmentUsesTheDefaultLogin() throws Exception {
+        ShovelSite.declare(here.api, "amqp://@127.0.0.1:" + therePort + "#x", "amqp://", A_TO_B);
+        here.awaitStatus("state", "running");
     }
 
     @Test

@@ -4,6 +4,7 @@ import static io.jumpmq.app.ShovelSite.PARAMETER;
 import static io.jumpmq.app.ShovelSite.numbers;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -199,16 +200,30 @@ class ShovelBufferTest {
         site.awaitStatus("state", "terminated");
     }
 
-    @Test
-    void aRemovedBindingOrQueueIsRestored() throws Exception {
-        declare(from("events", "#"));
-        site.channel.queueDelete(buffers().get(0));
-        await().until(() -> keysOf("events").equals(List.of("#")));
-        site.publish("events", "k", 0, 5);
-        site.channel.queueUnbind(buffers().get(0), "events", "#");
-        await().until(() -> keysOf("events").equals(List.of("#")));
-        site.publish("events", "k", 5, 10);
-        assertThat(arrived(10)).isEqualTo(numbers(0, 10));
+    @ParameterizedTest
+    @ValueSource(strings = {"topic", "x-consistent-hash"})
+    void aClientCanNeitherDeleteNorUnbindIt(String type) throws Exception {
+        site.channel.exchangeDeclare("source", type, true);
+        declare(from("source", "1"));
+        String buffer = buffers().get(0);
+        String reason = "collects the messages of shovel 's' in vhost '/': change or delete the shovel instead";
+
+        assertThat(site.api
+                        .delete("queues/%2F/" + buffer + "?if-drained=true")
+                        .expect(400)
+                        .text())
+                .contains(reason);
+        assertThatThrownBy(() -> site.newChannel().queueDelete(buffer))
+                .rootCause()
+                .hasMessageContainingAll("PRECONDITION_FAILED", reason);
+        assertThatThrownBy(() -> site.newChannel().queueUnbind(buffer, "source", "1"))
+                .rootCause()
+                .hasMessageContainingAll("PRECONDITION_FAILED", reason);
+
+        site.channel.queueBind(buffer, "events", "1");
+        site.channel.queueUnbind(buffer, "events", "1");
+        site.publish("source", "1", 0, 5);
+        assertThat(arrived(5)).isEqualTo(numbers(0, 5));
     }
 
     @ParameterizedTest

@@ -55,6 +55,10 @@ final class ShovelSite implements AutoCloseable {
         return IntStream.range(from, to).boxed().toList();
     }
 
+    Channel newChannel() throws IOException {
+        return connection.createChannel();
+    }
+
     void queue(String name, Map<String, Object> arguments) throws IOException {
         channel.queueDeclare(name, true, false, false, arguments);
     }

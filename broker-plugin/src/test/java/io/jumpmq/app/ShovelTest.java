@@ -150,21 +150,38 @@ class ShovelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aShovelForTheQueueLengthEndsIfItsBacklogIsPurgedOrDeleted(boolean deletes) throws Exception {
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aShovelForTheQueueLengthEndsIfItsBacklogIsPurgedOrDeleted(boolean connects, boolean deletes) throws Exception {
         site.queue("b", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
         site.publish("", "a", 0, 10);
-        declare(false, A_TO_B + ", 'src-delete-after': 'queue-length', 'src-prefetch-count': 1");
+        declare(connects, A_TO_B + ", 'src-delete-after': 'queue-length', 'src-prefetch-count': 1");
+        site.awaitReady("a", 8);
         site.awaitStatus("state", "flow");
 
         if (deletes) {
             site.channel.queueDelete("a");
+            if (connects) { // The shovel opens its source again only once the destination accepts a message.
+                assertThat(site.take("b", 1)).containsExactly(0);
+            }
         } else {
             site.channel.queuePurge("a");
             assertThat(site.take("b", 2)).containsExactly(0, 1);
         }
 
         awaitDeletion();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theStateFlowNamesTheFullQueue(boolean connects) throws Exception {
+        site.queue("b", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+        site.publish("", "a", 0, 2);
+        declare(connects, A_TO_B);
+        assertThat(site.awaitStatus("reason", "queue 'b'").path("state").asText())
+                .isEqualTo("flow");
+
+        assertThat(site.take("b", 2)).containsExactly(0, 1);
+        assertThat(site.awaitStatus("state", "running").has("reason")).isFalse();
     }
 
     @Test

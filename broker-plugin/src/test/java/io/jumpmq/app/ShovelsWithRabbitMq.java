@@ -10,6 +10,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.conformance.TestedBroker;
 import io.jumpmq.management.Api;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -161,6 +162,51 @@ class ShovelsWithRabbitMq {
 
             assertThat(jumpMq.take("b", 150)).isEqualTo(numbers(0, 150));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 20})
+    void aStreamLosesNothingThatIsPublishedWhileTheShovelIsDisconnected(int before) throws Exception {
+        try (JumpMq broker = withLittleMemory();
+                ShovelSite jumpMq = new ShovelSite(broker.uri(), Api.of(broker));
+                ShovelSite rabbit = new ShovelSite(rabbitUri, Api.asGuest());
+                AmqpRelay relay = new AmqpRelay(URI.create(rabbitUri).getPort(), (frame, to) -> to.write(frame))) {
+            followStream(jumpMq, rabbit, rabbitUri.replaceFirst(":\\d+/", ":" + relay.port() + "/"), before);
+            relay.disconnect();
+            jumpMq.awaitStatus("state", "terminated");
+            rabbit.publish("", "a", before, 40);
+
+            assertThat(jumpMq.take("b", 40 - before)).isEqualTo(numbers(before, 40));
+        }
+    }
+
+    @Test
+    void aStreamLosesNothingThatIsPublishedWhileTheNodeIsDown() throws Exception {
+        JumpMq.Builder node =
+                JumpMq.builder().host("127.0.0.1").port(0).management(0).dataDirectory(folder);
+        try (ShovelSite rabbit = new ShovelSite(rabbitUri, Api.asGuest())) {
+            try (JumpMq broker = node.start();
+                    ShovelSite jumpMq = new ShovelSite(broker.uri(), Api.of(broker))) {
+                followStream(jumpMq, rabbit, rabbitUri, 20);
+                assertThat(jumpMq.api.get("definitions").text()).doesNotContain("offset");
+            }
+            rabbit.publish("", "a", 20, 40);
+            try (JumpMq broker = node.start();
+                    ShovelSite jumpMq = new ShovelSite(broker.uri(), Api.of(broker))) {
+                assertThat(jumpMq.take("b", 20)).isEqualTo(numbers(20, 40));
+            }
+        }
+    }
+
+    /** Declares a shovel from a new stream with the default offset, and lets it move this many messages. */
+    private static void followStream(ShovelSite jumpMq, ShovelSite rabbit, String uri, int count) throws Exception {
+        rabbit.queue("a", Map.of("x-queue-type", "stream"));
+        jumpMq.queue("b", Map.of());
+        ShovelSite.declare(jumpMq.api, uri, "amqp://", "'src-queue': 'a', 'dest-queue': 'b'");
+        await().until(() -> Api.asGuest().get("consumers/" + VHOST).json().size() == 1);
+        rabbit.publish("", "a", 0, count);
+        assertThat(jumpMq.take("b", count)).isEqualTo(numbers(0, count));
+        jumpMq.awaitStatus("forwarded", Integer.toString(count));
     }
 
     @ParameterizedTest

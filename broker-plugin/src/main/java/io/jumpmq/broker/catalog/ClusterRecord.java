@@ -302,6 +302,10 @@ public final class ClusterRecord {
             PlacementTag.requireProposable(set.policy(), this);
         } else if (command instanceof Command.SetVhostProtection) {
             DeletionProtection.requireSupported(this);
+        } else if (command instanceof Command.RecordShovelOffset && !Shovel.recordsOffsets(this)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "a shovel's offset cannot be recorded while older nodes are in the cluster: finish the upgrade first");
         } else if (command instanceof Command.OfShovel) {
             Shovel.requireSupported(this);
         }

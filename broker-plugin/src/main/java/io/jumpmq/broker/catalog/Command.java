@@ -500,6 +500,14 @@ public sealed interface Command {
         }
     }
 
+    /** Records where a shovel continues in its source stream, unless the shovel was deleted or given another source. */
+    record RecordShovelOffset(Shovel shovel, long offset) implements OfShovel {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.recordShovelOffset(this);
+        }
+    }
+
     /** Creates a policy, or replaces the one of that name. */
     record SetPolicy(String vhost, Policy policy) implements InVirtualHost {
         @Override
@@ -803,6 +811,8 @@ public sealed interface Command {
         R deleteShovel(DeleteShovel command);
 
         R finishShovel(FinishShovel command);
+
+        R recordShovelOffset(RecordShovelOffset command);
 
         R setPolicy(SetPolicy command);
 

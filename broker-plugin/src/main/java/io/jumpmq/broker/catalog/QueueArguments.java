@@ -222,7 +222,8 @@ public final class QueueArguments {
         } else if (type.equals("quorum") || hasElasticType) {
             return true;
         } else if (type.equals("stream")) {
-            throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "streams are not supported: " + given.queue());
+            throw new AmqpException(
+                    ReplyCode.NOT_IMPLEMENTED, "streams are not supported: " + given.queue() + "; use a quorum queue");
         }
         throw given.invalid(TYPE, "\"unsupported queue type '" + type + "'\"");
     }

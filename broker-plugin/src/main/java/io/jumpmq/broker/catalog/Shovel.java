@@ -9,7 +9,9 @@ import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param user who declared it. A local source or destination whose URI names no user gets this user's current
  *     permissions. It is empty if an administrator or a definitions file declared the shovel; no permissions restrict
  *     such a shovel
- * @param value the {@linkplain #definition definition}, and the name of the buffer if a former definition gave it
+ * @param value the {@linkplain #definition definition}, the name of the buffer if a former definition gave it,
+ *     and the offset in a stream
  */
 public record Shovel(String vhost, String name, String user, FieldTable value) {
     /** The most shovels in a cluster. */
@@ -38,9 +41,40 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
     /** The key of the value under which the catalog records a buffer's name. It is not part of the definition. */
     private static final String BUFFER = "jumpmq-buffer";
 
+    /** The key of the value under which the catalog records a stream's offset. It is not part of the definition. */
+    private static final String OFFSET = "jumpmq-offset";
+
     /** The runtime parameter as it was given, which may contain passwords. */
     public FieldTable definition() {
-        return value.get(BUFFER) != null ? value.without(BUFFER) : value;
+        FieldTable given = withoutOffset().value;
+        return given.get(BUFFER) != null ? given.without(BUFFER) : given;
+    }
+
+    /** The recorded offset at which the shovel continues, if its source is a stream. */
+    public OptionalLong offset() {
+        return value.get(OFFSET) instanceof Long offset ? OptionalLong.of(offset) : OptionalLong.empty();
+    }
+
+    public Shovel withOffset(long offset) {
+        return new Shovel(vhost, name, user, value.with(Map.of(OFFSET, offset)));
+    }
+
+    /** Returns the shovel without its progress, so that two states of one declaration are equal. */
+    public Shovel withoutOffset() {
+        return value.get(OFFSET) != null ? new Shovel(vhost, name, user, value.without(OFFSET)) : this;
+    }
+
+    /**
+     * Whether both have the same source queue and consumer arguments, so that an offset of one applies to the other.
+     * The lists of URIs may differ as long as they share an address.
+     */
+    public boolean hasSourceOf(Shovel other) {
+        ShovelSettings.Source own = settings().source();
+        ShovelSettings.Source others = other.settings().source();
+        return Objects.equals(own.end().queue(), others.end().queue())
+                && own.consumerArguments().equals(others.consumerArguments())
+                && own.end().uris().stream()
+                        .anyMatch(uri -> others.end().uris().stream().anyMatch(uri::hasAddressOf));
     }
 
     /** Parses the definition, which the catalog validated before it stored the shovel. */
@@ -68,6 +102,15 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
     /** The name of the user as whom the shovel acts at a local URI; empty if there is none. */
     public String userAt(ShovelUri uri) {
         return Objects.requireNonNullElse(uri.user(), user);
+    }
+
+    /**
+     * The user as whom the shovel logs in at another broker; null for the default user. An empty user means the default
+     * one too, unless the shovel is restricted: the default login is reserved for administrators, and a stored shovel may
+     * not have been checked for this form.
+     */
+    public @Nullable String loginAt(ShovelUri uri) {
+        return "".equals(uri.user()) && uri.password() == null && user.isEmpty() ? null : uri.user();
     }
 
     /** Whether no permissions restrict the shovel at a local URI: it has no login, and an administrator declared it. */
@@ -108,11 +151,13 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
         return home == null ? null : home.shovel(name);
     }
 
-    /** Returns the shovel that the catalog stores for this definition. It keeps the buffer of the one that it replaces. */
+    /** Returns the shovel that the catalog stores for this definition. It keeps the buffer and the offset of the one that it replaces. */
     public Shovel asStored(Catalog catalog) {
         Shovel given = new Shovel(vhost, name, user, definition());
         Shovel replaced = replaced(catalog);
-        if (replaced == null
+        if (replaced != null && replaced.offset().isPresent() && given.hasSourceOf(replaced)) {
+            return given.withOffset(replaced.offset().getAsLong());
+        } else if (replaced == null
                 || !catalog.cluster().allKnow(LASTING_BUFFERS)
                 || replaced.bufferName().equals(given.bufferName())) {
             return given;
@@ -154,18 +199,17 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
 
     /** The first catalog version that can read this shovel. */
     private int version() {
-        return value.get(BUFFER) != null || newerPart() != null ? LASTING_BUFFERS : VERSION;
+        return value.get(BUFFER) != null || value.get(OFFSET) != null || newerPart() != null
+                ? LASTING_BUFFERS
+                : VERSION;
     }
 
     /** Describes a part of the definition that nodes of the first version refuse; null if there is none. */
     private @Nullable String newerPart() {
         if (settings().uris().stream().anyMatch(ShovelUri::needsVersion7)) {
-            return "a parameter of the shovel's URIs";
-        } else if (value.get(ShovelSettings.MANDATORY) != null) {
-            return "the shovel key " + ShovelSettings.MANDATORY;
+            return "a part of the shovel's URIs";
         }
-        String adjusted = new ShovelKeys(value).adjustedKey();
-        return adjusted == null ? null : "this value of " + adjusted;
+        return new ShovelKeys(value).newerPart();
     }
 
     static void requireSupported(ClusterRecord cluster) {
@@ -174,6 +218,11 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
                     ReplyCode.PRECONDITION_FAILED,
                     "shovels are not supported by all nodes of the cluster: finish the upgrade first");
         }
+    }
+
+    /** Whether all nodes of a cluster can read an offset, and the command that records it. */
+    public static boolean recordsOffsets(ClusterRecord cluster) {
+        return cluster.allKnow(LASTING_BUFFERS);
     }
 
     public static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {

@@ -1,9 +1,12 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.security.Principal;
+import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.ReplyCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -56,6 +59,30 @@ public record ShovelBuffer(Shovel shovel, ShovelSettings.End source, VirtualHost
                         .anyMatch(shovel -> shovel.buffers(catalog).contains(queue));
     }
 
+    /**
+     * The buffer with this queue, if clients may neither delete nor unbind it; otherwise null. They may while the cluster
+     * has nodes that would allow it. Any thread may call it.
+     */
+    public static @Nullable ShovelBuffer guarded(Catalog catalog, String vhost, String queue) {
+        if (!isName(queue) || !catalog.cluster().allKnow(Shovel.LASTING_BUFFERS)) {
+            return null;
+        }
+        return catalog.shovels().stream()
+                .flatMap(shovel -> of(shovel, catalog).stream())
+                .filter(buffer ->
+                        buffer.vhost.name().equals(vhost) && buffer.name().equals(queue))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The error for a client that wants the queue "deleted", for example. */
+    public AmqpException refusal(String done) {
+        return new AmqpException(
+                ReplyCode.PRECONDITION_FAILED,
+                "queue '" + name() + "' cannot be " + done + ", because it collects the messages of " + shovel
+                        + ": change or delete the shovel instead");
+    }
+
     public String name() {
         return shovel.bufferName();
     }
@@ -92,14 +119,29 @@ public record ShovelBuffer(Shovel shovel, ShovelSettings.End source, VirtualHost
      * Call it on the catalog's loop.
      */
     public boolean isUnbound() {
+        return vhost.exchange(exchange()) != null && bindings().isEmpty();
+    }
+
+    /** Whether a command removes the last binding through which the buffer collects. Call it on the catalog's loop. */
+    public boolean needs(Command.Unbind unbind) {
+        List<BindingRecord> bindings = bindings();
+        return unbind.source().equals(exchange())
+                && !bindings.isEmpty()
+                && bindings.stream()
+                        .allMatch(binding -> binding.key().equals(unbind.key())
+                                && binding.table().equals(unbind.arguments()));
+    }
+
+    private List<BindingRecord> bindings() {
         ExchangeRecord exchange = vhost.exchange(exchange());
         QueueRecord queue = queue();
-        return exchange != null
-                && (queue == null
-                        || queue.incoming.stream()
-                                .noneMatch(bound -> bound.source().equals(exchange)
-                                        && (exchange.hasRing()
-                                                || bound.binding().key().equals(key()))));
+        return exchange == null || queue == null
+                ? List.of()
+                : queue.incoming.stream()
+                        .filter(bound -> bound.source().equals(exchange))
+                        .map(bound -> bound.binding())
+                        .filter(binding -> exchange.hasRing() || binding.key().equals(key()))
+                        .toList();
     }
 
     /**

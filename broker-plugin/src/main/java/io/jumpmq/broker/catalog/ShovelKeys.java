@@ -24,8 +24,15 @@ import org.jspecify.annotations.Nullable;
 final class ShovelKeys {
     private static final String DELAY = "reconnect-delay";
     private static final String PREFETCH = "src-prefetch-count";
+
+    /** RabbitMQ protects the shovels that have these keys from deletion. They have no effect here. */
+    private static final String INTERNAL = "internal";
+
+    private static final String INTERNAL_OWNER = "internal_owner";
+
     private static final int MAX_BYTES = 64 << 10;
-    private static final int MAX_URIS = 16;
+    private static final int MAX_URIS = 256;
+    private static final int MAX_URIS_OF_VERSION_6 = 16;
     private static final int MAX_PREFETCH = 65_535;
     private static final int DEFAULT_PREFETCH = 1000;
     private static final int MAX_DELAY_SECONDS = 86_400;
@@ -60,7 +67,11 @@ final class ShovelKeys {
                 new ShovelKeys(table("dest-publish-properties")).properties(),
                 flag("dest-add-forward-headers"),
                 flag("dest-add-timestamp-header"));
-        Long delay = capped(DELAY, MAX_DELAY_SECONDS);
+        Long delay = get(DELAY) instanceof Number given && given.doubleValue() < 0
+                ? Long.valueOf(0)
+                : capped(DELAY, MAX_DELAY_SECONDS);
+        var unused = flag(INTERNAL);
+        known.add(INTERNAL_OWNER);
         requireNoOthers("shovel key");
         if (from.queue() == null && from.exchange() == null) {
             throw Policy.invalid("Must specify 'src-exchange' or 'src-queue'");
@@ -199,12 +210,20 @@ final class ShovelKeys {
         throw Policy.invalid(key + " must be a number that is not negative");
     }
 
-    /** A key whose number is rounded or limited, which nodes of catalog version 6 refuse; null if there is none. */
-    @Nullable String adjustedKey() {
-        if (isAdjusted(DELAY, MAX_DELAY_SECONDS)) {
-            return DELAY;
+    /** Describes a key or value that nodes of catalog version 6 refuse; null if there is none. */
+    @Nullable String newerPart() {
+        for (String key : List.of(ShovelSettings.MANDATORY, INTERNAL, INTERNAL_OWNER)) {
+            if (get(key) != null) {
+                return "the shovel key " + key;
+            }
         }
-        return isAdjusted(PREFETCH, MAX_PREFETCH) ? PREFETCH : null;
+        if (Stream.of("src-uri", "dest-uri")
+                .anyMatch(key -> get(key) instanceof List<?> uris && uris.size() > MAX_URIS_OF_VERSION_6)) {
+            return "a list of more than " + MAX_URIS_OF_VERSION_6 + " URIs";
+        } else if (isAdjusted(DELAY, MAX_DELAY_SECONDS)) {
+            return "this value of " + DELAY;
+        }
+        return isAdjusted(PREFETCH, MAX_PREFETCH) ? "this value of " + PREFETCH : null;
     }
 
     private boolean isAdjusted(String key, long max) {

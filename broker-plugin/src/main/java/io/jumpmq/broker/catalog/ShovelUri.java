@@ -42,7 +42,8 @@ public record ShovelUri(
             + "(?:(?<user>[^:@/?#]*)(?::(?<password>[^@/?#]*))?@)?"
             + "(?<address>(?:\\[(?<ipv6>[0-9a-fA-F:.]+)]|(?<host>[\\w.-]*))(?::(?<port>\\d{1,5}))?"
             + "(?:/(?<vhost>[^@/?#\\p{Cntrl}]*))?)"
-            + "(?:\\?(?<query>[^#]*))?");
+            + "(?:\\?(?<query>[^#]*))?"
+            + "(?<fragment>#[^@]*)?"); // With an @, the # is part of a password.
 
     private static final Pattern STRAY_PERCENT = Pattern.compile("%(?!\\p{XDigit}{2})");
     private static final String INTEGER = "\\+?\\d{1,9}";
@@ -110,9 +111,11 @@ public record ShovelUri(
             }
         }
         String vhost = parts.group("vhost");
+        boolean isAnonymous =
+                (isLocal || host.isEmpty()) && "".equals(parts.group("user")) && parts.group("password") == null;
         return new ShovelUri(
                 isTls,
-                parts.group("user") == null ? null : decode(key, parts.group("user")),
+                parts.group("user") == null || isAnonymous ? null : decode(key, parts.group("user")),
                 parts.group("password") == null ? null : decode(key, parts.group("password")),
                 isLocal ? "" : host,
                 port,
@@ -120,7 +123,9 @@ public record ShovelUri(
                 Map.copyOf(query.options),
                 query.mechanisms.isEmpty() ? List.of("plain", "amqplain") : List.copyOf(query.mechanisms),
                 List.copyOf(query.ignored),
-                !text.matches("(?s)amqps?:.*") || !suitsVersion6(key, parameters, isTls),
+                !text.matches("(?s)amqps?:.*")
+                        || parts.group("fragment") != null
+                        || !suitsVersion6(key, parameters, isTls),
                 parts.group("scheme") + "://" + parts.group("address"));
     }
 
@@ -167,6 +172,11 @@ public record ShovelUri(
     /** Whether it means this broker, which a shovel reaches without a network connection. */
     public boolean isLocal() {
         return host.isEmpty();
+    }
+
+    /** Whether both lead to the same virtual host of the same node. */
+    boolean hasAddressOf(ShovelUri other) {
+        return host.equals(other.host) && port == other.port && vhost.equals(other.vhost);
     }
 
     /** Whether it makes the node read certificates or keys from its own disk. */

@@ -72,14 +72,15 @@ public interface Endpoint {
     /** Whether a resource alarm blocks publishing to this destination, or this source waits for memory. */
     boolean hasAlarm();
 
-    /**
-     * Runs an action later if this open source has no message left for the shovel. A source in another broker never
-     * runs it.
-     */
-    default void ifEmpty(Runnable action) {}
+    /** Runs an action later if this source, whose transfer runs, has no message left for the shovel. */
+    void ifEmpty(Runnable action);
 
-    /** Creates the transfer's source. It is called at most once, on an open source endpoint. */
-    Transfer.Source source();
+    /**
+     * Creates the transfer's source. It is called at most once, on an open source endpoint.
+     *
+     * @param bookmark where to continue if the source is a stream
+     */
+    Transfer.Source source(StreamBookmark bookmark);
 
     /**
      * Creates the transfer's target. It is called at most once, on an open destination endpoint.

@@ -205,7 +205,7 @@ final class LocalEndpoint implements Endpoint {
     }
 
     @Override
-    public Transfer.Source source() {
+    public Transfer.Source source(StreamBookmark bookmark) {
         return Objects.requireNonNull(source);
     }
 

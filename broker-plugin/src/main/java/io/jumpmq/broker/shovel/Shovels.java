@@ -146,9 +146,18 @@ public final class Shovels implements ShovelWorkers {
     private void follow(Change change) {
         buffers.follow(change);
         if (change instanceof Change.ShovelSet set) {
-            stop(new Key(set.shovel()));
+            Key key = new Key(set.shovel());
+            Worker worker = workers.get(key);
+            if (worker == null || !worker.runs(set.shovel())) {
+                stop(key);
+                reviewSoon();
+            }
+        } else if (change instanceof Change.ShovelDeleted deleted) {
+            Key key = new Key(deleted.vhost(), deleted.name());
+            Optional.ofNullable(workers.get(key)).ifPresent(Worker::noteDeleted);
+            stop(key);
             reviewSoon();
-        } else if (change instanceof Change.ShovelDeleted || change instanceof Change.VhostDeleted) {
+        } else if (change instanceof Change.VhostDeleted) {
             reviewSoon();
         } else if (change instanceof Change.AvailabilityChanged
                 || change instanceof Change.MemberPut

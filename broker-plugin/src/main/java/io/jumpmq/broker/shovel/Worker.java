@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -81,11 +82,15 @@ final class Worker implements Transfer.Listener {
     /** The {@linkplain Endpoint#cluster cluster} of the source, when it was last open. */
     private String origin = "";
 
+    /** Null until the source is first open. */
+    private @Nullable StreamBookmark bookmark;
+
     private boolean isTakeover;
     private boolean reconnects;
 
     private boolean isEnding;
     private volatile boolean isStopping;
+    private volatile boolean isDeleted;
 
     /** The messages that earlier transfers have moved. */
     private long forwardedBefore;
@@ -98,6 +103,9 @@ final class Worker implements Transfer.Listener {
 
     /** The value of {@link #forwarded} at the last failure or refusal; -1 once the shovel has recovered from it. */
     private long stalledAt = -1;
+
+    /** Why the destination has last refused a message. */
+    private String refusal = "";
 
     private long retryMillis = MIN_RETRY_MILLIS;
     private boolean isStatusDue;
@@ -127,6 +135,16 @@ final class Worker implements Transfer.Listener {
 
     Loop loop() {
         return loop;
+    }
+
+    /** Whether a stored shovel is this worker's, apart from its recorded offset. Any thread may call it. */
+    boolean runs(Shovel stored) {
+        return stored.withoutOffset().equals(shovel.withoutOffset());
+    }
+
+    /** Keeps the worker from recording its offset for a later shovel of the same name. Any thread may call it. */
+    void noteDeleted() {
+        isDeleted = true;
     }
 
     /** The worker's latest status. Any thread may call it. */
@@ -195,7 +213,31 @@ final class Worker implements Transfer.Listener {
         } else if (forwarded() >= goal) {
             end();
         } else {
-            begin(source.endpoint().source(), goal - forwarded());
+            begin(source.endpoint().source(bookmark()), goal - forwarded());
+        }
+    }
+
+    /**
+     * Reads the recorded offset as late as possible, because the previous worker records one when it stops. A shovel that
+     * ends after the queue's length keeps none: a stream's length includes the messages that it has moved.
+     */
+    private StreamBookmark bookmark() {
+        if (settings.source().deletesAfterQueueLength()) {
+            return new StreamBookmark(loop, OptionalLong.empty(), (offset, done) -> done.accept(true));
+        } else if (bookmark == null) {
+            Shovel stored = shovel.replaced(broker.catalog());
+            OptionalLong offset = (stored != null && runs(stored) ? stored : shovel).offset();
+            bookmark = new StreamBookmark(loop, offset, this::recordOffset);
+        }
+        return bookmark;
+    }
+
+    private void recordOffset(long offset, Consumer<Boolean> done) {
+        if (isDeleted || !Shovel.recordsOffsets(broker.catalog().cluster())) {
+            done.accept(false);
+        } else {
+            Command record = new Command.RecordShovelOffset(shovel, offset);
+            broker.commands().submit(loop, record, "", false, outcome -> done.accept(outcome.failure() == null));
         }
     }
 
@@ -239,6 +281,7 @@ final class Worker implements Transfer.Listener {
         retryMillis = stalledAt == forwarded() ? Math.min(2 * retryMillis, MAX_RETRY_MILLIS) : MIN_RETRY_MILLIS;
         stalledAt = forwarded();
         problem = "";
+        refusal = reason;
         after(retryMillis, Objects.requireNonNull(transfer)::retry);
     }
 
@@ -302,7 +345,11 @@ final class Worker implements Transfer.Listener {
         target.close();
         changed();
         if (isStopping) {
-            stopped.complete(null);
+            after(STOP_MILLIS, () -> stopped.complete(null));
+            bookmark().close(() -> {
+                timer.cancel();
+                stopped.complete(null);
+            });
         } else if (forwardedBefore >= goal) {
             finish();
         } else if (hasProbed) {
@@ -334,22 +381,39 @@ final class Worker implements Transfer.Listener {
         if (outlet.isAttached() && !isEnding && (forwarded > stalledAt || outlet.isBlocked() || held() == 0)) {
             problem = "";
             stalledAt = -1;
+            refusal = "";
         }
         Status before = status;
         State state = state();
         status = new Status(
                 state,
-                problem,
+                state == State.FLOW ? flowReason() : problem,
                 state == before.state() ? before.sinceMillis() : loop.wallMillis(),
                 source.uri,
                 target.uri,
                 forwarded,
                 held(),
                 goal == Transfer.UNLIMITED ? OptionalLong.empty() : OptionalLong.of(goal - forwarded));
-        if (!problem.equals(before.reason()) || (before.state() == State.STARTING && state != State.STARTING)) {
+        String problemBefore = before.state() == State.TERMINATED ? before.reason() : "";
+        if (!problem.equals(problemBefore) || (before.state() == State.STARTING && state != State.STARTING)) {
             wiring.log().accept(shovel, status);
         }
         refreshWhileBusy();
+    }
+
+    /** Names what the shovel waits for. A destination with a connection does not tell which of its queues is full. */
+    private String flowReason() {
+        if (!refusal.isEmpty() && target.request().uri().isLocal()) {
+            return target.describe(refusal);
+        }
+        ShovelSettings.End end = settings.target().end();
+        String name = end.queue() != null
+                ? "queue '" + end.queue() + "'"
+                : end.exchange() != null ? "a queue of exchange '" + end.exchange() + "'" : "a queue";
+        return target.describe(name
+                + (refusal.isEmpty()
+                        ? " accepts messages more slowly than they arrive"
+                        : " is full or unavailable: " + refusal));
     }
 
     /**

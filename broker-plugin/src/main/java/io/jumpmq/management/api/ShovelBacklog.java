@@ -30,7 +30,7 @@ public final class ShovelBacklog {
     public static void dropUnusedBuffers(Broker broker, Shovel shovel, String user) {
         for (QueueRecord queue : shovel.droppedBuffers(broker.catalog())) {
             try {
-                Call.await(new OperatorChannel(broker).delete(queue, new DeleteRequest(false, true, true, user)));
+                Call.await(new OperatorChannel(broker).deleteBuffer(queue, new DeleteRequest(false, true, true, user)));
             } catch (HttpError e) {
                 throw new HttpError(
                         e.status(),

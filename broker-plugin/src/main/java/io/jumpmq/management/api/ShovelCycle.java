@@ -19,7 +19,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Finds out whether a shovel within one virtual host feeds its own source, so that it moves messages without end. */
-public final class ShovelCycle {
+final class ShovelCycle {
     private final VirtualHost vhost;
     private final MessageFormat format;
 
@@ -36,7 +36,7 @@ public final class ShovelCycle {
     }
 
     /** The warning for a shovel that was just declared, if the present bindings lead back to its source. */
-    public static Optional<String> warning(Node node, Shovel declared) {
+    static Optional<String> warning(Node node, Shovel declared) {
         boolean feedsItself =
                 Call.await(node.broker().commands().look(catalog -> feedsItself(declared, catalog, node.format())));
         return feedsItself

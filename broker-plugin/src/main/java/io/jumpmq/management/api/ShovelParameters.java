@@ -15,7 +15,9 @@ import io.jumpmq.management.node.Node;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.security.User;
 import io.jumpmq.value.FieldTable;
+import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,7 +61,13 @@ public final class ShovelParameters {
         ShovelBacklog.requireReadable(call, shovel);
         ShovelBacklog.dropUnusedBuffers(call.broker(), shovel, call.user().name());
         call.carryOut(new Command.SetShovel(shovel));
-        ShovelCycle.warning(node, shovel).ifPresent(warning -> LOG.warn("{}: {}", shovel, warning));
+        warnings(node, shovel).forEach(warning -> LOG.warn("{}: {}", shovel, warning));
+    }
+
+    /** The warnings for a shovel that was just declared. */
+    public static List<String> warnings(Node node, Shovel declared) {
+        return Stream.concat(declared.settings().warning().stream(), ShovelCycle.warning(node, declared).stream())
+                .toList();
     }
 
     /**
@@ -112,7 +120,7 @@ public final class ShovelParameters {
      */
     private static boolean usesDefaultLogin(ShovelUri uri) {
         return (uri.password() != null || !uri.isLocal())
-                && Objects.requireNonNullElse(uri.user(), GUEST).equals(GUEST)
+                && List.of("", GUEST).contains(Objects.requireNonNullElse(uri.user(), GUEST))
                 && Objects.requireNonNullElse(uri.password(), GUEST).equals(GUEST);
     }
 

@@ -147,7 +147,7 @@ final class ShovelResources {
                 reported.merge(
                         key(one.get("vhost"), one.get("name")),
                         one,
-                        (first, second) -> first.containsKey("reason") ? second : first);
+                        (first, second) -> "terminated".equals(first.get("state")) ? second : first);
             }
         }
         State state = parts.stream().allMatch(part -> part.from().isReachable()) ? State.STARTING : State.TERMINATED;
@@ -183,11 +183,13 @@ final class ShovelResources {
         map.put("node", nodeName);
         map.put("timestamp", TIMESTAMP.format(Instant.ofEpochMilli(status.sinceMillis())));
         map.put("state", state);
-        if (status.state() == State.TERMINATED) {
+        if (status.state() == State.TERMINATED || status.state() == State.FLOW) {
             map.put("reason", status.reason());
-        } else if (status.state() != State.STARTING) {
+        }
+        if (status.state() != State.TERMINATED && status.state() != State.STARTING) {
             map.put("blocked_status", state);
         }
+        settings.warning().ifPresent(warning -> map.put("warning", warning));
         describe(map, "src_", settings.source().end(), status.sourceUri());
         describe(map, "dest_", settings.target().end(), status.targetUri());
         map.put("forwarded", status.forwarded());

@@ -33,7 +33,6 @@ import io.jumpmq.management.api.PolicyResources;
 import io.jumpmq.management.api.RingDocuments;
 import io.jumpmq.management.api.RuntimeParameters;
 import io.jumpmq.management.api.ShovelBacklog;
-import io.jumpmq.management.api.ShovelCycle;
 import io.jumpmq.management.api.ShovelParameters;
 import io.jumpmq.management.api.TopicPermissionResources;
 import io.jumpmq.management.api.UserLimitResources;
@@ -142,7 +141,7 @@ final class DefinitionImport {
         commands.carryOut(node.broker().commands(), user);
         policies.forEach(this::warnOfConflicts);
         declaredShovels.forEach(
-                (element, shovel) -> ShovelCycle.warning(node, shovel).ifPresent(element::warn));
+                (element, shovel) -> ShovelParameters.warnings(node, shovel).forEach(element::warn));
         report.log();
         return report;
     }

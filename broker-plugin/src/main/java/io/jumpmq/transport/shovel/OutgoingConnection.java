@@ -89,8 +89,8 @@ final class OutgoingConnection {
         }
     }
 
-    /** Connects and logs in. Only the writer may call it. */
-    Connection open(String name) throws IOException, TimeoutException {
+    /** Connects and logs in as this user, or else as the default one. Only the writer may call it. */
+    Connection open(String name, @Nullable String user) throws IOException, TimeoutException {
         ConnectionFactory factory = new ConnectionFactory() {
             @Override
             protected synchronized FrameHandlerFactory createFrameHandlerFactory() {
@@ -100,7 +100,7 @@ final class OutgoingConnection {
         };
         factory.setHost("0.0.0.0"); // A placeholder that needs no DNS lookup; the socket comes from connect().
         factory.setVirtualHost(uri.vhost());
-        factory.setUsername(Objects.requireNonNullElse(uri.user(), ConnectionFactory.DEFAULT_USER));
+        factory.setUsername(Objects.requireNonNullElse(user, ConnectionFactory.DEFAULT_USER));
         factory.setPassword(Objects.requireNonNullElse(uri.password(), ConnectionFactory.DEFAULT_PASS));
         factory.setSaslConfig(new Logins(uri.mechanisms()));
         factory.setRequestedHeartbeat(Math.min(number("heartbeat", DEFAULT_HEARTBEAT_SECONDS), MAX_HEARTBEAT_SECONDS));
@@ -131,6 +131,13 @@ final class OutgoingConnection {
     /** Whether two channels may be open at once. Only the writer may call it, after {@link #open}. */
     boolean allowsSecondChannel() {
         return Objects.requireNonNull(connection).getChannelMax() != 1;
+    }
+
+    /** Whether the broker is RabbitMQ. Only the writer may call it, after {@link #open}. */
+    boolean isRabbitMq() {
+        return String.valueOf(
+                        Objects.requireNonNull(connection).getServerProperties().get("product"))
+                .equals("RabbitMQ");
     }
 
     /** Passes the deliveries on a channel to this receiver. */

@@ -14,6 +14,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.queue.dedup.Exemption;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.shovel.Endpoint;
+import io.jumpmq.broker.shovel.StreamBookmark;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.value.PlainValues;
 import java.io.EOFException;
@@ -52,6 +53,7 @@ public final class RemoteEndpoint implements Endpoint {
     /** Counts the messages that the source or the target holds; null if it counts none. */
     private ShovelMemory.@Nullable Account memory;
 
+    private @Nullable RemoteSource source;
     private boolean hasAlarm;
     private boolean isLost;
 
@@ -91,7 +93,8 @@ public final class RemoteEndpoint implements Endpoint {
 
     /** Connects, declares the queue if necessary, and opens the channel. Runs on the connection's writer thread. */
     private void connect() throws IOException, TimeoutException {
-        Connection client = connection.open("Shovel " + request.shovel().name());
+        Connection client = connection.open(
+                "Shovel " + request.shovel().name(), request.shovel().loginAt(request.uri()));
         AMQP.Queue.DeclareOk queue = declare();
         Channel channel = null;
         if (!request.isSource()) {
@@ -262,11 +265,17 @@ public final class RemoteEndpoint implements Endpoint {
     }
 
     @Override
-    public Transfer.Source source() {
+    public Transfer.Source source(StreamBookmark bookmark) {
         ShovelMemory.Account account = wiring.memory.open(request.shovel());
         memory = account;
         Opened open = Objects.requireNonNull(opened);
-        return new RemoteSource(this, request, connection, open.queue, open.mayLookUp, account, wiring);
+        source = new RemoteSource(this, request, connection, open.queue, open.mayLookUp, bookmark, account, wiring);
+        return source;
+    }
+
+    @Override
+    public void ifEmpty(Runnable action) {
+        Objects.requireNonNull(source).ifEmpty(action);
     }
 
     @Override
@@ -278,6 +287,7 @@ public final class RemoteEndpoint implements Endpoint {
         }
         return new RemoteTarget(
                 this,
+                request.loop(),
                 connection,
                 Objects.requireNonNull(Objects.requireNonNull(opened).channel),
                 memory,

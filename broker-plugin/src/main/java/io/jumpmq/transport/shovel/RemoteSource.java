@@ -9,6 +9,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.shovel.Endpoint;
+import io.jumpmq.broker.shovel.StreamBookmark;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.PlainValues;
@@ -61,14 +62,17 @@ final class RemoteSource implements Transfer.Source {
     private final Loop loop;
     private final OutgoingConnection connection;
     private final StreamPosition position;
+    private final StreamBookmark bookmark;
     private final Succession succession;
     private final SourceChannel channel;
     private final ShovelMemory.Account memory;
     private final RemoteEndpoint.Wiring wiring;
     private final Prefetch prefetch;
 
-    /** When each message that the transfer holds was delivered, by ascending delivery tag. */
-    private final Map<Long, Long> held = new LinkedHashMap<>();
+    private record Held(MessageHeader header, long sinceMillis) {}
+
+    /** The messages that the transfer holds, by ascending delivery tag. */
+    private final Map<Long, Held> held = new LinkedHashMap<>();
 
     /** The delivery tags of the accepted messages whose acknowledgements are not sent yet. */
     private final List<Long> accepted = new ArrayList<>();
@@ -79,6 +83,9 @@ final class RemoteSource implements Transfer.Source {
     /** What to do about the first skipped delivery, once the messages before it are acknowledged. */
     private @Nullable Runnable afterHeld;
 
+    /** The header of the latest message that the transfer was offered; null before the first. */
+    private @Nullable MessageHeader lastHeader;
+
     private long lastTag;
 
     /** The deliveries up to this tag went to earlier consumers on the channel. */
@@ -87,6 +94,10 @@ final class RemoteSource implements Transfer.Source {
     /** How many deliveries count against the present consumer's prefetch. */
     private int unacknowledged;
 
+    /** How often the queue was found empty since the latest delivery. */
+    private int emptyCounts;
+
+    private boolean isCounting;
     private boolean isRequested;
     private boolean isSettleDue;
     private boolean isReplacing;
@@ -101,12 +112,14 @@ final class RemoteSource implements Transfer.Source {
             OutgoingConnection connection,
             String queue,
             boolean mayLookUp,
+            StreamBookmark bookmark,
             ShovelMemory.Account memory,
             RemoteEndpoint.Wiring wiring) {
         this.endpoint = endpoint;
         this.loop = request.loop();
         this.connection = connection;
-        this.position = new StreamPosition(connection, queue);
+        this.position = new StreamPosition(connection, queue, bookmark);
+        this.bookmark = bookmark;
         this.succession = new Succession(queue, mayLookUp);
         this.channel = new SourceChannel(
                 endpoint,
@@ -127,6 +140,7 @@ final class RemoteSource implements Transfer.Source {
     @Override
     public void start(Transfer started) {
         transfer = started;
+        bookmark.noteConsuming();
         long neededBytes = memory.unmetNeedBytes();
         if (neededBytes > 0) {
             awaitMemory(neededBytes, false);
@@ -169,12 +183,63 @@ final class RemoteSource implements Transfer.Source {
             long tag = head.tag();
             lastTag = tag;
             unacknowledged++;
-            held.put(tag, loop.nowMillis());
+            if (lastHeader == null) {
+                identify(message.header());
+            }
+            lastHeader = message.header();
+            emptyCounts = 0;
+            held.put(tag, new Held(message.header(), loop.nowMillis()));
             prefetch.received(message.footprint());
             isRequested = false;
             transfer.offer(new Delivery(message, tag, 1, head.redelivered() ? Delivery.POSSIBLY_ACQUIRED : 0, 0));
             settleSoon();
         }
+    }
+
+    /** Finds out from the first delivery whether the queue is a stream. */
+    private void identify(MessageHeader first) {
+        if (StreamPosition.offsetOf(first) < 0) {
+            bookmark.noteNoStream();
+        } else {
+            connection.execute(() -> {
+                position.identify();
+                endpoint.onLoop(this::moveBookmark);
+            });
+        }
+    }
+
+    private void moveBookmark() {
+        if (transfer != null && lastHeader != null && position.isStream()) {
+            bookmark.moveTo(
+                    held.isEmpty()
+                            ? StreamPosition.offsetOf(lastHeader) + 1
+                            : StreamPosition.offsetOf(held.values().iterator().next().header));
+        }
+    }
+
+    /**
+     * Runs an action later if the queue has no message left. That takes two calls without a delivery in between, because
+     * a count omits the deliveries that are still in flight.
+     */
+    void ifEmpty(Runnable action) {
+        if (!isCounting && isIdle()) {
+            isCounting = true;
+            connection.execute(() -> {
+                boolean isEmpty = channel.isQueueEmpty();
+                endpoint.onLoop(() -> {
+                    isCounting = false;
+                    emptyCounts = isEmpty && isIdle() ? emptyCounts + 1 : 0;
+                    if (emptyCounts >= 2) {
+                        action.run();
+                    }
+                });
+            });
+        }
+    }
+
+    /** Whether the source consumes, and has neither a held nor a skipped message. */
+    private boolean isIdle() {
+        return transfer != null && held.isEmpty() && afterHeld == null && !endpoint.hasAlarm();
     }
 
     @Override
@@ -184,7 +249,7 @@ final class RemoteSource implements Transfer.Source {
 
     @Override
     public void acknowledge(Delivery delivery) {
-        prefetch.accepted(loop.nowMillis() - Objects.requireNonNull(held.remove(delivery.position())));
+        prefetch.accepted(loop.nowMillis() - Objects.requireNonNull(held.remove(delivery.position())).sinceMillis);
         memory.release(delivery.message().footprint());
         accepted.add(delivery.position());
         settleSoon();
@@ -200,6 +265,7 @@ final class RemoteSource implements Transfer.Source {
     /** Changes the prefetch if that is due, and acknowledges the accepted messages unless it must wait for that. */
     private void settle() {
         isSettleDue = false;
+        moveBookmark();
         if (transfer == null || isReplacing) {
             return;
         }
@@ -298,6 +364,7 @@ final class RemoteSource implements Transfer.Source {
      */
     @Override
     public void stop(List<Delivery> kept, Runnable stopped) {
+        moveBookmark();
         transfer = null;
         reservation.cancel();
         connection.execute(channel::cancel);
@@ -355,6 +422,7 @@ final class RemoteSource implements Transfer.Source {
             MessageHeader header = headerOrHalt(head);
             if (header != null) {
                 position.setAfter(header);
+                memory.take(header.encoded().length - head.properties().length); // Percent-encoding has added these.
                 Message message = new Message(head.exchange(), head.routingKey(), header, body);
                 endpoint.onLoop(() -> offer(head, message));
             }
@@ -371,9 +439,7 @@ final class RemoteSource implements Transfer.Source {
 
         private @Nullable MessageHeader headerOrHalt(Frames.Head head) {
             try {
-                MessageHeader header = wiring.format().header(head.properties());
-                var unused = header.properties(); // Rejects malformed properties before a queue relies on them.
-                return header;
+                return wiring.format().header(Utf8Properties.of(head.properties()));
             } catch (AmqpException | IndexOutOfBoundsException e) {
                 halt("the properties of the next message cannot be read: " + e.getMessage() + "; remove the message");
                 return null;

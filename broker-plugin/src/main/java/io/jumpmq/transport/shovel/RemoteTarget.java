@@ -8,6 +8,7 @@ import com.rabbitmq.client.impl.AMQCommand;
 import com.rabbitmq.client.impl.AMQImpl;
 import com.rabbitmq.client.impl.Frame;
 import com.rabbitmq.client.impl.MethodArgumentWriter;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.PublishOutcome;
@@ -26,11 +27,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * A shovel's target that publishes to another broker. It reports each message's outcome when that broker confirms,
  * returns or nacks it.
+ *
+ * <p>A full queue may accept a message that was in flight behind one that it has refused, which reorders them. So after
+ * a nack only one message is in flight, until the broker has refused none for {@link #CAUTION_MILLIS}.
  */
 final class RemoteTarget implements Transfer.Target {
+    private static final long CAUTION_MILLIS = 30_000;
+
     private record Sent(Message message, Transfer.Answer answer) {}
 
     private final RemoteEndpoint endpoint;
+    private final Loop loop;
     private final OutgoingConnection connection;
     private final Channel channel;
     private final ShovelMemory.@Nullable Account memory;
@@ -41,6 +48,7 @@ final class RemoteTarget implements Transfer.Target {
     private final TreeMap<Long, Sent> unconfirmed = new TreeMap<>();
 
     private long published;
+    private long cautiousUntilMillis = Long.MIN_VALUE;
 
     /**
      * Creates a target on an open channel.
@@ -50,12 +58,14 @@ final class RemoteTarget implements Transfer.Target {
      */
     RemoteTarget(
             RemoteEndpoint endpoint,
+            Loop loop,
             OutgoingConnection connection,
             Channel channel,
             ShovelMemory.@Nullable Account memory,
             boolean isMandatory,
             Function<Delivery, Message> prepare) {
         this.endpoint = endpoint;
+        this.loop = loop;
         this.connection = connection;
         this.channel = channel;
         this.memory = memory;
@@ -69,12 +79,20 @@ final class RemoteTarget implements Transfer.Target {
         channel.addConfirmListener(
                 (number, multiple) ->
                         endpoint.onLoop(() -> take(number, multiple).forEach(Transfer.Answer::accepted)),
-                (number, multiple) -> endpoint.onLoop(() -> take(number, multiple)
-                        .forEach(answer -> answer.failed(PublishOutcome.REFUSED, "the broker has nacked it"))));
+                (number, multiple) -> endpoint.onLoop(() -> nacked(number, multiple)));
+    }
+
+    private void nacked(long number, boolean multiple) {
+        cautiousUntilMillis = loop.nowMillis() + CAUTION_MILLIS;
+        take(number, multiple)
+                .forEach(answer -> answer.failed(PublishOutcome.REFUSED, "the broker has nacked a message"));
     }
 
     @Override
     public Transfer.Sending send(Delivery delivery, Transfer.Answer answer) {
+        if (!unconfirmed.isEmpty() && loop.nowMillis() < cautiousUntilMillis) {
+            return Transfer.Sending.BLOCKED;
+        }
         Message message = prepare.apply(delivery);
         int bytes = message.footprint();
         if (memory != null && unconfirmed.isEmpty()) {

@@ -59,8 +59,9 @@ final class SourceChannel {
      * @param requeuing runs just before the previous deliveries are requeued
      */
     void open(Frames.Receiver receiver, Runnable requeuing) throws IOException, TimeoutException {
-        Map<String, @Nullable Object> continuing = position.addTo(arguments);
         Channel previous = channel;
+        Map<String, @Nullable Object> continuing =
+                previous == null ? position.addToFirst(arguments) : position.addTo(arguments);
         String previousTag = consumerTag;
         boolean overlaps = previous != null && connection.allowsSecondChannel();
         if (previous != null && !overlaps) {
@@ -114,7 +115,7 @@ final class SourceChannel {
     private static Map<String, @Nullable Object> withNextPriority(Map<String, @Nullable Object> usual) {
         Map<String, @Nullable Object> raised = new HashMap<>(usual);
         long priority = usual.get(PRIORITY) instanceof Number given ? given.longValue() : 0;
-        raised.put(PRIORITY, Math.max(priority, priority + 1));
+        raised.put(PRIORITY, Math.min(priority, Long.MAX_VALUE - 1) + 1);
         return raised;
     }
 
@@ -135,6 +136,11 @@ final class SourceChannel {
                 });
         roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
         return started;
+    }
+
+    /** Whether the queue has no ready message. */
+    boolean isQueueEmpty() throws IOException {
+        return Objects.requireNonNull(channel).queueDeclarePassive(queue).getMessageCount() == 0;
     }
 
     /** Acknowledges these deliveries, and with {@code multiple} all earlier ones. */

@@ -43,7 +43,10 @@ function end(status, side) {
     ];
 }
 
-const state = status => [badge(status.state, STATES[status.state]), status.reason && h("div", { class: "problem reason" }, status.reason)];
+const state = status => [
+    badge(status.state, STATES[status.state]),
+    [status.reason, status.warning].filter(Boolean).map(text => h("div", { class: "problem reason" }, text)),
+];
 
 const STATUS_COLUMNS = [
     { title: "State", sort: "state", cell: state },

@@ -10,8 +10,10 @@ import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.value.FieldTable;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -60,6 +62,33 @@ class ShovelCatalogTest {
     }
 
     @Test
+    void anOffsetLastsAsLongAsTheSourceAndIsNoPartOfTheDefinition() {
+        Shovel shovel = shovel("a", "q");
+        node.run(new Command.SetShovel(shovel));
+        node.run(new Command.RecordShovelOffset(shovel, 7));
+        assertThat(node.run(new Command.SetShovel(shovel))).isEmpty();
+        assertThat(node.catalog.shovels().get(0).definition()).isEqualTo(shovel.value());
+        node.run(new Command.SetShovel(shovel.discarding()));
+        assertThat(node.catalog.shovels().get(0).offset()).hasValue(7);
+
+        Shovel other = shovel("a", "other");
+        node.run(new Command.SetShovel(other.withOffset(3)));
+        assertThat(node.run(new Command.RecordShovelOffset(shovel, 8))).isEmpty();
+        assertThat(node.catalog.shovels()).containsExactly(other);
+        node.run(new Command.RecordShovelOffset(other, 9));
+        node.run(new Command.FinishShovel(other));
+        assertThat(node.catalog.shovels()).isEmpty();
+    }
+
+    @Test
+    void anEmptyUserMeansTheDefaultLoginOnlyForAnUnrestrictedShovel() {
+        Shovel restricted = shovel("a", "q");
+        ShovelUri uri = ShovelUri.parse("src-uri", "amqp://@h.invalid", false);
+        assertThat(restricted.loginAt(uri)).isEmpty();
+        assertThat(new Shovel(V, "a", "", restricted.value()).loginAt(uri)).isNull();
+    }
+
+    @Test
     void anInvalidShovelAndAShovelBeyondTheLimitAreRefused() {
         assertThatThrownBy(() -> node.run(new Command.SetShovel(shovel("a", ""))))
                 .hasMessageContaining("src-queue must not be empty");
@@ -100,6 +129,10 @@ class ShovelCatalogTest {
         List<Change> changes = node.run(new Command.SetShovel(first));
         node.run(admitOlder);
         assertThatThrownBy(() -> node.run(discarding)).hasMessageContainingAll("dest-mandatory", "finish the upgrade");
+        Command record = new Command.RecordShovelOffset(first, 1);
+        assertThatThrownBy(() -> node.catalog.cluster().requireProposable(record))
+                .hasMessageContaining("finish the upgrade");
+        assertThat(node.run(record)).isEmpty();
         assertThat(ShovelBindings.following(node.catalog, changes, () -> node.catalog, TestIds.NODE))
                 .isEmpty();
         node.run(ShovelBuffer.of(first, node.catalog)
@@ -108,6 +141,27 @@ class ShovelCatalogTest {
         assertThat(node.run(new Command.SetShovel(fromExchange("second"))))
                 .containsExactly(
                         new Change.ShovelSet(fromExchange("second")), new Change.QueueDeleted(V, first.bufferName()));
+    }
+
+    @Test
+    void aBufferKeepsItsBindingAndItsPlaceOnARingOnceAllNodesRefuseToRemoveThem() {
+        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+                .forEach(node.catalog::apply);
+        node.run(new Command.DeclareExchange(
+                V, "ring", "x-consistent-hash", true, false, false, FieldTable.EMPTY, TestIds.NODE.operator()));
+        Shovel shovel = new Shovel(V, "a", "", fromExchange("1").value().with("src-exchange", "ring"));
+        node.run(new Command.SetShovel(shovel));
+        ShovelBuffer buffer = ShovelBuffer.of(shovel, node.catalog).get(0);
+        node.run(buffer.declaration(node.catalog.cluster(), TestIds.NODE.operator()));
+        node.run(buffer.bind(TestIds.NODE.operator()));
+        Command unbind = buffer.unbind(TestIds.NODE.operator());
+        Command remove = new Command.SetWeights(
+                V, "ring", List.of(new Command.Weight(DestinationKind.QUEUE, buffer.name(), 0)), OptionalLong.empty());
+
+        assertThatThrownBy(() -> node.run(unbind)).hasMessageContaining("change or delete the shovel");
+        assertThatThrownBy(() -> node.run(remove)).hasMessageContaining("change or delete the shovel");
+        node.run(new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "0.3.0"), 6));
+        assertThat(node.run(unbind)).isNotEmpty();
     }
 
     @Test
@@ -120,6 +174,10 @@ class ShovelCatalogTest {
     static Stream<Arguments> valuesThatOlderNodesRefuse() {
         return Stream.of(
                 Arguments.of("dest-uri", "amqps://h.invalid?depth=2", "URIs"),
+                Arguments.of("dest-uri", "amqp://h.invalid#x", "URIs"),
+                Arguments.of("dest-uri", Collections.nCopies(17, "amqp://"), "more than 16 URIs"),
+                Arguments.of("internal", false, "internal"),
+                Arguments.of("reconnect-delay", -1, "reconnect-delay"),
                 Arguments.of("reconnect-delay", 5.0, "reconnect-delay"),
                 Arguments.of("prefetch-count", 100_000L, "src-prefetch-count"));
     }

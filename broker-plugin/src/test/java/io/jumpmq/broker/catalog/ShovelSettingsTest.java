@@ -47,6 +47,20 @@ class ShovelSettingsTest {
     }
 
     @Test
+    void theOddValuesThatRabbitMqAcceptsAreAccepted() {
+        assertThat(settings("`reconnect-delay`: -1").reconnectDelaySeconds()).isZero();
+        assertThat(settings("`internal`: true, `internal_owner`: {`name`: `q`}"))
+                .isEqualTo(settings(""));
+        assertThat(uri("amqp://h/v?heartbeat=5#x").options()).containsEntry("heartbeat", "5");
+        assertThat(uri("amqp://@").user()).isNull();
+        assertThat(settings("`src-uri`: [" + "`amqp://`, ".repeat(255) + "`amqp://`]")
+                        .uris())
+                .hasSize(256 + 1);
+        assertThatThrownBy(() -> settings("`src-uri`: [" + "`amqp://`, ".repeat(256) + "`amqp://`]"))
+                .hasMessageContaining("1 to 256 URIs");
+    }
+
+    @Test
     void oldNamesMeanTheSameAsCurrentOnes() {
         String keys = "`SRCprefetch-count`: 7, `SRCdelete-after`: 3, `DESTadd-forward-headers`: true,"
                 + " `DESTadd-timestamp-header`: true, `DESTpublish-properties`: {`delivery_mode`: 2, `app_id`: `a`}";
@@ -102,7 +116,10 @@ class ShovelSettingsTest {
         `dest-publish-properties`: {`expiration`: `soon`}  | expiration must be
         `src-delete-after`: -1                             | src-delete-after must be
         `src-prefetch-count`: `10`                         | src-prefetch-count must be a number
-        `reconnect-delay`: -0.5                            | reconnect-delay must be a number
+        `src-prefetch-count`: -1                           | src-prefetch-count must be a number
+        `reconnect-delay`: `5`                             | reconnect-delay must be a number
+        `internal`: 1                                      | internal must be true or false
+        `src-uri`: `amqp://u:12#secret@h`                  | is not a URI
         `src-predeclared`: `yes`                           | true or false
         `src-queue-args`: 1                                | must be an object
         `src-uri`: `http://u:secret@h`                     | is not a URI

@@ -692,9 +692,10 @@ class DecisionsTest {
             FieldTable value =
                     FieldTable.of(Map.of("src-uri", "amqp://", "dest-uri", "amqp://", "src-queue", name("a", "b")));
             Shovel shovel = new Shovel(vhost(), name("s", "s2"), name("u", "w"), value);
-            return switch (random.nextInt(4)) {
+            return switch (random.nextInt(5)) {
                 case 0 -> new Command.DeleteShovel(shovel.vhost(), shovel.name());
                 case 1 -> new Command.FinishShovel(shovel);
+                case 2 -> new Command.RecordShovelOffset(shovel, 7);
                 default -> new Command.SetShovel(shovel);
             };
         }

@@ -1,5 +1,6 @@
 package io.jumpmq.transport.shovel;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -15,15 +16,21 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.shovel.Endpoint;
+import io.jumpmq.broker.shovel.StreamBookmark;
+import io.jumpmq.broker.transfer.SendHistory;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,7 +38,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,12 +84,16 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
     }
 
     private void open(boolean isTakeover) {
+        open(true, isTakeover);
+    }
+
+    private void open(boolean isSource, boolean isTakeover) {
         String uri = "amqp://guest:guest@127.0.0.1:" + broker.port() + "?heartbeat=" + HEARTBEAT_SECONDS;
         Shovel shovel = new Shovel(
                 "/", "s", "", FieldTable.of(Map.of("src-uri", uri, "src-queue", "a", "dest-uri", "amqp://")));
         ShovelSettings settings = shovel.settings();
         Endpoint.Request request = new Endpoint.Request(
-                loop, shovel, settings, true, settings.uris().get(0), isTakeover);
+                loop, shovel, settings, isSource, settings.uris().get(0), isTakeover);
         ShovelMemory memory = new ShovelMemory(new MemoryBudget(1 << 20, 1 << 20, () -> {}));
         RemoteEndpoint.Wiring wiring =
                 new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, 1 << 20, memory, ConcurrentHashMap.newKeySet());
@@ -131,7 +144,10 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
         };
         open(false);
         backlog.get();
-        loop.submit(opened -> new Transfer(opened.source(), target, Transfer.UNLIMITED, this).start(), endpoint.get());
+        StreamBookmark bookmark = new StreamBookmark(loop, OptionalLong.empty(), (offset, done) -> {});
+        loop.submit(
+                opened -> new Transfer(opened.source(bookmark), target, Transfer.UNLIMITED, this).start(),
+                endpoint.get());
         for (int prefetch = 1; prefetch <= 4; prefetch *= 2) {
             accept(answers, prefetch);
         }
@@ -142,6 +158,52 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
         answers.take();
         await().until(() -> channel.consumerCount("a") == 2);
         assertThat(channel.messageCount("a")).isEqualTo(103 - (1 + 2 + 4 + 8 + 1));
+    }
+
+    @Test
+    void afterANackOneMessageIsInFlightUntilTheDestinationHasRefusedNoneForThirtySeconds() throws Exception {
+        previous.createChannel()
+                .queueDeclare("full", true, false, false, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+        open(false, false);
+        backlog.get();
+        Transfer.Target target = endpoint.get().target(false, Delivery::message);
+        target.start(new Transfer(null, target, 0, this));
+
+        assertThat(sendTwo(target, "full")).isEqualTo(2);
+        nowMillis += 29_999;
+        assertThat(sendTwo(target, "a")).isEqualTo(1);
+        nowMillis++;
+        assertThat(sendTwo(target, "a")).isEqualTo(2);
+    }
+
+    /** Offers two messages in one turn of the loop, waits for their answers, and returns how many were sent. */
+    private int sendTwo(Transfer.Target target, String queue) throws Exception {
+        Semaphore answers = new Semaphore(0);
+        Transfer.Answer answer = new Transfer.Answer() {
+            @Override
+            public void accepted() {
+                answers.release();
+            }
+
+            @Override
+            public void failed(PublishOutcome outcome, String reason) {
+                answers.release();
+            }
+
+            @Override
+            public SendHistory history() {
+                return new SendHistory();
+            }
+        };
+        Message message = BasicFormat.INSTANCE.message("", queue.getBytes(UTF_8), MessageProperties.NONE, new byte[0]);
+        CompletableFuture<Integer> sent = new CompletableFuture<>();
+        loop.submit(
+                delivery -> sent.complete((int) Stream.of(target.send(delivery, answer), target.send(delivery, answer))
+                        .filter(Transfer.Sending.SENT::equals)
+                        .count()),
+                new Delivery(message, 1, 1, 0, 0));
+        answers.acquire(sent.get());
+        return sent.get();
     }
 
     /** Waits for this many messages, and then accepts them in one turn of the loop. */

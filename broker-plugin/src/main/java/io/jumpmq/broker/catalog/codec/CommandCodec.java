@@ -84,7 +84,8 @@ public final class CommandCodec {
             .add(78, Command.CancelRetirement.class)
             .add(79, Command.SetShovel.class)
             .add(80, Command.DeleteShovel.class)
-            .add(81, Command.FinishShovel.class);
+            .add(81, Command.FinishShovel.class)
+            .add(82, Command.RecordShovelOffset.class);
 
     private CommandCodec() {}
 

@@ -58,6 +58,12 @@ public final class Decisions implements Command.Visitor<List<Change>> {
      * @throws AmqpException if the command is refused
      */
     public static List<Change> decide(Catalog catalog, Command command) {
+        new ShovelDecisions(catalog).requireKeepsBuffers(command);
+        return decideForShovel(catalog, command);
+    }
+
+    /** As {@link #decide}, but the command may unbind the buffer of a shovel. */
+    static List<Change> decideForShovel(Catalog catalog, Command command) {
         if (command instanceof Command.OfReplicas) {
             catalog.cluster().requireReplication();
         }
@@ -226,6 +232,11 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> finishShovel(Command.FinishShovel command) {
         return new ShovelDecisions(catalog).finish(command.shovel());
+    }
+
+    @Override
+    public List<Change> recordShovelOffset(Command.RecordShovelOffset command) {
+        return new ShovelDecisions(catalog).recordOffset(command.shovel(), command.offset());
     }
 
     // Replicas.

@@ -198,7 +198,7 @@ public final class ShovelBindings {
     private void attempt(Command command) {
         List<Change> changes;
         try {
-            changes = Decisions.decide(after, command);
+            changes = Decisions.decideForShovel(after, command);
         } catch (AmqpException e) {
             return;
         }

@@ -2,13 +2,17 @@ package io.jumpmq.broker.catalog.decision;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Removal;
 import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.ShovelBuffer;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
@@ -48,7 +52,43 @@ record ShovelDecisions(Catalog catalog) {
     /** Deletes a shovel that has ended, unless it was replaced or deleted meanwhile. */
     List<Change> finish(Shovel shovel) {
         VirtualHost vhost = catalog.vhost(shovel.vhost());
-        return vhost != null && shovel.equals(vhost.shovel(shovel.name())) ? delete(vhost, shovel.name()) : List.of();
+        Shovel stored = shovel.replaced(catalog);
+        return vhost != null && stored != null && stored.withoutOffset().equals(shovel.withoutOffset())
+                ? delete(vhost, shovel.name())
+                : List.of();
+    }
+
+    List<Change> recordOffset(Shovel shovel, long offset) {
+        Shovel stored = shovel.replaced(catalog);
+        return stored != null
+                        && Shovel.recordsOffsets(catalog.cluster())
+                        && stored.hasSourceOf(shovel)
+                        && !stored.offset().equals(OptionalLong.of(offset))
+                ? List.of(new Change.ShovelSet(stored.withOffset(offset)))
+                : List.of();
+    }
+
+    /**
+     * Refuses a command that would remove the binding of a buffer, or its buckets on a ring.
+     *
+     * @throws AmqpException PRECONDITION_FAILED
+     */
+    void requireKeepsBuffers(Command command) {
+        if (command instanceof Command.Unbind unbind && unbind.kind() == DestinationKind.QUEUE) {
+            ShovelBuffer buffer = ShovelBuffer.guarded(catalog, unbind.vhost(), unbind.destination());
+            if (buffer != null && buffer.needs(unbind)) {
+                throw buffer.refusal("unbound");
+            }
+        } else if (command instanceof Command.SetWeights set) {
+            for (Command.Weight weight : set.weights()) {
+                ShovelBuffer buffer = weight.kind() == DestinationKind.QUEUE && weight.weight() == 0
+                        ? ShovelBuffer.guarded(catalog, set.vhost(), weight.destination())
+                        : null;
+                if (buffer != null && buffer.exchange().equals(set.exchange())) {
+                    throw buffer.refusal("removed from its ring");
+                }
+            }
+        }
     }
 
     /** Deletes the shovels of a virtual host that is being deleted, and their queues in other virtual hosts. */
