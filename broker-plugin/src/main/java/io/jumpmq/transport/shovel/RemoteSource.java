@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.shovel.Endpoint;
 import io.jumpmq.broker.shovel.StreamBookmark;
 import io.jumpmq.broker.transfer.Transfer;
+import io.jumpmq.session.amqp091.Utf8Properties;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.PlainValues;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.jumpmq.transport.shovel;
+package io.jumpmq.session.amqp091;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -14,11 +14,11 @@ import java.util.HexFormat;
 import java.util.UUID;
 
 /**
- * Percent-encodes the properties and header names of a delivery that are not UTF-8, such as a binary correlation id.
+ * Percent-encodes the properties and header names of a shovelled message that are not UTF-8, such as a binary correlation id.
  * RabbitMQ delivers them, but every part of this broker relies on text. Values that differ stay different, so that
  * deduplication discards no message because of the encoding.
  */
-final class Utf8Properties {
+public final class Utf8Properties {
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     /** Deeper tables are copied as they are; {@link FieldTable} refuses them. */
@@ -31,7 +31,7 @@ final class Utf8Properties {
      *
      * @throws AmqpException or IndexOutOfBoundsException if they are malformed in another way
      */
-    static byte[] of(byte[] properties) {
+    public static byte[] of(byte[] properties) {
         try {
             var unused = PropertiesCodec.decode(properties);
             return properties;
