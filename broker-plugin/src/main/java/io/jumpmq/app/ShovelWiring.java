@@ -9,6 +9,7 @@ import io.jumpmq.config.Options;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.session.amqp091.Utf8Properties;
 import io.jumpmq.transport.shovel.RemoteEndpoint;
 import io.jumpmq.transport.shovel.ShovelMemory;
 import io.jumpmq.value.AmqpException;
@@ -60,7 +61,8 @@ final class ShovelWiring {
         return RemoteEndpoint.open(
                 request,
                 owner,
-                new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, Math.toIntExact(maxBytes), memory, withOneConsumer));
+                new RemoteEndpoint.Wiring(
+                        BasicFormat.INSTANCE, Utf8Properties::of, Math.toIntExact(maxBytes), memory, withOneConsumer));
     }
 
     private static void log(Shovel shovel, Status status) {

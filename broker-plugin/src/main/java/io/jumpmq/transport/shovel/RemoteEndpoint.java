@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -61,10 +62,16 @@ public final class RemoteEndpoint implements Endpoint {
      * What the endpoints of a node share.
      *
      * @param format the message format of AMQP 0-9-1
+     * @param toUtf8 checks encoded properties, and percent-encodes those that are not UTF-8
      * @param maxBodyBytes the size of the largest message that a source may deliver
      * @param withOneConsumer the shovels whose source has refused a second consumer. Any thread may use the set
      */
-    public record Wiring(MessageFormat format, int maxBodyBytes, ShovelMemory memory, Set<Shovel> withOneConsumer) {}
+    public record Wiring(
+            MessageFormat format,
+            UnaryOperator<byte[]> toUtf8,
+            int maxBodyBytes,
+            ShovelMemory memory,
+            Set<Shovel> withOneConsumer) {}
 
     /**
      * The result of connecting.

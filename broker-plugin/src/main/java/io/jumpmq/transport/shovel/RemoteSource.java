@@ -11,7 +11,6 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.shovel.Endpoint;
 import io.jumpmq.broker.shovel.StreamBookmark;
 import io.jumpmq.broker.transfer.Transfer;
-import io.jumpmq.session.amqp091.Utf8Properties;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.PlainValues;
 import java.io.IOException;
@@ -440,7 +439,7 @@ final class RemoteSource implements Transfer.Source {
 
         private @Nullable MessageHeader headerOrHalt(Frames.Head head) {
             try {
-                return wiring.format().header(Utf8Properties.of(head.properties()));
+                return wiring.format().header(wiring.toUtf8().apply(head.properties()));
             } catch (AmqpException | IndexOutOfBoundsException e) {
                 halt("the properties of the next message cannot be read: " + e.getMessage() + "; remove the message");
                 return null;

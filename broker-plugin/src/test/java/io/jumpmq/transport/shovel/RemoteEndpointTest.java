@@ -24,6 +24,7 @@ import io.jumpmq.broker.shovel.StreamBookmark;
 import io.jumpmq.broker.transfer.SendHistory;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.session.amqp091.Utf8Properties;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
@@ -95,8 +96,8 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
         Endpoint.Request request = new Endpoint.Request(
                 loop, shovel, settings, isSource, settings.uris().get(0), isTakeover);
         ShovelMemory memory = new ShovelMemory(new MemoryBudget(1 << 20, 1 << 20, () -> {}));
-        RemoteEndpoint.Wiring wiring =
-                new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, 1 << 20, memory, ConcurrentHashMap.newKeySet());
+        RemoteEndpoint.Wiring wiring = new RemoteEndpoint.Wiring(
+                BasicFormat.INSTANCE, Utf8Properties::of, 1 << 20, memory, ConcurrentHashMap.newKeySet());
         loop.submit(endpoint -> endpoint.complete(RemoteEndpoint.open(request, this, wiring)), endpoint);
     }
 
