@@ -45,7 +45,8 @@ final class CrashLoop {
     /** Lets a consumer process a message, and returns whether it succeeds. */
     boolean process(Message message) {
         if (message.equals(fatal) && crashes < MAX_CRASHES) {
-            fatal.failures += ++crashes > FREE_CRASHES ? 1 : 0;
+            crashes++;
+            fatal.failures += hasFoundCause() ? 1 : 0;
             return false;
         }
         unprocessed.remove(message.name());

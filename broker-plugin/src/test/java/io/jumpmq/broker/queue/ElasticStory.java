@@ -26,6 +26,7 @@ import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.ring.Assignment;
@@ -39,6 +40,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Random publishers, consumers, operators and leaders act on one elastic queue, and {@link ElasticModel} checks each
@@ -338,7 +340,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private void observeKeys() {
-        model.retries.observe(queue.keys().stuck(NEVER, keys, now).oldestFirst(), model::isReadySuspect, now);
+        List<StuckKey> parked = Stream.of(KeyOperations.Action.RETRY, KeyOperations.Action.RESUME)
+                .flatMap(action -> queue.keys().affected(action, 0, keys, now).oldestFirst().stream())
+                .toList();
+        model.retries.observe(parked, model::isReadySuspect, now);
     }
 
     private void checkReceivers(Assignment owners) {

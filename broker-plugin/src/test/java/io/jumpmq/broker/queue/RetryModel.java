@@ -23,6 +23,9 @@ final class RetryModel {
 
     private static final long AT_LIMIT = Long.MAX_VALUE;
 
+    /** The queue lists no time for the next attempt of a suspect that has not failed. */
+    private static final long UNLISTED = -1;
+
     private record Wait(long position, long dueMillis) {}
 
     private final RetrySettings settings;
@@ -57,22 +60,25 @@ final class RetryModel {
         return item.failures > deliveryLimit && !settings.pausesAtLimit();
     }
 
-    /** Learns from the queue's list of stuck keys which of them it has set aside, and checks that it may. */
-    void observe(List<StuckKey> stuck, LongPredicate isReadySuspect, long nowMillis) {
+    /** Learns from the queue's list of parked keys which of them it has set aside, and checks that it may. */
+    void observe(List<StuckKey> parked, LongPredicate isReadySuspect, long nowMillis) {
         Map<Integer, Wait> before = Map.copyOf(setAside);
         setAside.clear();
-        for (StuckKey listed : stuck) {
+        for (StuckKey listed : parked) {
             int key = ElasticModel.keyOf(new String(listed.key(), UTF_8));
-            boolean isAtLimit = listed.state() == StuckKey.State.PAUSED;
-            if (isParked(key) || (!isAtLimit && listed.nextAttemptInMillis() < 0)) {
+            if (isParked(key)) {
                 continue;
             }
-            Wait wait = new Wait(listed.position(), isAtLimit ? AT_LIMIT : nowMillis + listed.nextAttemptInMillis());
+            long dueMillis = listed.nextAttemptInMillis() < 0 ? UNLISTED : nowMillis + listed.nextAttemptInMillis();
+            Wait wait = new Wait(listed.position(), listed.state() == StuckKey.State.PAUSED ? AT_LIMIT : dueMillis);
             if (possibleWaits.getOrDefault(key, List.of()).contains(wait)) {
                 waits.put(key, wait);
                 continue;
             }
-            boolean isKnown = before.containsKey(key) && before.get(key).dueMillis == wait.dueMillis;
+            // An earlier message that returns takes over the rest of the suspect's wait.
+            Wait old = before.get(key);
+            boolean isKnown =
+                    old != null && (wait.position < old.position || (wait.equals(old) && dueMillis != UNLISTED));
             require(isKnown || isReadySuspect.test(wait.position), "9: parked without a reason", key);
             require(wait.dueMillis <= nowMillis + SET_ASIDE_MILLIS, "9: set aside for too long", key);
             setAside.put(key, wait);
