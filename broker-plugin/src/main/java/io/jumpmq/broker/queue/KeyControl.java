@@ -326,6 +326,7 @@ public final class KeyControl {
                 Math.max(0, entry.acquiredCount()),
                 null,
                 null,
+                false,
                 -1,
                 holder,
                 readyCount,

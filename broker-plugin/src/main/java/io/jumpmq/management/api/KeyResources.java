@@ -18,8 +18,10 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -90,20 +92,24 @@ final class KeyResources {
 
     /** Explains why the last attempt did not count, and what the key waits for if its retry has no time. */
     private static @Nullable String note(StuckKey key) {
+        List<String> sentences = new ArrayList<>();
         StuckKey.Exemption exemption = key.exemption();
-        if (exemption == null) {
-            return null;
+        if (exemption != null) {
+            sentences.add(
+                    switch (exemption) {
+                        case OUTCOME -> UNCOUNTED;
+                        case OUTAGE -> "It failed during an outage, which does not count towards a delivery limit.";
+                        case SUSPECT -> "It was unsettled each time consumers went away, but has not failed.";
+                    });
         }
-        boolean waits = key.state() == StuckKey.State.RETRYING && key.holder() == null && key.nextAttemptInMillis() < 0;
-        return switch (exemption) {
-            case OUTCOME -> UNCOUNTED;
-            case OUTAGE ->
-                "It failed during an outage, which does not count towards a delivery limit."
-                        + (waits ? " It is retried as a probe, or when the outage has ended." : "");
-            case SUSPECT ->
-                "It was unsettled each time consumers went away, but has not failed."
-                        + (waits ? " It waits for its trial, in which a consumer gets it alone." : "");
-        };
+        if (key.awaitsEndOfOutage()) {
+            sentences.add("It is retried as a probe, or when the outage has ended.");
+        } else if (exemption == StuckKey.Exemption.SUSPECT
+                && key.state() != StuckKey.State.PAUSED
+                && key.holder() == null) {
+            sentences.add("It waits for its trial, in which a consumer gets it alone.");
+        }
+        return sentences.isEmpty() ? null : String.join(" ", sentences);
     }
 
     private Answer act(Call call, QueueRecord queue, Action action) {

@@ -152,7 +152,18 @@ class DelayedRetryTest {
         assertThat(test.queue.keys().stuck(0, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
                 .containsExactly(new StuckKey(
-                        KEY, StuckKey.State.REDELIVERED, 0, 70, 3, StuckKey.Outcome.REJECTED, null, -1, "c", 0, 0));
+                        KEY,
+                        StuckKey.State.REDELIVERED,
+                        0,
+                        70,
+                        3,
+                        StuckKey.Outcome.REJECTED,
+                        null,
+                        false,
+                        -1,
+                        "c",
+                        0,
+                        0));
         assertThat(test.queue.keys().figures().oldestAgeMillis(test.now)).isEqualTo(70);
     }
 

@@ -66,6 +66,13 @@ class LastOutcomeTest {
                 .hasSizeGreaterThan(50)
                 .allMatch(key -> key.state() == StuckKey.State.RETRYING && key.nextAttemptInMillis() < 0)
                 .allMatch(key -> key.lastOutcome() == Outcome.NACKED);
+
+        test.pass(2_000);
+        assertThat(stuck())
+                .as("the keys that failed before the outage was recognised")
+                .filteredOn(key -> key.exemption() == null)
+                .isNotEmpty()
+                .allMatch(StuckKey::awaitsEndOfOutage);
     }
 
     @Test

@@ -128,8 +128,8 @@ class ParkedKeysTest {
         KeyControl keys = test.queue.keys();
         assertThat(keys.stuck(30_000, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
-                .containsExactly(
-                        new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 30_000, 0, null, null, -1, null, 0, 0));
+                .containsExactly(new StuckKey(
+                        BAD, StuckKey.State.UNACKNOWLEDGED, 0, 30_000, 0, null, null, false, -1, null, 0, 0));
 
         keys.find(BAD, 0, found -> keys.skip(found, test.now));
 
@@ -182,6 +182,7 @@ class ParkedKeysTest {
                         1,
                         StuckKey.Outcome.NACKED,
                         StuckKey.Exemption.OUTCOME,
+                        false,
                         6,
                         null,
                         1_000,
@@ -243,7 +244,7 @@ class ParkedKeysTest {
         assertThat(keys.stuck(500, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
                 .containsExactly(
-                        new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 500, 0, null, null, -1, "m", 2, 2));
+                        new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 500, 0, null, null, false, -1, "m", 2, 2));
 
         List<Outcome> outcomes = new ArrayList<>();
         keys.find(BAD, hung.position(), found -> outcomes.add(keys.skip(found, test.now)));

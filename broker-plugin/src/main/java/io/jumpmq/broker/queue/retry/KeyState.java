@@ -150,6 +150,7 @@ public final class KeyState {
                 acquiredCount,
                 lastOutcome == null ? null : outcomeOf(lastOutcome),
                 exemption,
+                awaitsEndOfOutage() && !isPaused(),
                 nextAttemptInMillis(nowMillis),
                 holder,
                 waiting,

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param attempts how many deliveries of that message were requeued
  * @param lastOutcome how that message's last attempt ended; null if this leader has seen none end
  * @param exemption why that attempt did not count towards the delivery limit; null if it did, or if there was none
+ * @param awaitsEndOfOutage whether its retry waits for the end of an outage, or for its turn as a probe
  * @param nextAttemptInMillis the time until the next retry, or until the end of a pause with a duration; -1 if none is scheduled
  * @param holder the member, or in a plain queue the consumer tag, that has the message now
  * @param waiting the number of the key's ready messages behind that one. Paged-out ones count only once the queue has
@@ -27,6 +28,7 @@ public record StuckKey(
         int attempts,
         @Nullable Outcome lastOutcome,
         @Nullable Exemption exemption,
+        boolean awaitsEndOfOutage,
         long nextAttemptInMillis,
         @Nullable String holder,
         int waiting,
