@@ -80,7 +80,8 @@ final class KeyResources {
         map.put("sequence", key.position() < 0 ? null : Long.toString(key.position()));
         map.put("age_milliseconds", key.ageMillis());
         map.put("attempts", key.attempts());
-        map.put("next_attempt_milliseconds", key.nextAttemptInMillis() < 0 ? null : key.nextAttemptInMillis());
+        boolean isScheduled = key.nextAttemptInMillis() >= 0 && !key.awaitsTrial();
+        map.put("next_attempt_milliseconds", isScheduled ? key.nextAttemptInMillis() : null);
         map.put("holder", key.holder());
         map.put("messages_waiting", key.waiting());
         map.put("messages_waiting_at_most", key.waitingAtMost());
@@ -104,9 +105,7 @@ final class KeyResources {
         }
         if (key.awaitsEndOfOutage()) {
             sentences.add("It is retried as a probe, or when the outage has ended.");
-        } else if (exemption == StuckKey.Exemption.SUSPECT
-                && key.state() != StuckKey.State.PAUSED
-                && key.holder() == null) {
+        } else if (key.awaitsTrial()) {
             sentences.add("It waits for its trial, in which a consumer gets it alone.");
         }
         return sentences.isEmpty() ? null : String.join(" ", sentences);

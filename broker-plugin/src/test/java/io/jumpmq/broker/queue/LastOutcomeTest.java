@@ -76,7 +76,7 @@ class LastOutcomeTest {
     }
 
     @Test
-    void aSuspectThatWaitsForItsTrialHasNoTimeForItsRetry() {
+    void aSuspectIsListedAsWaitingForItsTrial() {
         publish(3);
         for (int departure = 0; departure < 2; departure++) {
             QueueConsumer consumer = test.consume("c", 10);
@@ -87,7 +87,7 @@ class LastOutcomeTest {
         test.pass(1);
         assertThat(stuck())
                 .isNotEmpty()
-                .allMatch(key -> key.exemption() == Exemption.SUSPECT && key.nextAttemptInMillis() < 0)
+                .allMatch(StuckKey::awaitsTrial)
                 .allMatch(key -> key.lastOutcome() == Outcome.CONSUMER_WENT_AWAY);
     }
 }

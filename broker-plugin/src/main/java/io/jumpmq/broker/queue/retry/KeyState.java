@@ -127,9 +127,6 @@ public final class KeyState {
 
     /** The time until both its delay and its pause have ended; -1 if it has neither, or if one has no known end. */
     private long nextAttemptInMillis(long nowMillis) {
-        if (exemption == StuckKey.Exemption.SUSPECT && !isPaused()) {
-            return -1; // Its delay ends only so that the queue checks whether its turn has come.
-        }
         long atMillis = Math.max(dueMillis, isPausedByOperator ? pausedUntilMillis : NOT_DELAYED);
         return atMillis == NOT_DELAYED || atMillis >= AFTER_OUTAGE ? -1 : Math.max(0, atMillis - nowMillis);
     }

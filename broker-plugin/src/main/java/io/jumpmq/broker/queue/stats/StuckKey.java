@@ -35,6 +35,14 @@ public record StuckKey(
         int waitingAtMost) {
     public static final int MAX_KEY_BYTES = 1024;
 
+    /**
+     * Whether its message waits for its trial as a suspect. Then {@link #nextAttemptInMillis} only says when the queue
+     * checks whether its turn has come.
+     */
+    public boolean awaitsTrial() {
+        return exemption == Exemption.SUSPECT && state != State.PAUSED && holder == null;
+    }
+
     /** Why a key is stuck. */
     public enum State {
         /** Its message waits for a delayed retry, or is being retried. */
