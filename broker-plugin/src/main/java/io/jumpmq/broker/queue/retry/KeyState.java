@@ -50,6 +50,9 @@ public final class KeyState {
     /** For the {@link Outage}: the queue's number of successes at the message's first failure; -1 before that. */
     long successesAtFirstFailure = -1;
 
+    /** The same at its latest failure. */
+    long successesAtLastFailure = -1;
+
     KeyState(long id, byte[] key, long sinceMillis) {
         this.id = id;
         this.key = shortened(key);
@@ -96,6 +99,7 @@ public final class KeyState {
             exemption = null;
             lastOutcome = null;
             successesAtFirstFailure = -1;
+            successesAtLastFailure = -1;
         }
     }
 

@@ -47,6 +47,7 @@ final class Outage {
      *     be dead-lettered
      */
     void failed(KeyState key, boolean isUrgent, long nowMillis) {
+        key.successesAtLastFailure = successes;
         if (key.successesAtFirstFailure < successesAtRecovery) {
             key.successesAtFirstFailure = successes;
         }
@@ -82,6 +83,13 @@ final class Outage {
     /** Whether an outage that is not yet recognised could explain a key's failures, because nothing has succeeded since. */
     boolean mayExplain(KeyState key) {
         return !isOn() && key.successesAtFirstFailure == successes;
+    }
+
+    /** Whether a success has ended an outage since a key's latest failure, and so has made its retry due early. */
+    boolean hasEndedSince(KeyState key) {
+        return key.successesAtLastFailure >= 0
+                && key.successesAtLastFailure <= successesAtOutage
+                && successesAtOutage < successes;
     }
 
     void end() {

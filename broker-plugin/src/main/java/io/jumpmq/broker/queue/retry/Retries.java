@@ -56,6 +56,11 @@ public final class Retries {
         FAILURE,
         /** The attempt does not count, and the retry waits for the end of an outage. */
         WAIT_FOR_SERVICE,
+        /**
+         * The attempt does not count, because the end of an outage has brought it forward. A flapping service would
+         * otherwise use up a message's attempts in seconds.
+         */
+        EARLY_RETRY,
         /** The message has reached the delivery limit, and its key waits for an operator. */
         PAUSE,
         DEAD_LETTER
@@ -207,10 +212,11 @@ public final class Retries {
         boolean waits = cost == Cost.PAUSE
                 || cost == Cost.WAIT_FOR_SERVICE
                 || chosenMillis != ChosenTimes.NONE
-                || settings.retry().delays(failed);
+                || settings.retry().delays(failed || cost == Cost.EARLY_RETRY);
         // A key that is already delayed for an earlier message keeps that delay.
         if (state.position == entry.position() || (waits && !state.isDelayed())) {
-            Exemption uncounted = cost == Cost.WAIT_FOR_SERVICE ? Exemption.OUTAGE : Exemption.OUTCOME;
+            Exemption uncounted =
+                    cost == Cost.WAIT_FOR_SERVICE || cost == Cost.EARLY_RETRY ? Exemption.OUTAGE : Exemption.OUTCOME;
             state.requeued(entry, requeue.how, failed ? null : uncounted);
             if (waits) {
                 park(state, entry, cost, chosenMillis, nowMillis);
@@ -239,9 +245,14 @@ public final class Retries {
         boolean isLastTimeout = countsTimeout && state.timeouts + 1 >= MAX_TIMEOUTS;
         boolean isFailure = requeue.how.isFailure(retry);
         boolean isLastFailure = isFailure && entry.deliveryCount() >= requeue.deliveryLimit;
+        boolean isEarly = isFailure && !isTimeout && retry.incidents().probesOutages() && outage.hasEndedSince(state);
         entry.countReturn();
-        if (requeue.recipient == Recipient.CONSUMER && isInOutage(state, isLastTimeout || isLastFailure, nowMillis)) {
-            return Cost.WAIT_FOR_SERVICE;
+        if (requeue.recipient == Recipient.CONSUMER) {
+            if (isInOutage(state, isLastTimeout || isLastFailure, nowMillis)) {
+                return Cost.WAIT_FOR_SERVICE;
+            } else if (isEarly) {
+                return Cost.EARLY_RETRY;
+            }
         }
         state.timeouts += countsTimeout ? 1 : 0;
         if (isFailure) {
