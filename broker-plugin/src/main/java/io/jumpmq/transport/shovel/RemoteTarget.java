@@ -27,13 +27,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A shovel's target that publishes to another broker. It reports each message's outcome when that broker confirms,
  * returns or nacks it.
- *
- * <p>A full queue may accept a message that was in flight behind one that it has refused, which reorders them. So after
- * a nack only one message is in flight, until the broker has refused none for {@link #CAUTION_MILLIS}.
  */
 final class RemoteTarget implements Transfer.Target {
-    private static final long CAUTION_MILLIS = 30_000;
-
     private record Sent(Message message, Transfer.Answer answer) {}
 
     private final RemoteEndpoint endpoint;
@@ -47,8 +42,8 @@ final class RemoteTarget implements Transfer.Target {
     /** The messages that await a confirm, by publish sequence number. */
     private final TreeMap<Long, Sent> unconfirmed = new TreeMap<>();
 
+    private final PublishWindow window = new PublishWindow();
     private long published;
-    private long cautiousUntilMillis = Long.MIN_VALUE;
 
     /**
      * Creates a target on an open channel.
@@ -77,20 +72,26 @@ final class RemoteTarget implements Transfer.Target {
     public void start(Transfer transfer) {
         channel.addReturnListener(returned -> endpoint.onLoop(() -> returned(returned)));
         channel.addConfirmListener(
-                (number, multiple) ->
-                        endpoint.onLoop(() -> take(number, multiple).forEach(Transfer.Answer::accepted)),
+                (number, multiple) -> endpoint.onLoop(() -> confirmed(number, multiple)),
                 (number, multiple) -> endpoint.onLoop(() -> nacked(number, multiple)));
     }
 
+    private void confirmed(long number, boolean multiple) {
+        int inFlight = unconfirmed.size();
+        List<Transfer.Answer> answers = take(number, multiple);
+        window.confirmed(answers.size(), inFlight, loop.nowMillis());
+        answers.forEach(Transfer.Answer::accepted);
+    }
+
     private void nacked(long number, boolean multiple) {
-        cautiousUntilMillis = loop.nowMillis() + CAUTION_MILLIS;
+        window.nacked(loop.nowMillis());
         take(number, multiple)
                 .forEach(answer -> answer.failed(PublishOutcome.REFUSED, "the broker has nacked a message"));
     }
 
     @Override
     public Transfer.Sending send(Delivery delivery, Transfer.Answer answer) {
-        if (!unconfirmed.isEmpty() && loop.nowMillis() < cautiousUntilMillis) {
+        if (!window.admits(unconfirmed.size(), loop.nowMillis())) {
             return Transfer.Sending.BLOCKED;
         }
         Message message = prepare.apply(delivery);

@@ -154,7 +154,7 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
         }
 
         await().until(() -> answers.size() == 8);
-        nowMillis = Prefetch.SLOW_MILLIS + 2;
+        setClock(Prefetch.SLOW_MILLIS + 2);
         accept(answers, 8);
         answers.take();
         await().until(() -> channel.consumerCount("a") == 2);
@@ -171,10 +171,15 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
         target.start(new Transfer(null, target, 0, this));
 
         assertThat(sendTwo(target, "full")).isEqualTo(2);
-        nowMillis += 29_999;
+        setClock(nowMillis + PublishWindow.CAUTION_MILLIS - 1);
         assertThat(sendTwo(target, "a")).isEqualTo(1);
-        nowMillis++;
+        setClock(nowMillis + 1);
         assertThat(sendTwo(target, "a")).isEqualTo(2);
+    }
+
+    /** Sets the clock between two turns, because the loop reads it once per turn. */
+    private void setClock(long millis) throws Exception {
+        thread.submit(() -> nowMillis = millis).get();
     }
 
     /** Offers two messages in one turn of the loop, waits for their answers, and returns how many were sent. */
