@@ -4,6 +4,7 @@ import static io.jumpmq.stats.balance.Scenario.EVEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.stats.simulation.TimeChart;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -114,13 +115,16 @@ class AutoTargetsTest {
     void autoBalancingHasLowerLatencyThanAFixedAssignment() throws IOException {
         Map<Case, String> labels =
                 Map.of(Case.ZIPF_10, "Zipf 1.0", Case.SLOW, "Two slow consumers", Case.COSTLY, "Costly keys");
-        LatencyChart chart = new LatencyChart(END);
+        TimeChart chart = new TimeChart(
+                "p99 latency with x-balance=keys (dashed) and auto (solid)", TimeChart.Axis.LATENCY, END, 10);
         new TreeMap<>(labels).forEach((row, label) -> {
             Fleet fixed = new Fleet(row.scenario, Balance.KEYS, 20, FIRST_SEED).runUntil(END);
             Fleet auto = new Fleet(row.scenario, Balance.AUTO, 20, FIRST_SEED).runUntil(END);
             assertThat(fixed.p99(SETTLED, END)).as(label).isGreaterThan(auto.p99(SETTLED, END));
-            chart.add(label, fixed, auto);
+            chart.label(label)
+                    .dashed(second -> fixed.p99(second - 10, second))
+                    .solid(second -> auto.p99(second - 10, second));
         });
-        write("auto.svg", chart.svg());
+        write("auto.svg", TimeChart.svg(chart));
     }
 }

@@ -22,15 +22,15 @@ import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.ring.hash.ElasticHash;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.stats.simulation.Latencies;
+import io.jumpmq.stats.simulation.Timeline;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
@@ -43,11 +43,8 @@ final class Fleet {
     static final int CONSUMERS = 12;
 
     private static final int PER_SECOND = 500;
-    private static final int REVIEW_MILLIS = 2_000;
     private static final double COSTLY = 20;
     private static final Message[] MESSAGES = oneMessageForEachBucket();
-
-    private record Job(Worker worker, Delivery delivery, double startMillis, double endMillis) {}
 
     private final class Worker implements ConsumerEndpoint {
         final ArrayDeque<Delivery> prefetched = new ArrayDeque<>();
@@ -65,7 +62,7 @@ final class Fleet {
             while (speed > 0 && working < scenario.threads() && !prefetched.isEmpty()) {
                 Delivery delivery = prefetched.remove();
                 double millis = random.nextExponential() * unitMillis * costs[delivery.bucket()] / speed;
-                running.add(new Job(this, delivery, now, now + millis));
+                time.after(millis, () -> complete(this, delivery, millis));
                 working++;
             }
         }
@@ -103,18 +100,10 @@ final class Fleet {
     private final double unitMillis;
     private final MessageQueue queue;
     private final List<Worker> workers = new ArrayList<>();
-    private final PriorityQueue<Job> running = new PriorityQueue<>(Comparator.comparingDouble(Job::endMillis));
+    private final Timeline time;
+    private final Latencies latencies = new Latencies();
     private final long[] lastPositions = new long[BUCKETS];
 
-    // Indexed by a message's position in the queue: its arrival time, and the time of its acknowledgement, which is
-    // infinite while it is unacknowledged.
-    private double[] arrivals = new double[1 << 18];
-    private double[] completions = new double[1 << 18];
-    private int published;
-
-    private double now;
-    private double nextArrival;
-    private double nextReview = REVIEW_MILLIS;
     private double busyMillis;
 
     Fleet(Scenario scenario, Balance balance, int prefetch, long seed) {
@@ -122,6 +111,7 @@ final class Fleet {
         this.random = new SplittableRandom(-seed);
         this.workload = Workload.zipf(scenario.zipf(), seed);
         this.queue = new MessageQueue("q", settings(balance), new NoOutput(), VolatileLog.INSTANCE, 0);
+        this.time = new Timeline(queue);
         Arrays.setAll(costs, bucket -> random.nextDouble() < scenario.costlyShare() ? COSTLY : 1);
         Arrays.fill(lastPositions, -1);
         for (int number = 0; number < CONSUMERS; number++) {
@@ -134,6 +124,7 @@ final class Fleet {
                 .mapToDouble(bucket -> workload.share(bucket) * costs[bucket])
                 .sum();
         this.unitMillis = 1_000 * scenario.load() * capacity() / PER_SECOND / meanCost;
+        time.after(0, this::publish);
     }
 
     static String id(int consumer) {
@@ -188,73 +179,41 @@ final class Fleet {
     }
 
     Fleet runUntil(int second) {
-        double end = 1_000.0 * second;
-        while (now < end) {
-            double completion = running.isEmpty() ? end : running.element().endMillis();
-            double timer = Math.max(now, (double) queue.nextDeadline());
-            now = Math.min(Math.min(Math.min(nextArrival, completion), Math.min(timer, nextReview)), end);
-            if (now == timer) {
-                queue.tick((long) now);
-            } else if (now == nextReview) {
-                queue.reviewConsumers((long) now);
-                nextReview += REVIEW_MILLIS;
-            } else if (now == nextArrival) {
-                publish();
-            } else if (now < end) {
-                complete(running.remove());
-            }
-        }
+        time.runUntil(second);
         return this;
     }
 
     private void publish() {
-        if (published == arrivals.length) {
-            arrivals = Arrays.copyOf(arrivals, 2 * published);
-            completions = Arrays.copyOf(completions, 2 * published);
-        }
-        arrivals[published] = now;
-        completions[published++] = Double.POSITIVE_INFINITY;
-        queue.publish(MESSAGES[workload.draw(random)], null, (long) now);
-        nextArrival += random.nextExponential() * 1_000 / PER_SECOND;
+        latencies.arrived(time.now());
+        queue.publish(MESSAGES[workload.draw(random)], null, time.millis());
+        time.after(random.nextExponential() * 1_000 / PER_SECOND, this::publish);
     }
 
-    private void complete(Job job) {
-        Delivery delivery = job.delivery();
+    private void complete(Worker worker, Delivery delivery, double millis) {
         if (delivery.position() <= lastPositions[delivery.bucket()]) {
-            throw new AssertionError("bucket " + delivery.bucket() + " is out of order at " + now + " ms");
+            throw new AssertionError("bucket " + delivery.bucket() + " is out of order at " + time.now() + " ms");
         }
         lastPositions[delivery.bucket()] = delivery.position();
-        completions[(int) delivery.position()] = now;
-        Worker worker = job.worker();
-        busyMillis += worker.speed * (now - job.startMillis());
+        latencies.completed((int) delivery.position(), time.now());
+        busyMillis += worker.speed * millis;
         worker.working--;
         worker.work();
-        queue.written(worker.consumer, delivery.message().footprint(), (long) now);
-        queue.acknowledge(delivery, (long) now);
+        queue.written(worker.consumer, delivery.message().footprint(), time.millis());
+        queue.acknowledge(delivery, time.millis());
     }
 
     double p99(int fromSecond, int toSecond) {
         return percentile(99, fromSecond, toSecond);
     }
 
-    /**
-     * A percentile, in seconds, of the time from arrival to acknowledgement. It covers the messages that were in
-     * the queue at some time in the period; one that is still there counts with its age.
-     */
+    /** See {@link Latencies#percentile}. */
     double percentile(int percent, int fromSecond, int toSecond) {
-        double from = 1_000.0 * fromSecond;
-        double to = 1_000.0 * toSecond;
-        double[] latencies = IntStream.range(0, published)
-                .filter(position -> arrivals[position] < to && completions[position] >= from)
-                .mapToDouble(position -> Math.min(to, completions[position]) - arrivals[position])
-                .sorted()
-                .toArray();
-        return latencies[latencies.length * percent / 100] / 1_000;
+        return latencies.percentile(percent, fromSecond, toSecond);
     }
 
     /** The share of the consumers' capacity that they have used so far. */
     double utilisation() {
-        return busyMillis / now / capacity();
+        return busyMillis / time.now() / capacity();
     }
 
     /** The percentage of buckets that have moved. A bucket that moves twice counts twice. */
@@ -263,6 +222,6 @@ final class Fleet {
     }
 
     ElasticSnapshot snapshot() {
-        return queue.statistics().snapshot((long) now);
+        return queue.statistics().snapshot(time.millis());
     }
 }
