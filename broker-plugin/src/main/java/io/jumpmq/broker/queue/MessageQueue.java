@@ -476,6 +476,9 @@ public final class MessageQueue {
     public ConsumeOutcome join(QueueConsumer consumer, long nowMillis) {
         ConsumeOutcome outcome = check(consumer);
         if (outcome == ConsumeOutcome.ACCEPTED) {
+            if (consumers.count() == 0) {
+                retries.firstConsumerAdded(nowMillis);
+            }
             consumers.add(consumer);
             lease.renew(nowMillis);
         }

@@ -44,6 +44,9 @@ public final class KeyState {
     /** The queue's number of timeouts when the message last let other keys go first. */
     long timeoutsAtYield;
 
+    /** When the message failed by ending its consumer; {@link QueueEntry#NEVER} if its retry waits for no restart. */
+    long endedConsumerAtMillis = QueueEntry.NEVER;
+
     /** Whether a consumer has chosen {@link #dueMillis}, so that only an operator can bring it forward. */
     boolean isDueByChoice;
 
@@ -96,6 +99,7 @@ public final class KeyState {
             deliveryCount = 0;
             delays = 0;
             timeouts = 0;
+            endedConsumerAtMillis = QueueEntry.NEVER;
             exemption = null;
             lastOutcome = null;
             successesAtFirstFailure = -1;
@@ -110,6 +114,7 @@ public final class KeyState {
         deliveryCount = entry.deliveryCount();
         exemption = uncounted;
         lastOutcome = how;
+        endedConsumerAtMillis = QueueEntry.NEVER;
     }
 
     boolean isDelayed() {

@@ -87,6 +87,9 @@ public final class Retries {
     private long failedAttempts;
     private long timeouts;
 
+    /** When the queue last got a consumer after having none. */
+    private long consumedSinceMillis;
+
     public Retries(
             QueueSettings settings,
             Backlog ready,
@@ -114,9 +117,14 @@ public final class Retries {
 
     // Deliveries.
 
+    /** Notes that the queue has a consumer after having none. */
+    public void firstConsumerAdded(long nowMillis) {
+        consumedSinceMillis = nowMillis;
+    }
+
     /** See {@code Deliveries.admit}. */
     public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
-        if (entry.redelivered() && yieldsToOtherKeys(entry, nowMillis)) {
+        if (entry.redelivered() && (yieldsAfterRestart(entry, nowMillis) || yieldsToOtherKeys(entry, nowMillis))) {
             return false;
         }
         Suspects.Admission admission = suspects.admit(consumer, entry, nowMillis);
@@ -131,6 +139,27 @@ public final class Retries {
             keys.awaitTurn(state, consumer);
         }
         return admission == Suspects.Admission.DELIVER;
+    }
+
+    /**
+     * Delays a message that has ended a consumer for as long as it then took the queue to get its first consumer back.
+     * Otherwise the retry delay would pass during each restart, and the message would end each new worker before it has
+     * done anything else. A message yields once after each failure.
+     */
+    private boolean yieldsAfterRestart(QueueEntry entry, long nowMillis) {
+        KeyState state = failureOf(entry);
+        if (state == null || state.endedConsumerAtMillis >= consumedSinceMillis) {
+            return false;
+        }
+        long restartMillis = consumedSinceMillis - state.endedConsumerAtMillis;
+        long dueMillis =
+                consumedSinceMillis + Math.min(restartMillis, settings.retry().maxMillis());
+        state.endedConsumerAtMillis = QueueEntry.NEVER;
+        if (dueMillis <= nowMillis || !settings.retry().isEnabled()) {
+            return false;
+        }
+        delay(state, entry, dueMillis);
+        return true;
     }
 
     /**
@@ -279,6 +308,10 @@ public final class Retries {
             double chance = new SplittableRandom(state.id + state.position + state.delays).nextDouble();
             long delayMillis = retry.delayMillis(state.deliveryCount, state.delays++);
             delay(state, entry, nowMillis + retry.withJitter(delayMillis, chance));
+            // A queue without jitter promises exact delays.
+            if (state.lastOutcome == Settlement.DEPARTURE && retry.incidents().hasJitter()) {
+                state.endedConsumerAtMillis = nowMillis;
+            }
         }
     }
 
@@ -407,6 +440,7 @@ public final class Retries {
         } else if (state.isPausedByOperator) {
             return Outcome.PAUSED;
         }
+        state.endedConsumerAtMillis = QueueEntry.NEVER;
         keys.setDue(state, KeyState.NOT_DELAYED);
         throttle.allowOne();
         return Outcome.DONE;
@@ -426,6 +460,7 @@ public final class Retries {
         if (state == null || !state.isPaused()) {
             return Outcome.NOT_PARKED;
         }
+        state.endedConsumerAtMillis = QueueEntry.NEVER;
         keys.set(state, KeyState.NOT_DELAYED, false);
         return Outcome.DONE;
     }

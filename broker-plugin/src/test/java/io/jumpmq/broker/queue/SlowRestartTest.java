@@ -1,0 +1,77 @@
+package io.jumpmq.broker.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.RetrySettings;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A message has ended a queue's only worker three times, and the worker's restart takes longer than the retry delay. */
+class SlowRestartTest {
+    private static final RetrySettings RETRY = new RetrySettings(
+            RetrySettings.Type.ALL,
+            1_000,
+            60_000,
+            2,
+            false,
+            true,
+            0,
+            new RetrySettings.Incidents(true, true, true, true));
+
+    private final QueueUnderTest test =
+            new QueueUnderTest(Rules.plain().elastic(ElasticSettings.DEFAULT).retry(RETRY));
+
+    @BeforeEach
+    void crashThreeTimes() {
+        test.publish(Letter.of("fatal").key("bad"));
+        for (int start = 0; start < 3; start++) {
+            QueueConsumer worker = test.consume("c", 1);
+            List<Delivery> taken = test.channel.taken();
+            assertThat(taken).hasSize(1);
+            test.queue.remove(List.of(worker), taken, test.now);
+        }
+    }
+
+    private List<String> delivered() {
+        return test.channel.taken().stream().map(RecordingChannel::body).toList();
+    }
+
+    @Test
+    void theRestartedWorkerGetsTheOtherKeys() {
+        test.publish(Letter.of("healthy").key("good"));
+        test.pass(10_000);
+
+        test.consume("c", 1);
+
+        assertThat(delivered()).containsExactly("healthy");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10000, 10000", "600000, 60000"})
+    void theMessageWaitsAsLongAsTheRestartTookUpToTheLongestDelay(long restartMillis, long waitMillis) {
+        test.pass(restartMillis);
+        test.consume("c", 1);
+
+        test.pass(waitMillis - 1);
+        assertThat(delivered()).isEmpty();
+        test.pass(1);
+        assertThat(delivered()).containsExactly("fatal");
+    }
+
+    @Test
+    void shortLivedWorkersDoNotPostponeTheMessageForEver() {
+        test.pass(10_000);
+        test.queue.remove(List.of(test.consume("c", 1)), List.of(), test.now);
+        test.pass(10_000);
+
+        test.consume("c", 1);
+
+        assertThat(delivered()).containsExactly("fatal");
+    }
+}
