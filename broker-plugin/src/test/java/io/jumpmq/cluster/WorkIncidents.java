@@ -51,8 +51,8 @@ final class WorkIncidents {
     private final RingOperator ring;
     private final WorkFaults faults;
 
-    /** Whether the queue has begun to retire during the incident, so that its messages may be anywhere. */
-    private boolean hasRetired;
+    /** Whether the incident's messages may be anywhere, because the queue retires or a late ring change has arrived. */
+    private boolean isDiverted;
 
     WorkIncidents(
             WorkContext context, WorkClients clients, QueueOperator queues, RingOperator ring, WorkFaults faults) {
@@ -70,10 +70,11 @@ final class WorkIncidents {
 
     void strike(Kind kind) throws IOException {
         ClusteredNode node = faults.recover();
+        clients.idle(25); // Lets earlier changes of the ring arrive.
         queues.await("every retirement has ended", () -> ring.stayingQueues().equals(RingOperator.QUEUES));
         nodes.insist(node, RingCommands.moveTo(RingOperator.QUEUES, STANDARD));
         queues.await("the ring's waits end, and its queue is not paused", () -> isFlowing(node));
-        hasRetired = false;
+        isDiverted = false;
         cluster.trace("incident: " + kind);
         switch (kind) {
             case OUTAGE -> outage(node);
@@ -145,6 +146,9 @@ final class WorkIncidents {
         List<Job> published = new ArrayList<>();
         KEYS.forEach(key -> published.add(clients.publish(node, RING, key, Fate.HEALTHY)));
         clients.await("every publish is answered", clients::areAnswered);
+        isDiverted |= RingOperator.bindings(node).stream()
+                .anyMatch(binding -> !binding.destination().equals(STANDARD)
+                        && !binding.key().equals("0"));
         return published.stream().filter(job -> job.isConfirmed).toList();
     }
 
@@ -182,8 +186,8 @@ final class WorkIncidents {
     }
 
     private boolean noteRetirement() {
-        hasRetired |= ring.isRetiring(STANDARD);
-        return hasRetired;
+        isDiverted |= ring.isRetiring(STANDARD);
+        return isDiverted;
     }
 
     /** Waits for a condition, or until the queue retires. */
@@ -193,7 +197,7 @@ final class WorkIncidents {
 
     private void awaitProcessed(List<Job> healthy, String event) {
         await("the healthy messages are processed", () -> areProcessed(healthy));
-        counts.add(event, hasRetired ? 0 : 1);
+        counts.add(event, isDiverted ? 0 : 1);
     }
 
     private boolean areProcessed(List<Job> healthy) {
