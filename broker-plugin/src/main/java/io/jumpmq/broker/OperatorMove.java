@@ -25,6 +25,7 @@ final class OperatorMove implements Transfer.Listener {
     private final Move move;
     private final CompletableFuture<Move.Outcome> done;
     private final ChannelCounters counters;
+    private final FetchingSource fetching;
     private final Transfer transfer;
     private @Nullable String stopped;
 
@@ -48,7 +49,8 @@ final class OperatorMove implements Transfer.Listener {
         this.done = done;
         this.counters = ChannelCounters.ofChannel(firehose.broker().counters().channels(loop));
         ExchangeTarget target = new ExchangeTarget(firehose, null, /* isCopy= */ true, this::prepare);
-        this.transfer = new Transfer(new FetchingSource(loop, queue, source), target, move.count(), this);
+        this.fetching = new FetchingSource(loop, queue, source);
+        this.transfer = new Transfer(fetching, target, move.count(), this);
     }
 
     void start() {
@@ -76,6 +78,10 @@ final class OperatorMove implements Transfer.Listener {
     @Override
     public void ended(@Nullable AmqpException problem) {
         int moved = (int) transfer.transferred();
+        if (stopped == null && fetching.withheld() > 0) {
+            stopped = "the queue withholds its remaining messages (" + fetching.withheld() + "), which wait for an"
+                    + " acknowledgement, a retry, the end of a pause or a ring change; check its stuck keys";
+        }
         boolean isInterrupted = (problem != null || stopped != null) && isLeaderChanging();
         if (permit != null) {
             permit.release();

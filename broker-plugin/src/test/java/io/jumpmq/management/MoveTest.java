@@ -123,6 +123,27 @@ class MoveTest {
     }
 
     @Test
+    void aMoveSaysWhyItLeavesMessagesThatTheQueueWithholds() throws Exception {
+        channel.queueDeclare("elastic", true, false, false, Map.of("x-queue-type", "elastic"));
+        channel.queueBind("elastic", "amq.fanout", "");
+        for (String key : List.of("k.1", "k.2", "k.1")) {
+            channel.basicPublish("amq.fanout", key, null, key.getBytes(UTF_8));
+        }
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+        api.post("queues/%2f/elastic/keys/pause", "{\"key\":\"k.1\"}").expect(204);
+        String how = "{\"exchange\":\"x\",\"count\":10}";
+
+        JsonNode answer = api.post("queues/%2f/elastic/move", how).expect(200).json();
+        assertThat(answer.path("moved").asInt()).isOne();
+        assertThat(answer.path("stopped").asText()).contains("withholds its remaining messages (2)");
+
+        api.post("queues/%2f/elastic/keys/resume", "{\"key\":\"k.1\"}").expect(204);
+        answer = api.post("queues/%2f/elastic/move", how).expect(200).json();
+        assertThat(answer.path("moved").asInt()).isEqualTo(2);
+        assertThat(answer.path("stopped").isNull()).isTrue();
+    }
+
+    @Test
     void anUnroutableMessageStopsTheMoveAndStaysInItsPlace() throws Exception {
         publish("k.1", "other", "k.2");
         JsonNode answer = move("{\"exchange\":\"x\",\"count\":10}");

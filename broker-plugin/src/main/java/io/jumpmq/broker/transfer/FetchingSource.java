@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Supplies a {@link Transfer} by fetching a queue's messages as {@code basic.get} does, one whenever the transfer can
  * send another. It is not a consumer, so it works beside exclusive consumers, is assigned no buckets of an elastic
- * queue, and does not trigger auto-delete. It ends when no message is ready.
+ * queue, and does not trigger auto-delete. It ends when it can fetch no message.
  */
 public final class FetchingSource implements Transfer.Source {
     private final Loop loop;
@@ -36,6 +36,7 @@ public final class FetchingSource implements Transfer.Source {
     private boolean wasIdle;
 
     private boolean isRequestedAgain;
+    private int withheld;
 
     private Runnable onStopped = () -> {};
 
@@ -71,10 +72,18 @@ public final class FetchingSource implements Transfer.Source {
         } else if (delivery != null) {
             transfer.offer(delivery);
         } else if (wasIdle || !(reply instanceof QueueReply.Answered<Fetched>)) {
+            if (reply instanceof QueueReply.Answered<Fetched> answered) {
+                withheld = answered.value().left();
+            }
             transfer.sourceEnded(problem(reply));
         } else if (isRequestedAgain) {
             request();
         }
+    }
+
+    /** Positive if the source has ended although the queue has this many ready messages, such as those of parked keys. */
+    public int withheld() {
+        return withheld;
     }
 
     private @Nullable AmqpException problem(QueueReply<Fetched> reply) {
