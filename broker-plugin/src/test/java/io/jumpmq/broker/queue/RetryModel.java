@@ -23,9 +23,6 @@ final class RetryModel {
 
     private static final long AT_LIMIT = Long.MAX_VALUE;
 
-    /** The queue lists no time for the next attempt of a suspect that has not failed. */
-    private static final long UNLISTED = -1;
-
     private record Wait(long position, long dueMillis) {}
 
     private final RetrySettings settings;
@@ -69,7 +66,7 @@ final class RetryModel {
             if (isParked(key)) {
                 continue;
             }
-            long dueMillis = listed.nextAttemptInMillis() < 0 ? UNLISTED : nowMillis + listed.nextAttemptInMillis();
+            long dueMillis = nowMillis + listed.nextAttemptInMillis();
             Wait wait = new Wait(listed.position(), listed.state() == StuckKey.State.PAUSED ? AT_LIMIT : dueMillis);
             if (possibleWaits.getOrDefault(key, List.of()).contains(wait)) {
                 waits.put(key, wait);
@@ -77,8 +74,7 @@ final class RetryModel {
             }
             // An earlier message that returns takes over the rest of the suspect's wait.
             Wait old = before.get(key);
-            boolean isKnown =
-                    old != null && (wait.position < old.position || (wait.equals(old) && dueMillis != UNLISTED));
+            boolean isKnown = old != null && (wait.position < old.position || wait.equals(old));
             require(isKnown || isReadySuspect.test(wait.position), "9: parked without a reason", key);
             require(wait.dueMillis <= nowMillis + SET_ASIDE_MILLIS, "9: set aside for too long", key);
             setAside.put(key, wait);
