@@ -62,11 +62,13 @@ final class OverdueDeliveries {
 
     /**
      * Returns one unsettled delivery of at least this age for each key that is not failing or paused, the oldest first.
+     * It omits the deliveries that only wait in the prefetch of a consumer that is working.
      */
     List<QueueEntry> find(long minAgeMillis, long nowMillis) {
         Set<Long> seen = new HashSet<>();
         return (ready instanceof BucketBacklog ? unacked.entries() : head())
                 .filter(entry -> ageMillis(entry, nowMillis) >= minAgeMillis)
+                .filter(entry -> !KeyLookup.waitsInPrefetch(entry, minAgeMillis, nowMillis))
                 .sorted(Comparator.comparingLong(entry -> -ageMillis(entry, nowMillis)))
                 .filter(entry -> {
                     long id = ready.keyId(entry.message(), entry.position());

@@ -84,6 +84,17 @@ public final class KeyLookup {
         return Integer.toUnsignedLong((int) nowMillis - ((BucketEntry) entry).deliveredMillis);
     }
 
+    /**
+     * Whether an unsettled delivery probably waits for its turn in a consumer's prefetch: within this period, the
+     * consumer has acknowledged an earlier delivery, and it has acknowledged no later one.
+     */
+    public static boolean waitsInPrefetch(QueueEntry entry, long periodMillis, long nowMillis) {
+        ElasticMember member = ElasticMember.of(entry.consumer());
+        return member != null
+                && member.pace.hasAcknowledgedSince(nowMillis - periodMillis + 1)
+                && !member.pace.hasPassed(nowMillis - unsettledMillis(entry, nowMillis));
+    }
+
     /** A consumer's member id; in a plain queue, its tag. */
     public static String nameOf(QueueConsumer consumer) {
         ElasticMember member = ElasticMember.of(consumer);
