@@ -36,6 +36,9 @@ function asRing({ members, bucket_count }) {
 
 /** The broker's diagnosis of the queue's load. A queue leader that runs an earlier release sends none. */
 function verdictBanner({ verdict }, connection) {
+    if (verdict?.kind === "paused") {
+        return null; // The page of every paused queue already has a banner.
+    }
     if (verdict?.kind === "keeps_up") {
         return h("p", { class: "banner", "data-key": "verdict" }, verdict.summary);
     }
