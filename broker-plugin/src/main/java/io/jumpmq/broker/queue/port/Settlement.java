@@ -41,7 +41,7 @@ public enum Settlement {
 
     /** Whether a message that is requeued in this way counts as failed, unless its queue finds it blameless. */
     public boolean isFailure(RetrySettings retry) {
-        return this == NACK || this == TIMEOUT ? retry.countsNacks() : this == REQUEUE || this == DEPARTURE;
+        return (this == NACK || this == TIMEOUT) ? retry.countsNacks() : (this == REQUEUE || this == DEPARTURE);
     }
 
     /** Whether the message leaves its queue. */
