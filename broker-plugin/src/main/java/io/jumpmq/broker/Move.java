@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.forward.DeadLetter;
+import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.function.Function;
@@ -35,6 +36,9 @@ public record Move(
     public record Outcome(int moved, @Nullable String stopped) {
         /** The move has not started, because another one is running. */
         public static final Outcome BUSY = new Outcome(0, "another move of the queue is in progress");
+
+        /** By this node's catalog, the first message reaches no queue. */
+        public static final Outcome UNROUTABLE = new Outcome(0, Transfer.Target.UNROUTABLE);
 
         /** Nothing has moved, and the queue's next leader can run the move. */
         public static final Outcome LEADER_CHANGING =

@@ -86,6 +86,9 @@ class NodeBehindTest {
         minority.put("global-parameters/setting", "{\"value\": 1}").expect(201);
         minority.put("vhosts/closed", "{}").expect(201);
         minority.delete("permissions/closed/guest").expect(204);
+        String message = """
+                {"properties": {}, "routing_key": "known", "payload": "", "payload_encoding": "string"}""";
+        minority.post("exchanges/%2F/amq.default/publish", message).expect(200);
         isolateTheThirdNode();
         majority.put("permissions/closed/guest", "{\"configure\": \".*\", \"write\": \"\", \"read\": \"\"}")
                 .expect(201);
@@ -106,6 +109,8 @@ class NodeBehindTest {
                 "ctl update_vhost_metadata new --description text",
                 "ring set new q=1 --yes");
         assertAmqpMethodsRefuse();
+        minority.post("queues/%2F/known/move", "{\"exchange\": \"\", \"routing_key\": \"new\", \"count\": 1}")
+                .expect(503);
         minority.delete("queues/%2F/known/contents").expect(204);
         minority.get("queues/%2F/new").expect(404);
         minority.post("ctl/revive", "{}").expect(204);

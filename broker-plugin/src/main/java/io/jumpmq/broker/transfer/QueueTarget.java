@@ -232,7 +232,7 @@ public final class QueueTarget implements Transfer.Target {
             SendHistory history = answer.history();
             if (targets.length == 0) {
                 failure = PublishOutcome.UNROUTABLE;
-                reason = "no queue takes it from there";
+                reason = UNROUTABLE;
                 report();
                 return;
             }

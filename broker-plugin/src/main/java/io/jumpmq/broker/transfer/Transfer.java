@@ -57,6 +57,9 @@ public final class Transfer {
 
     /** Sends messages to their destination, and reports the outcome of each one that it has sent. */
     public interface Target {
+        /** The reason for a message that is routed to no queue. */
+        String UNROUTABLE = "no queue takes it from there";
+
         default void start(Transfer transfer) {}
 
         /**

@@ -67,6 +67,9 @@ final class MoveResources {
         Move move = parse(call);
         List<RingWait> awaited = move.vhost().ringWaits().awaitedOf(queue.id());
         Move.Outcome outcome = Call.await(start.apply(move));
+        if (outcome.equals(Move.Outcome.UNROUTABLE)) { // This node may not have heard of the queue or its binding yet.
+            outcome = Call.await(start.apply(parse(call.caughtUp())));
+        }
         if (outcome.equals(Move.Outcome.BUSY)) {
             throw new HttpError(409, "busy", "another move of " + queue + " is in progress: try again when it ends");
         } else if (outcome.equals(Move.Outcome.LEADER_CHANGING)) {

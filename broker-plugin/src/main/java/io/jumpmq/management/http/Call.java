@@ -248,7 +248,7 @@ public record Call(
      * @return a copy of this request with the tags and permissions that its user has now
      * @throws HttpError 503 if the cluster cannot be asked, 401 if the user has been deleted
      */
-    Call caughtUp() {
+    public Call caughtUp() {
         try {
             await(CatalogBarrier.catchUp(broker.commands()));
         } catch (HttpError e) {

@@ -134,8 +134,7 @@ final class RemoteTarget implements Transfer.Target {
                 .map(Map.Entry::getKey)
                 .toList();
         for (long number : numbers) {
-            take(number, false)
-                    .forEach(answer -> answer.failed(PublishOutcome.UNROUTABLE, "no queue takes it from there"));
+            take(number, false).forEach(answer -> answer.failed(PublishOutcome.UNROUTABLE, UNROUTABLE));
         }
     }
 
