@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An elastic queue whose keys all fail sends only probes, and counts no failure. */
 class OutageTest {
@@ -118,6 +120,17 @@ class OutageTest {
 
         work(3 * MINUTE, key -> false);
         assertThat(remaining()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {600, 3_000})
+    void aLongRunOfBadMessagesDoesNotStopTheHealthyOnesBehindIt(int bad) {
+        start(true);
+        publish("bad", bad);
+        publish("good", 200);
+        work(10_000, key -> key.startsWith("good"));
+
+        assertThat(done).hasSize(200);
     }
 
     @Test

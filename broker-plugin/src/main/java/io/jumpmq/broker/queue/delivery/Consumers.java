@@ -55,6 +55,7 @@ public final class Consumers implements ConsumerControl {
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
 
     private int resumptions;
+    private boolean prefersNewest;
 
     private record Awaited(QueueConsumer consumer, long untilMillis) {}
 
@@ -178,6 +179,16 @@ public final class Consumers implements ConsumerControl {
     @Override
     public void setPausedForOutage(boolean on) {
         setPaused(Pause.OUTAGE, on);
+    }
+
+    @Override
+    public void setPrefersNewest(boolean on) {
+        prefersNewest = on;
+    }
+
+    /** See {@link #setPrefersNewest}. */
+    public boolean prefersNewest() {
+        return prefersNewest;
     }
 
     /** Adds or removes a reason to stop all deliveries. They resume when no reason is left. */

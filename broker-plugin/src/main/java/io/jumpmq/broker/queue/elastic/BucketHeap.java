@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.elastic;
 
 import java.util.Arrays;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 
 /**
  * A min-heap of buckets. The sort key, called position here, is the position of a bucket's oldest message, or the
@@ -48,6 +49,11 @@ public final class BucketHeap {
             last = Math.max(last, positions[leaf]);
         }
         return last;
+    }
+
+    /** The buckets in no particular order. The heap must not change while the stream is in use. */
+    IntStream stream() {
+        return Arrays.stream(buckets, 0, size);
     }
 
     /**

@@ -177,8 +177,8 @@ public final class ElasticFeed implements Feed {
         QueueConsumer consumer = members.withCapacity(member);
         boolean hasDelivered = false;
         for (; consumer != null && !member.inMemory.isEmpty(); consumer = members.withCapacity(member)) {
-            MessageLine line = buckets.nextFor(Objects.requireNonNull(ElasticMember.of(consumer)))
-                    .front();
+            ElasticMember taker = Objects.requireNonNull(ElasticMember.of(consumer));
+            MessageLine line = (consumers.prefersNewest() ? buckets.newestFor(taker) : buckets.nextFor(taker)).front();
             if (hasExpired(line, nowMillis)) {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
             } else if (consumer.takesTurn()

@@ -47,6 +47,11 @@ sealed class MessageLine permits KeyLine {
         return first == null ? pagedOut.first() : Math.min(first.position(), pagedOut.first());
     }
 
+    /** The position of the newest message in memory; -1 if there is none. */
+    long lastPositionInMemory() {
+        return last == null ? -1 : last.position();
+    }
+
     /** The oldest message; null if there is none, or it is paged out. */
     @Nullable BucketEntry head() {
         return first != null && first.position() < pagedOut.first() ? first : null;

@@ -9,4 +9,7 @@ public interface ConsumerControl {
 
     /** Stops or resumes all deliveries, to limit them during and after an outage. */
     void setPausedForOutage(boolean on);
+
+    /** Makes the next deliveries come from the buckets with the newest messages, or ends that. */
+    void setPrefersNewest(boolean on);
 }

@@ -121,6 +121,8 @@ final class OutageThrottle {
         phase = next;
         permits = Math.max(0, allowed);
         nextStepMillis = stepMillis;
+        // If the oldest messages are all bad, they alone would end the recovery at once.
+        consumers.setPrefersNewest(next == Phase.OFFERING_PROBE || (next == Phase.RECOVERING && permits % 2 == 1));
         consumers.setPausedForOutage(next != Phase.OFF && permits == 0);
     }
 }
