@@ -248,7 +248,8 @@ final class ElasticModel {
 
     /** @param isOnly whether no other delivery is settled together with this one */
     void settled(Unsettled one, Settlement how, boolean isOnly, long nowMillis) {
-        boolean isGuilty = !one.holdsBucketOnly() && trials.settled(one, how, isOnly, nowMillis);
+        boolean isGuilty =
+                !one.holdsBucketOnly() && trials.settled(one, how, isOnly, retries.isLastAttempt(one.item), nowMillis);
         if (how == Settlement.DEFER) {
             one.item.isDeferred = true;
             return;

@@ -57,6 +57,10 @@ final class RetryModel {
         return item.failures > deliveryLimit && !settings.pausesAtLimit();
     }
 
+    boolean isLastAttempt(Item item) {
+        return item.failures >= deliveryLimit;
+    }
+
     /** Learns from the queue's list of parked keys which of them it has set aside, and checks that it may. */
     void observe(List<StuckKey> parked, LongPredicate isReadySuspect, long nowMillis) {
         Map<Integer, Wait> before = Map.copyOf(setAside);

@@ -31,12 +31,14 @@ final class TrialModel {
     private static final long[] LIMIT_MILLIS = {5_000, 20_000, 80_000, 300_000};
 
     private static final int MAX_DEPARTURES = 5;
+    private static final int MAX_REPRIEVES = 2;
 
     /** What is known of a message that was unsettled at a departure. */
     private static final class History {
         int departures;
         long returnedMillis;
         boolean hasFailed;
+        int reprieves;
 
         /** Whether its current delivery began as a trial. */
         boolean isTried;
@@ -119,10 +121,12 @@ final class TrialModel {
      * Ends a delivery, and returns whether that is a departure which counts as the message's failure.
      *
      * @param isOnly whether no other delivery is settled together with it
+     * @param isLastAttempt whether a failure would exceed the delivery limit
      */
-    boolean settled(Unsettled one, Settlement how, boolean isOnly, long nowMillis) {
+    boolean settled(Unsettled one, Settlement how, boolean isOnly, boolean isLastAttempt, long nowMillis) {
         Item item = one.item();
         boolean wasAlone = trial != null && trial.item == item;
+        boolean mayHaveDoneItsShare = wasAlone && trial.consumer.delivered() > 1;
         trial = wasAlone ? null : trial;
         if (how == Settlement.DEFER) {
             return false;
@@ -144,7 +148,7 @@ final class TrialModel {
             history.hasFailed = true;
             maySearchHaveEnded = true;
             counts.add("failed trials");
-            return true;
+            return !(isLastAttempt && mayHaveDoneItsShare && history.reprieves++ < MAX_REPRIEVES);
         }
         history.departures = Math.min(MAX_DEPARTURES, history.departures + 1);
         maySearchHaveEnded &= !history.isSuspect();

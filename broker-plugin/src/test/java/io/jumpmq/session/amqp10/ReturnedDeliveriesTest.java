@@ -116,6 +116,10 @@ class ReturnedDeliveriesTest {
         assertThat(talk.queue().ready()).isZero();
 
         end(third, what, error);
+        assertThat(talk.queue().ready())
+                .as("dead letters after a worker that may have stopped after one job")
+                .isZero();
+        end(worker(Map.of()), what, error);
 
         assertThat(talk.queue().ready()).isOne();
     }
@@ -141,6 +145,19 @@ class ReturnedDeliveriesTest {
         talk.node.advance(590_000);
         worker.pause();
         assertThat(worker.received()).as("the next retry has the queue's delay").hasSize(3);
+    }
+
+    @Test
+    void aTimeThatHasPassedLeavesTheQueuesDelay() {
+        Conversation worker = worker(Map.of());
+        worker.settle(0, 0, retryAt(Date.from(Instant.ofEpochMilli(talk.node.nowMillis() - 1))));
+        talk.node.advance(590_000);
+        worker.pause();
+        assertThat(worker.received()).hasSize(2);
+
+        talk.node.advance(10_000);
+        worker.pause();
+        assertThat(worker.received()).hasSize(3);
     }
 
     @Test

@@ -28,9 +28,18 @@ final class ChosenTimes {
         return headers != null && headers.get(RetrySettings.DELIVERY_TIME) instanceof Long millis ? millis : NONE;
     }
 
-    /** Removes and returns the time that was chosen for a message; {@link #NONE} if there is none. */
-    long take(QueueEntry entry) {
+    /**
+     * Removes and returns the time that was chosen for a message; {@link #NONE} if there is none. As in RabbitMQ, a time
+     * that has passed is no choice: retries without a delay would use up the delivery limit at once.
+     */
+    long take(QueueEntry entry, long nowMillis) {
         Long millis = byPosition.isEmpty() ? null : byPosition.remove(entry.position());
-        return millis == null ? NONE : millis;
+        return millis == null || millis <= nowMillis ? NONE : millis;
+    }
+
+    void forget(QueueEntry entry) {
+        if (!byPosition.isEmpty()) {
+            byPosition.remove(entry.position());
+        }
     }
 }

@@ -217,7 +217,7 @@ public final class Retries {
      * exceeded the delivery limit and must be dead-lettered.
      */
     public boolean restore(QueueEntry entry, Requeue requeue, long nowMillis) {
-        long chosenMillis = chosenTimes.take(entry);
+        long chosenMillis = chosenTimes.take(entry, nowMillis);
         if (isBlameless(entry, requeue)) {
             entry.markPossiblyAcquired();
             storage.requeued(entry, false);
@@ -319,7 +319,9 @@ public final class Retries {
     private boolean isBlameless(QueueEntry entry, Requeue requeue) {
         boolean isDeparture = requeue.how == Settlement.DEPARTURE && settings.isolatesFailures();
         if (isDeparture && requeue.older < Suspects.MAX_PER_DEPARTURE) {
-            return !suspects.departed(entry, requeue.count == 1, requeue.recipient != Recipient.CONSUMER);
+            boolean isLastAttempt = entry.deliveryCount() >= requeue.deliveryLimit;
+            return !suspects.departed(
+                    entry, requeue.count == 1, requeue.recipient != Recipient.CONSUMER, isLastAttempt);
         } else if (isDeparture || requeue.how == Settlement.RELEASE) {
             suspects.released(entry);
             return true;
@@ -352,7 +354,7 @@ public final class Retries {
     public Settlement passBack(QueueEntry entry, Settlement how) {
         boolean isUntried = how == Settlement.DEPARTURE
                 && suspects.isSuspect(entry.position())
-                && !suspects.departed(entry, false, false);
+                && !suspects.departed(entry, false, false, false);
         forget(entry);
         return isUntried ? Settlement.RELEASE : how;
     }
@@ -382,7 +384,7 @@ public final class Retries {
     /** Forgets a message that has left the queue, so that its key no longer waits for it. */
     public void forget(QueueEntry entry) {
         suspects.forget(entry);
-        chosenTimes.take(entry);
+        chosenTimes.forget(entry);
         KeyState state = failureOf(entry);
         if (state != null) {
             keys.forgetMessage(state);

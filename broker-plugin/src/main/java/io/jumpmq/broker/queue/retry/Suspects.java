@@ -28,6 +28,10 @@ public final class Suspects {
     private static final long[] LIMIT_MILLIS = {5_000, 20_000, 80_000, 300_000};
 
     private static final int MAX_DEPARTURES = DEPARTURES_OF_SUSPECT + LIMIT_MILLIS.length - 1;
+
+    /** How often a message is spared the delivery limit; see {@link #departed}. */
+    private static final int MAX_REPRIEVES = 2;
+
     private static final int SUSPECT_BYTES = 88;
 
     /** Whether a consumer may get a message now. */
@@ -55,6 +59,11 @@ public final class Suspects {
 
         /** Whether it gets a trial even after the search has ended. */
         boolean isAlwaysTried;
+
+        /** Whether the consumer of its latest trial had received other messages before. */
+        boolean followedOthers;
+
+        byte reprieves;
 
         long limitMillis() {
             return LIMIT_MILLIS[departures - DEPARTURES_OF_SUSPECT];
@@ -111,6 +120,7 @@ public final class Suspects {
         if (isIdle) {
             letAllGo();
             suspect.trial = Trial.ALONE;
+            suspect.followedOthers = consumer.delivered() != 0;
             searchEndMillis = Math.min(searchEndMillis, nowMillis + suspect.limitMillis());
         }
         current = suspect;
@@ -169,8 +179,11 @@ public final class Suspects {
      * @param isOnly whether the client had no other unsettled delivery of this queue
      * @param wasFetched whether the message went to a {@code basic.get} or was relayed, so that this queue could not
      *     give it a trial
+     * @param isLastAttempt whether a failure would exceed the delivery limit. A consumer that has finished other
+     *     messages may just have done its share, as one that stops after a number of jobs has, so the trial is then
+     *     repeated
      */
-    boolean departed(QueueEntry entry, boolean isOnly, boolean wasFetched) {
+    boolean departed(QueueEntry entry, boolean isOnly, boolean wasFetched, boolean isLastAttempt) {
         Suspect suspect = byPosition.computeIfAbsent(entry.position(), unused -> new Suspect());
         Trial trial = wasFetched && suspect.departures >= DEPARTURES_OF_SUSPECT ? Trial.TIMED_OUT : suspect.trial;
         boolean hasFailed = trial == Trial.ALONE
@@ -183,6 +196,10 @@ public final class Suspects {
         } else if (!suspect.isAlwaysTried) {
             suspect.isAlwaysTried = true;
             searchEndMillis = Long.MIN_VALUE;
+        }
+        if (isLastAttempt && trial == Trial.ALONE && suspect.followedOthers && suspect.reprieves < MAX_REPRIEVES) {
+            suspect.reprieves++;
+            return false;
         }
         return hasFailed;
     }
