@@ -79,13 +79,13 @@ class KeyedWorkStoryTest {
 
     @Test
     void allFeaturesWorkTogether() {
-        run(Seeds.from(1, 5), FREQUENT_EVENTS);
+        run(Seeds.from(1, 7), FREQUENT_EVENTS);
     }
 
     @Test
     @Tag("slow")
     void allFeaturesWorkTogetherForMoreSeeds() {
-        run(Seeds.from(6, 40), RARE_EVENTS);
+        run(Seeds.from(8, 38), RARE_EVENTS);
     }
 
     @Test
