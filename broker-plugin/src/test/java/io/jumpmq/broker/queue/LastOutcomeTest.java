@@ -90,4 +90,24 @@ class LastOutcomeTest {
                 .allMatch(StuckKey::awaitsTrial)
                 .allMatch(key -> key.lastOutcome() == Outcome.CONSUMER_WENT_AWAY);
     }
+
+    @Test
+    void aSuspectIsNoLongerListedOnceItIsDelivered() {
+        publish(3);
+        for (int departure = 0; departure < 2; departure++) {
+            QueueConsumer consumer = test.consume("c", 10);
+            test.queue.remove(List.of(consumer), test.channel.taken(), test.now);
+        }
+        test.consume("c", 10);
+        test.queue.add(new QueueConsumer(test.channel, "d", false, false, 10, false, 0), test.now);
+        test.pass(1);
+        assertThat(stuck()).isNotEmpty();
+
+        for (int second = 0; second < 10; second++) {
+            test.pass(1_000);
+        }
+
+        assertThat(test.channel.taken()).hasSize(3);
+        assertThat(stuck()).isEmpty();
+    }
 }

@@ -137,6 +137,11 @@ public final class Retries {
             }
             delay(state, entry, nowMillis + SET_ASIDE_MILLIS);
             keys.awaitTurn(state, consumer);
+        } else if (admission == Suspects.Admission.DELIVER && entry.redelivered()) {
+            KeyState state = failureOf(entry);
+            if (state != null && state.exemption == Exemption.SUSPECT) {
+                keys.forgetMessage(state); // The key was stuck only because its message waited for a trial.
+            }
         }
         return admission == Suspects.Admission.DELIVER;
     }
