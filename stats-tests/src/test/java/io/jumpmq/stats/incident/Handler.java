@@ -11,10 +11,12 @@ interface Handler {
         EXIT
     }
 
-    /** @param millis infinite if the handler never returns */
+    /** How an attempt ends. Its duration is infinite if the handler never returns. */
     record Outcome(Result result, double millis) {}
 
     /**
+     * A handler's attempt to process a message.
+     *
      * @param isBad whether the message was published as a bad one
      * @param usualMillis how long the attempt takes if nothing is wrong
      */

@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.ForwardOutput;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.UnusedReason;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -35,7 +36,7 @@ final class Simulation {
 
     static final int HEALTHY_KEYS = 20_000;
 
-    private final class DeadLetters implements QueueOutput, QueueOutput.Target {
+    private final class DeadLetters implements QueueOutput, ForwardOutput.Target {
         @Override
         public Route route(QueueEntry entry) {
             ledger.deadLettered(entry.position());

@@ -9,7 +9,7 @@ public final class TimeChart {
     private static final List<String> COLOURS = List.of("#1f5fa8", "#1c7c4a", "#b4500f", "#8a3ea8", "#555");
     private static final int HEIGHT = 320;
 
-    /** @param grid the values that get a line, in rising order */
+    /** The vertical axis. Its grid has the values that get a line, in rising order. */
     public record Axis(List<String> grid, String unit, DoubleUnaryOperator scale) {
         public static final Axis LATENCY = new Axis(List.of("0.1", "1", "10", "100"), "s", Math::log10);
 
@@ -51,7 +51,7 @@ public final class TimeChart {
         return this;
     }
 
-    /** @param valueAt gives the value for the step that ends at a second */
+    /** Adds a solid line. The function gives the value for the step that ends at a second. */
     public TimeChart solid(IntToDoubleFunction valueAt) {
         return line(valueAt, "none");
     }
