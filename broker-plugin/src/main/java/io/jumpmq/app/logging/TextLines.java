@@ -13,6 +13,9 @@ import java.util.Locale;
  * trace. Every connection logs two lines, so this avoids the regular expressions that a pattern layout would need.
  */
 final class TextLines extends LogLines {
+    /** The separators of lines and paragraphs, and the characters that override the direction of text. */
+    private static final String LAYOUT_CONTROLS = "\u2028\u2029\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069";
+
     private static final DateTimeFormatter SECOND =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.", Locale.ROOT).withZone(ZoneId.systemDefault());
 
@@ -46,14 +49,15 @@ final class TextLines extends LogLines {
     }
 
     /**
-     * Replaces each run of control characters with a space, so that the name of a user or a queue cannot forge a line.
+     * Replaces each run of control characters with a space, so that the name of a user or a queue cannot forge a line, or
+     * reverse the rest of it.
      */
     private static String oneLine(String message) {
         char[] text = message.toCharArray();
         int length = 0;
         boolean inRun = false;
         for (char c : text) {
-            boolean isControl = Character.isISOControl(c) || c == '\u2028' || c == '\u2029';
+            boolean isControl = Character.isISOControl(c) || LAYOUT_CONTROLS.indexOf(c) >= 0;
             if (!isControl || !inRun) {
                 text[length++] = isControl ? ' ' : c;
             }

@@ -76,7 +76,7 @@ class LogSettingsTest {
     @Test
     void controlCharactersInAMessageCannotForgeALine() throws IOException {
         logger("log.console = false", "log.file = a.log")
-                .info("user '{}' logged in", "ü\n2026-01-01 00:00:00.000 INFO  audit user\u2028\u0085\u001b[31m");
+                .info("user '{}' logged in", "ü\n2026-01-01 00:00:00.000 INFO  audit user\u2028\u202e\u0085\u001b[31m");
         assertThat(Files.readAllLines(directory.resolve("a.log")))
                 .singleElement()
                 .asString()
