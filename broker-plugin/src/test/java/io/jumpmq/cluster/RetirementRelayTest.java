@@ -352,6 +352,36 @@ class RetirementRelayTest extends SimulatedRing {
     }
 
     @Test
+    void anOutageDeadLettersNoRelayedMessage() throws IOException {
+        Map<String, Object> elastic = Map.of(
+                "x-queue-type",
+                "elastic",
+                "x-delayed-retry-min",
+                50,
+                "x-delayed-retry-max",
+                100,
+                "x-dead-letter-exchange",
+                "amq.fanout");
+        start(Map.of(), elastic, elastic);
+        moveTo("a");
+        publish(100);
+        moveTo("c");
+        command(RingCommands.retire("a"));
+        RingClient failing = connect().consume("c", 10);
+        int attempts = 0;
+        for (int step = 0; step < 1_000; step++) {
+            run(20);
+            for (; !failing.held().isEmpty(); attempts++) {
+                failing.requeue();
+            }
+        }
+        assertThat(attempts).isBetween(KEYS, 300);
+
+        consumers.put("c", failing);
+        assertEndsInOrder();
+    }
+
+    @Test
     void aRelayedMessageThatKeepsFailingIsListedAsStuckAndCanBeSkipped() throws IOException {
         start(Map.of(), Map.of(), Map.of());
         moveTo("a");

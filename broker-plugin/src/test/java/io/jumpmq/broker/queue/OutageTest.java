@@ -12,8 +12,10 @@ import io.jumpmq.broker.queue.settings.RetrySettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -97,6 +99,53 @@ class OutageTest {
         assertThat(attempts).hasSize(8).doesNotHaveDuplicates();
         work(6_000, key -> true);
         assertThat(done).hasSize(8);
+    }
+
+    /** Fetches all that it can and then acknowledges it, as an operator's get or move does. Returns the number. */
+    private int fetch() {
+        List<Delivery> fetched = Stream.generate(() -> test.queue.get(false, test.now))
+                .takeWhile(Objects::nonNull)
+                .toList();
+        test.queue.settle(Settlement.ACK, fetched, test.now);
+        return fetched.size();
+    }
+
+    @Test
+    void fetchedMessagesAreNoSignThatTheServiceWorks() {
+        start(true);
+        publish("key", 12);
+        work(10 * MINUTE, key -> false);
+        publish("new", 20);
+        assertThat(fetch()).isGreaterThan(5);
+        int left = remaining();
+
+        work(10 * MINUTE, key -> false);
+        assertThat(remaining()).isEqualTo(left);
+    }
+
+    @Test
+    void getsCanEmptyAQueueDuringAnOutage() {
+        start(true);
+        publish("key", 100);
+        work(10 * MINUTE, key -> false);
+        publish("new", 1);
+
+        IntStream.range(0, 101).forEach(unused -> fetch());
+        assertThat(test.queue.ready()).isZero();
+    }
+
+    @Test
+    void aDeferredAcknowledgementEndsAnOutage() {
+        start(true);
+        publish("key", 100);
+        work(MINUTE, key -> false);
+        IntStream.range(0, 600).forEach(unused -> test.pass(10));
+        List<Delivery> probes = test.channel.taken();
+        test.queue.settle(Settlement.DEFER, probes, test.now);
+        test.queue.settle(Settlement.ACK, probes, test.now);
+
+        IntStream.range(0, 100).forEach(unused -> test.pass(10));
+        assertThat(test.channel.taken()).hasSize(10);
     }
 
     @Test

@@ -219,7 +219,7 @@ public final class Deliveries implements Claimable {
         release(delivery, entry);
         if (entry != null) {
             counters.countAcknowledgement();
-            retries.acknowledged(entry, nowMillis);
+            retries.acknowledged(entry, entry.fetched() ? recipientOf(entry) : Retries.Recipient.CONSUMER, nowMillis);
             consumed(entry);
         }
         deliverAfter(delivery, entry, nowMillis);

@@ -42,6 +42,7 @@ public class QueueEntry {
     private boolean annotated;
 
     private boolean relayed;
+    private boolean fetched;
 
     /** The ordinal of {@link #death()}, or -1. A reference would make the entry larger. */
     private byte death = -1;
@@ -192,9 +193,15 @@ public class QueueEntry {
     /** Occupies a prefetch slot of the consumer. A fetched message has no consumer. */
     public void attach(@Nullable QueueConsumer holder) {
         consumer = holder;
+        fetched = holder == null;
         if (holder != null) {
             holder.occupySlot();
         }
+    }
+
+    /** Whether its latest delivery went to no consumer. Unlike {@link #consumer}, this outlasts {@link #detach}. */
+    public boolean fetched() {
+        return fetched;
     }
 
     /** Frees its prefetch slot, and returns the consumer that had it. */

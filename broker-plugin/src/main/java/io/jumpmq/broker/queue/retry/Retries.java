@@ -195,8 +195,17 @@ public final class Retries {
         throttle.delivered();
     }
 
-    /** Notes a success. After an outage, all retries become due. */
-    public void acknowledged(QueueEntry entry, long nowMillis) {
+    /**
+     * Notes a success. After an outage, all retries become due. A get says nothing about the service, because operators
+     * remove and move messages that way. During an outage it only frees one more key, so that gets can empty the queue.
+     */
+    public void acknowledged(QueueEntry entry, Recipient recipient, long nowMillis) {
+        if (recipient == Recipient.GET) {
+            if (throttle.isProbing()) {
+                keys.releaseProbe();
+            }
+            return;
+        }
         outage.succeeded(entry.redelivered() ? failureOf(entry) : null);
         if (throttle.isProbing()) {
             throttle.beginRecovery(nowMillis);
@@ -281,7 +290,7 @@ public final class Retries {
         boolean isLastFailure = isFailure && entry.deliveryCount() >= requeue.deliveryLimit;
         boolean isEarly = isFailure && !isTimeout && retry.incidents().probesOutages() && outage.hasEndedSince(state);
         entry.countReturn();
-        if (requeue.recipient == Recipient.CONSUMER) {
+        if (requeue.recipient != Recipient.GET) {
             if (isInOutage(state, isLastTimeout || isLastFailure, nowMillis)) {
                 return Cost.WAIT_FOR_SERVICE;
             } else if (isEarly) {
