@@ -282,6 +282,23 @@ class LagTest {
     }
 
     @Test
+    void aQueueThatGetsTwiceWhatItsSlowConsumerCanDoDoesNotKeepUp() {
+        QueueConsumer consumer = join("a", test.channel, 1);
+        for (int step = 0; step < 100; step++) {
+            publish("k" + keys++);
+            publish("k" + keys++);
+            test.pass(600);
+            for (Delivery delivery : test.channel.taken()) {
+                test.queue.written(consumer, delivery.message().footprint(), test.now);
+                test.acknowledge(delivery);
+            }
+            test.queue.reviewConsumers(test.now);
+        }
+        assertThat(verdict().lagMillis()).isLessThan(35_000);
+        assertThat(verdict().kind()).isEqualTo(Kind.NEEDS_CONSUMERS);
+    }
+
+    @Test
     void anIdleQueueSetsNoTimer() {
         joinWorking("a");
         joinWorking("b");

@@ -32,6 +32,9 @@ final class Diagnosis {
      */
     private static final int LASTING = 3;
 
+    /** A lag is no chance if a member receives this multiple of the work that it can do. */
+    private static final double OVERLOAD = 1.5;
+
     /** The share of a member's capacity that a bucket must need before its load is blamed for the member's lag. */
     private static final double HOT = 0.5;
 
@@ -123,7 +126,8 @@ final class Diagnosis {
     }
 
     private boolean lags(MemberLag lag) {
-        return lag.isStalled || lag.millis > LASTING * round.toleranceMillis();
+        boolean isOverloaded = lag.capacity > 0 && lag.load > OVERLOAD * lag.capacity;
+        return lag.isStalled || lag.millis > (isOverloaded ? 1 : LASTING) * round.toleranceMillis();
     }
 
     /**
