@@ -18,6 +18,7 @@ import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -90,6 +91,31 @@ class RetryFailoverTest extends FailoverScenario {
         loop.run(() -> request.send(keys, loop, replies::add));
         cluster.await("the answer", () -> !replies.isEmpty());
         assertThat(replies).containsExactly(new QueueReply.Answered<>(Outcome.DONE));
+    }
+
+    @Test
+    void aNewLeaderGivesUpNoMessageBeforeItHasRecognisedTheOutage() {
+        Map<String, Object> arguments = new HashMap<>(RETRYING);
+        arguments.putAll(Map.of("x-on-delivery-limit", "dead-letter", "x-outage-detection", true));
+        cluster.declareQuorum(Q, arguments);
+        consumer = connect().consume(Q, 1, false);
+        publish("a", "b", "c", "d", "e", "f");
+        rejectAllFor(10_000);
+        cluster.crash(LEADER);
+        rejectAllFor(20_000);
+
+        consumer.call(new Method.ChannelClose(200, "", 0, 0), Method.ChannelCloseOk.class);
+        RecordingClient next = connect().consume(Q, 0, true);
+        cluster.run(10_000);
+        assertThat(next.bodies()).containsExactlyInAnyOrder("a", "b", "c", "d", "e", "f");
+    }
+
+    private void rejectAllFor(long millis) {
+        for (long passed = 0; passed < millis; passed += 100) {
+            consumer.deliveries.forEach(one -> consumer.send(new Method.BasicReject(one.tag(), true)));
+            consumer.deliveries.clear();
+            cluster.run(100);
+        }
     }
 
     @Test

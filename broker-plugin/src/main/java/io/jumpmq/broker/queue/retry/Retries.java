@@ -58,7 +58,8 @@ public final class Retries {
         WAIT_FOR_SERVICE,
         /**
          * The attempt does not count, because the end of an outage has brought it forward. A flapping service would
-         * otherwise use up a message's attempts in seconds.
+         * otherwise use up a message's attempts in seconds. A new leader also retries at once, and must not
+         * give up a message before it has had the chance to recognise an outage.
          */
         EARLY_RETRY,
         /** The message has reached the delivery limit, and its key waits for an operator. */
@@ -288,7 +289,10 @@ public final class Retries {
         boolean isLastTimeout = countsTimeout && state.timeouts + 1 >= MAX_TIMEOUTS;
         boolean isFailure = requeue.how.isFailure(retry);
         boolean isLastFailure = isFailure && entry.deliveryCount() >= requeue.deliveryLimit;
-        boolean isEarly = isFailure && !isTimeout && retry.incidents().probesOutages() && outage.hasEndedSince(state);
+        boolean hasInheritedFailures = entry.deliveryCount() > 0 && state.successesAtFirstFailure < 0;
+        boolean isEarly = retry.incidents().probesOutages()
+                && ((isLastFailure && hasInheritedFailures)
+                        || (isFailure && !isTimeout && outage.hasEndedSince(state)));
         entry.countReturn();
         if (requeue.recipient != Recipient.GET) {
             if (isInOutage(state, isLastTimeout || isLastFailure, nowMillis)) {
