@@ -332,6 +332,7 @@ class OldStoreTest {
         }
         for (JumpMq node : nodes) {
             JsonNode catalog = Contents.catalog(Endpoint.of(node), nodes.size() > 1);
+            removeDeferredBindings(catalog);
             assertContains(catalog, expected.path("catalog"), "catalog");
         }
         if (takeMessages) {
@@ -361,6 +362,12 @@ class OldStoreTest {
         ((ArrayNode) definitions.path("bindings"))
                 .removeIf(binding ->
                         ShovelBuffer.isName(binding.path("destination").asText()));
+    }
+
+    /** Removes the deferred bindings, which release 0.3.0 did not export. The {@link TransferWorkload} checks them. */
+    private static void removeDeferredBindings(JsonNode definitions) {
+        ((ArrayNode) definitions.path("bindings"))
+                .removeIf(binding -> binding.path("destination").asText().startsWith("retiring-"));
     }
 
     /** Whether the fixture's release replicated queues. Replication came with the same release as elastic queues. */

@@ -35,6 +35,7 @@ class ElasticPageTest {
     private static void consume(Channel channel, String id, DeliverCallback onDelivery, CancelCallback onCancel)
             throws Exception {
         declare(channel);
+        channel.basicQos(20);
         channel.basicConsume("orders", false, Map.of("x-member-id", id), onDelivery, onCancel);
     }
 
