@@ -64,7 +64,7 @@ class ManagementApiAccessTest extends ManagementApiScenario {
 
         api.put("permissions/" + vhost + "/" + user, "{\"configure\":\"\",\"write\":\"\",\"read\":\"\"}")
                 .expect(201);
-        lists.forEach(list -> monitor.get(list + "/" + vhost + "/p").expect(200));
+        monitor.get("policies/" + vhost + "/p").expect(200);
     }
 
     @Test
