@@ -95,7 +95,7 @@ public final class ConsumerReview {
             }
         }
         deliveredBefore = delivered;
-        if (!batching.isEmpty() && interruptions.outage() == null) { // In an outage, nobody acknowledges.
+        if (!batching.isEmpty() && interruptions.outage() == null) { // In an outage, no consumer acknowledges.
             buckets.forEach(line -> {
                 String member = line.count() > 0 ? batching.remove(line.holder()) : null;
                 if (member != null) {

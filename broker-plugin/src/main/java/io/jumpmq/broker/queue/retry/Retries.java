@@ -191,7 +191,9 @@ public final class Retries {
     public void delivered(QueueConsumer consumer) {
         if (consumer.noAck()) {
             outage.succeeded(null);
-            stopProbes();
+            if (throttle.isProbing() || throttle.isRecovering()) {
+                stopProbes();
+            }
         }
         throttle.delivered();
     }
@@ -308,7 +310,7 @@ public final class Retries {
         if (!isLastFailure && !isLastTimeout) {
             return isFailure ? Cost.FAILURE : Cost.RETURN;
         }
-        // Timeouts reach a limit that nobody has set, so they must not drop a message.
+        // The user has not set the limit on timeouts, so reaching it must not drop a message.
         boolean wouldDropUnasked = !isLastFailure && settings.deadLetterExchange() == null;
         return retry.pausesAtLimit() || wouldDropUnasked ? Cost.PAUSE : Cost.DEAD_LETTER;
     }
@@ -381,14 +383,9 @@ public final class Retries {
         return suspects;
     }
 
-    /** The time of the first failure of an outage; {@link QueueEntry#NEVER} if there is none. Any thread may call it. */
-    public long outageSinceMillis() {
-        return outage.sinceMillis();
-    }
-
     /** Any thread may call it, and the values may be slightly stale. */
     public Failures failures() {
-        return new Failures(failedAttempts, timeouts, outageSinceMillis(), throttle.isRecovering());
+        return new Failures(failedAttempts, timeouts, outage.sinceMillis(), throttle.isRecovering());
     }
 
     /** Restores a message's delivery counts just before it is delivered. They are lost if the message was paged out. */
