@@ -8,10 +8,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hashHeader the header that holds a message's key
  * @param hashProperty the property that holds it. If both are null, the key is the routing key
- * @param bucketPrefetch how many unsettled deliveries a bucket may have; 0: any number
+ * @param bucketPrefetch how many unsettled deliveries a bucket may have; 0: any number; or {@link #PER_KEY}
  * @param graceMillis how long the buckets of a named member wait for it after its last consumer has left
  * @param ttlMillis how long an absent named member is remembered after that
  * @param operatorWeights by member id, as {@link Weights}; these override the consumers' own weights
+ * @param tenants null unless the queue has tenants
  */
 public record ElasticSettings(
         int buckets,
@@ -21,7 +22,11 @@ public record ElasticSettings(
         long graceMillis,
         long ttlMillis,
         Map<String, Integer> operatorWeights,
-        Balance balance) {
+        Balance balance,
+        @Nullable TenantSettings tenants) {
+    /** The bucket prefetch of a queue that sets none: each key, and not each bucket, has one unsettled delivery. */
+    public static final int PER_KEY = -1;
+
     /** The only property that an elastic queue can hash and a consistent-hash exchange cannot. */
     public static final String GROUP_ID = "group_id";
 
@@ -36,7 +41,20 @@ public record ElasticSettings(
         return Weights.scaleOf(operatorWeights.values());
     }
 
-    /** Settings with {@link Balance#KEYS}. */
+    /** Settings without tenants. */
+    public ElasticSettings(
+            int buckets,
+            @Nullable String hashHeader,
+            @Nullable String hashProperty,
+            int bucketPrefetch,
+            long graceMillis,
+            long ttlMillis,
+            Map<String, Integer> operatorWeights,
+            Balance balance) {
+        this(buckets, hashHeader, hashProperty, bucketPrefetch, graceMillis, ttlMillis, operatorWeights, balance, null);
+    }
+
+    /** Settings without tenants, and with {@link Balance#KEYS}. */
     public ElasticSettings(
             int buckets,
             @Nullable String hashHeader,

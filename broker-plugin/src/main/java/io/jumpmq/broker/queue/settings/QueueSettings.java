@@ -97,7 +97,9 @@ public record QueueSettings(
 
     /** Whether a length limit may refuse a new message. */
     public boolean mayRefuse() {
-        return overflow != Overflow.DROP_HEAD && (maxLength.isPresent() || maxLengthBytes.isPresent());
+        TenantSettings tenants = elastic == null ? null : elastic.tenants();
+        return (overflow != Overflow.DROP_HEAD && (maxLength.isPresent() || maxLengthBytes.isPresent()))
+                || (tenants != null && tenants.mayRefuse());
     }
 
     /** Whether the log keeps each message's number of failed deliveries, and consumers receive it. */
