@@ -29,12 +29,17 @@ public record Authorization(
     /** The name that permissions use for the default exchange. */
     public static final String DEFAULT_EXCHANGE = "amq.default";
 
-    /**
-     * Returns the user's current permissions. A user from the catalog is looked up again. A user who logged in with an
-     * OAuth token keeps the permissions of that token.
-     */
+    /** Returns the user's {@linkplain #current current} permissions. */
     public static Authorization now(Catalog catalog, VirtualHost vhost, Principal user) {
-        return new Authorization(vhost, user.name(), user instanceof User ? catalog.user(user.name()) : user);
+        return new Authorization(vhost, user.name(), current(catalog, user));
+    }
+
+    /**
+     * Looks a user from the catalog up again, and returns null if it has been deleted. A user who logged in with an OAuth
+     * token keeps the tags and permissions of that token.
+     */
+    public static @Nullable Principal current(Catalog catalog, Principal user) {
+        return user instanceof User ? catalog.user(user.name()) : user;
     }
 
     public boolean allows(Operation operation, String resource) {

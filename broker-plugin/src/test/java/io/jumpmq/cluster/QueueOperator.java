@@ -98,7 +98,7 @@ final class QueueOperator {
         atLeader(
                 queue,
                 (leader, loop) -> leader.pauseDeliveries(loop, durationMillis, reply -> {
-                    if (reply instanceof QueueReply.Answered<Boolean> && requests.get(queue) == request) {
+                    if (reply instanceof QueueReply.Answered<?> && requests.get(queue) == request) {
                         counts.add("pauses of queues");
                         jobs.queuePaused(queue, untilMillis);
                     }

@@ -553,20 +553,18 @@ public final class LocalQueue implements RunningQueue {
     }
 
     @Override
-    public void pauseDeliveries(Loop from, long durationMillis, Receiver<QueueReply<Boolean>> answer) {
+    public void pauseDeliveries(Loop from, long durationMillis, Receiver<QueueReply<QueueReply.Done>> answer) {
         requests.change(from, answer, () -> {
-            boolean wasRunning = !core.isPaused();
             core.pause(QueueLimits.later(loop.nowMillis(), durationMillis), loop.nowMillis());
-            return wasRunning;
+            return QueueReply.Done.DONE;
         });
     }
 
     @Override
-    public void resumeDeliveries(Loop from, Receiver<QueueReply<Boolean>> answer) {
+    public void resumeDeliveries(Loop from, Receiver<QueueReply<QueueReply.Done>> answer) {
         requests.change(from, answer, () -> {
-            boolean wasPaused = core.isPaused();
             core.resume(loop.nowMillis());
-            return wasPaused;
+            return QueueReply.Done.DONE;
         });
     }
 

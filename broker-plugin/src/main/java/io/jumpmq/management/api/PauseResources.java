@@ -1,6 +1,7 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
@@ -31,13 +32,13 @@ final class PauseResources {
 
     private Answer pause(Call call, QueueRecord queue) {
         long millis = durationMillis(call.json().only(DURATION));
-        leaders.<Boolean>ask(queue, (leader, loop, reply) -> leader.pauseDeliveries(loop, millis, reply));
+        leaders.<QueueReply.Done>ask(queue, (leader, loop, reply) -> leader.pauseDeliveries(loop, millis, reply));
         return Answer.done();
     }
 
     private Answer resume(Call call, QueueRecord queue) {
         call.json().only();
-        leaders.<Boolean>ask(queue, (leader, loop, reply) -> leader.resumeDeliveries(loop, reply));
+        leaders.<QueueReply.Done>ask(queue, (leader, loop, reply) -> leader.resumeDeliveries(loop, reply));
         return Answer.done();
     }
 

@@ -254,7 +254,7 @@ public record Call(
         } catch (HttpError e) {
             throw e.ofRead();
         }
-        Principal current = user instanceof User ? broker.catalog().user(user.name()) : user;
+        Principal current = Authorization.current(broker.catalog(), user);
         if (current == null) {
             throw HttpError.notAuthorised("the user has been deleted");
         }

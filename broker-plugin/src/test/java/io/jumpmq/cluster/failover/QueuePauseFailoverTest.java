@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The pause of a whole queue across a change of leader. The consumer is on another node than the leader. */
 class QueuePauseFailoverTest extends FailoverScenario {
-    private final List<QueueReply<Boolean>> replies = new ArrayList<>();
+    private final List<QueueReply<QueueReply.Done>> replies = new ArrayList<>();
 
     private void declare(String change, Map<String, Object> arguments) {
         if (change.equals("failover") || change.equals("transfer")) {

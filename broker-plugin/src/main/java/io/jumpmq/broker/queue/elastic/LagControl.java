@@ -66,6 +66,16 @@ public final class LagControl {
     /** Updates the verdict with the states that need no measurement. */
     void refresh(UnackedMessages unacked, long nowMillis) {
         updateInterruptions(unacked, nowMillis);
+        updateVerdict(unacked, nowMillis);
+    }
+
+    /** Also ends a recovery that is complete. */
+    private void updateVerdict(UnackedMessages unacked, long nowMillis) {
+        long waitedMillis =
+                Math.max(measured.lagMillis(), arrivals.ageMillis(buckets.byAge.firstPosition(), nowMillis));
+        if (waitedMillis <= meter.toleranceMillis()) {
+            interruptions.caughtUp();
+        }
         long oldestReady = buckets.firstPosition();
         boolean lacksConsumers = oldestReady != PositionLine.NONE && activeMembers() == 0;
         int needed = isInterrupted()
@@ -80,7 +90,7 @@ public final class LagControl {
         }
     }
 
-    /** Also fixes the number of needed consumers when an interruption begins, and ends a recovery that is complete. */
+    /** Also fixes the number of needed consumers when an interruption begins. */
     private void updateInterruptions(UnackedMessages unacked, long nowMillis) {
         if (!isInterrupted()) {
             neededBeforeInterruption = Math.min(verdict.neededConsumers(), activeMembers());
@@ -88,11 +98,6 @@ public final class LagControl {
         interruptions.update(unacked.count() > 0 || buckets.firstPosition() != PositionLine.NONE, nowMillis);
         if (interruptions.phase() == Phase.OUTAGE || interruptions.phase() == Phase.RECOVERY) {
             neededBeforeInterruption = Math.max(1, neededBeforeInterruption); // Only a consumer can end an outage.
-        }
-        long waitedMillis =
-                Math.max(measured.lagMillis(), arrivals.ageMillis(buckets.byAge.firstPosition(), nowMillis));
-        if (waitedMillis <= meter.toleranceMillis()) {
-            interruptions.caughtUp();
         }
     }
 
@@ -139,8 +144,9 @@ public final class LagControl {
     public void review(UnackedMessages unacked, long nowMillis) {
         if (!mayMove() && meter.roundEndMillis(unacked) <= nowMillis) {
             endRound(unacked, nowMillis);
+        } else {
+            refresh(unacked, nowMillis);
         }
-        refresh(unacked, nowMillis);
         events.review(verdict, interruptions, nowMillis);
     }
 
@@ -152,7 +158,7 @@ public final class LagControl {
         updateInterruptions(unacked, nowMillis);
         LagMeter.Round round = meter.endRound(unacked, nowMillis);
         measured = Diagnosis.of(round, members.roster.balance());
-        refresh(unacked, nowMillis);
+        updateVerdict(unacked, nowMillis);
         return round;
     }
 }

@@ -48,15 +48,15 @@ public interface QueueLeader extends LeaderPort, LogListener {
     KeyOperations keys();
 
     /**
-     * Stops all deliveries for an operator, and answers once the pause is safe, with whether it has only now begun. A
-     * queue that is already paused gets the new end. Any loop may call it.
+     * Stops all deliveries for an operator, and answers once the pause is safe. A queue that
+     * is already paused gets the new end. Any loop may call it.
      *
      * @param durationMillis the time after which the queue resumes by itself; {@link Long#MAX_VALUE} for never
      */
-    void pauseDeliveries(Loop from, long durationMillis, Receiver<QueueReply<Boolean>> answer);
+    void pauseDeliveries(Loop from, long durationMillis, Receiver<QueueReply<QueueReply.Done>> answer);
 
-    /** Ends an operator's pause, and answers once that is safe, with whether there was one. Any loop may call it. */
-    void resumeDeliveries(Loop from, Receiver<QueueReply<Boolean>> answer);
+    /** Ends an operator's pause, and answers once that is safe. Any loop may call it. */
+    void resumeDeliveries(Loop from, Receiver<QueueReply<QueueReply.Done>> answer);
 
     /** Null unless an operator has paused the queue. Any thread may call it. */
     @Nullable PausePeriod pausePeriod();

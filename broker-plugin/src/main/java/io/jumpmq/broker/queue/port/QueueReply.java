@@ -2,6 +2,11 @@ package io.jumpmq.broker.queue.port;
 
 /** The result of a request to a queue. */
 public sealed interface QueueReply<R> {
+    /** The answer to a request that has no result. */
+    enum Done {
+        DONE
+    }
+
     /** The queue has answered. */
     record Answered<R>(R value) implements QueueReply<R> {}
 
