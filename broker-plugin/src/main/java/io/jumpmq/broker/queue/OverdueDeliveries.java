@@ -78,9 +78,7 @@ final class OverdueDeliveries {
     }
 
     long ageMillis(QueueEntry entry, long nowMillis) {
-        return ready instanceof BucketBacklog
-                ? KeyLookup.unsettledMillis(entry, nowMillis)
-                : nowMillis - headSinceMillis;
+        return ready instanceof BucketBacklog ? entry.unsettledMillis(nowMillis) : nowMillis - headSinceMillis;
     }
 
     /**

@@ -89,6 +89,21 @@ class OutageTest {
     }
 
     @Test
+    void aCallThatBeganBeforeTheOutageDoesNotEndIt() {
+        start(true);
+        publish("slow", 1);
+        Delivery slow = test.channel.taken().get(0);
+        test.pass(10);
+        publish("key", 1_000);
+        work(1_000, key -> false);
+        attempts.clear();
+
+        test.acknowledge(slow);
+        work(1_000, key -> false);
+        assertThat(attempts).hasSizeLessThanOrEqualTo(4);
+    }
+
+    @Test
     void withoutUntriedKeysTheFailedOnesTakeTurnsAsProbes() {
         start(true);
         publish("key", 8);

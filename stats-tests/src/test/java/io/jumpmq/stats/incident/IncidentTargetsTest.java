@@ -41,7 +41,7 @@ class IncidentTargetsTest {
         Figures.check(incident, Setup.all(), "-all");
     }
 
-    /** Calls that began before the service failed still succeed, so that outages begin and end many times a second. */
+    /** Calls that began before the service failed still succeed, which must not end the outage. */
     @Test
     void aFlappingServiceWithLongCallsDoesNotUseUpAttempts() throws IOException {
         Figures.check(ServiceIncident.FAST_FLAPPING, List.of(new Setup(12, 100, 0)), "-long-calls");

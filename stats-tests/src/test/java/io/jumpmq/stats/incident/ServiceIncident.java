@@ -158,6 +158,7 @@ enum ServiceIncident implements Incident {
                 .finishBy(200);
         double share = run.throughput(0, FLAPPING_SECONDS) * FLAPPING_SECONDS / run.acknowledgements();
         figures.atLeast("throughput", share, 0.9);
+        figures.atMost("attempts for each message", (double) run.attempts() / run.acknowledgements(), 2.5);
         // The delays of 1, 2, 4, 8 and 16 s leave time for six failures, and outages must not add to them.
         figures.atMost("counted failures", run.highestFailureCount(), 6);
         return run;

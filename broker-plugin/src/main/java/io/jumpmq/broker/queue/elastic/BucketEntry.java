@@ -34,6 +34,11 @@ final class BucketEntry extends QueueEntry {
     }
 
     @Override
+    public long unsettledMillis(long nowMillis) {
+        return Integer.toUnsignedLong((int) nowMillis - deliveredMillis);
+    }
+
+    @Override
     public @Nullable Stamp stamp() {
         return stamp;
     }

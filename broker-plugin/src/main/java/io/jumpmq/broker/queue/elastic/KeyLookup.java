@@ -79,11 +79,6 @@ public final class KeyLookup {
         return ready.buckets.byAge.firstPosition();
     }
 
-    /** For how long a message has been unsettled, up to 49 days. */
-    public static long unsettledMillis(QueueEntry entry, long nowMillis) {
-        return Integer.toUnsignedLong((int) nowMillis - ((BucketEntry) entry).deliveredMillis);
-    }
-
     /**
      * Whether an unsettled delivery probably waits for its turn in a consumer's prefetch: within this period, the
      * consumer has acknowledged an earlier delivery, and it has acknowledged no later one.
@@ -92,7 +87,7 @@ public final class KeyLookup {
         ElasticMember member = ElasticMember.of(entry.consumer());
         return member != null
                 && member.pace.hasAcknowledgedSince(nowMillis - periodMillis + 1)
-                && !member.pace.hasPassed(nowMillis - unsettledMillis(entry, nowMillis));
+                && !member.pace.hasPassed(nowMillis - entry.unsettledMillis(nowMillis));
     }
 
     /** A consumer's member id; in a plain queue, its tag. */

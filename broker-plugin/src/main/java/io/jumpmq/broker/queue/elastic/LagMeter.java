@@ -109,7 +109,7 @@ final class LagMeter {
         hadWork = true;
         ElasticMember member = ElasticMember.of(entry.consumer());
         if (member != null) {
-            long latency = KeyLookup.unsettledMillis(entry, nowMillis);
+            long latency = entry.unsettledMillis(nowMillis);
             member.pace.acknowledged(demand, nowMillis - latency, nowMillis);
             roundShortestMillis = Math.min(roundShortestMillis, latency);
         }
@@ -198,7 +198,7 @@ final class LagMeter {
 
     private void countBuffered(QueueEntry entry, Map<ElasticMember, MemberLag> lags, long nowMillis) {
         MemberLag holder = lags.get(ElasticMember.of(entry.consumer()));
-        if (holder != null && !holder.member.pace.hasPassed(nowMillis - KeyLookup.unsettledMillis(entry, nowMillis))) {
+        if (holder != null && !holder.member.pace.hasPassed(nowMillis - entry.unsettledMillis(nowMillis))) {
             holder.buffered++;
             holder.bufferedForOthers += buckets.ownerOf(buckets.line(entry.bucket())) == holder.member ? 0 : 1;
         }
@@ -207,7 +207,7 @@ final class LagMeter {
     private void examine(QueueEntry entry, Map<ElasticMember, MemberLag> lags, long nowMillis) {
         BucketLine line = buckets.line(entry.bucket());
         MemberLag holder = lags.get(ElasticMember.of(entry.consumer()));
-        long heldMillis = KeyLookup.unsettledMillis(entry, nowMillis);
+        long heldMillis = entry.unsettledMillis(nowMillis);
         if (holder == null || holder.member.pace.hasPassed(nowMillis - heldMillis)) {
             line.demand.isStuck |= heldMillis > STALL * toleranceMillis;
             if (holder != null) {

@@ -74,6 +74,11 @@ public class QueueEntry {
         return Delivery.NO_BUCKET;
     }
 
+    /** The time since its latest delivery, up to 49 days. Only an elastic queue records it; others return 0. */
+    public long unsettledMillis(long nowMillis) {
+        return 0;
+    }
+
     /** An immutable copy, as a log stores it. */
     public LogListener.Stored stored(boolean isPersistent) {
         return new LogListener.Stored(

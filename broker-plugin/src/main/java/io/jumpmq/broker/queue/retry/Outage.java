@@ -38,6 +38,9 @@ final class Outage {
     private int failures;
     private long firstFailureMillis;
 
+    /** When the most recently delivered of the failed messages was delivered. */
+    private long failedDeliveryMillis = Long.MIN_VALUE;
+
     private volatile long sinceMillis = QueueEntry.NEVER;
 
     /**
@@ -46,7 +49,8 @@ final class Outage {
      * @param isUrgent whether there is no time to gather more evidence, for example because the message would otherwise
      *     be dead-lettered
      */
-    void failed(KeyState key, boolean isUrgent, long nowMillis) {
+    void failed(KeyState key, long deliveredMillis, boolean isUrgent, long nowMillis) {
+        failedDeliveryMillis = Math.max(failedDeliveryMillis, deliveredMillis);
         key.successesAtLastFailure = successes;
         if (key.successesAtFirstFailure < successesAtRecovery) {
             key.successesAtFirstFailure = successes;
@@ -78,6 +82,14 @@ final class Outage {
         if (failures > 0) {
             end();
         }
+    }
+
+    /**
+     * Whether a success is no sign that the outage is over, because a later delivery has failed. Failures are often
+     * quick, so calls that began before the service went down still succeed for a while.
+     */
+    boolean isOutdated(long deliveredMillis) {
+        return isOn() && deliveredMillis < failedDeliveryMillis;
     }
 
     /** Whether an outage that is not yet recognised could explain a key's failures, because nothing has succeeded since. */

@@ -208,6 +208,8 @@ public final class Retries {
                 keys.releaseProbe();
             }
             return;
+        } else if (throttle.isProbing() && outage.isOutdated(nowMillis - entry.unsettledMillis(nowMillis))) {
+            return;
         }
         outage.succeeded(entry.redelivered() ? failureOf(entry) : null);
         if (throttle.isProbing()) {
@@ -297,7 +299,7 @@ public final class Retries {
                         || (isFailure && !isTimeout && outage.hasEndedSince(state)));
         entry.countReturn();
         if (requeue.recipient != Recipient.GET) {
-            if (isInOutage(state, isLastTimeout || isLastFailure, nowMillis)) {
+            if (isInOutage(entry, state, isLastTimeout || isLastFailure, nowMillis)) {
                 return Cost.WAIT_FOR_SERVICE;
             } else if (isEarly) {
                 return Cost.EARLY_RETRY;
@@ -351,10 +353,11 @@ public final class Retries {
     }
 
     /** Counts a failed attempt as evidence of an outage, and returns whether the queue is only sending probes. */
-    private boolean isInOutage(KeyState state, boolean isLastAttempt, long nowMillis) {
+    private boolean isInOutage(QueueEntry entry, KeyState state, boolean isLastAttempt, long nowMillis) {
         if (settings.elastic() != null) {
             boolean probes = settings.retry().incidents().probesOutages();
-            outage.failed(state, probes && (isLastAttempt || throttle.isRecovering()), nowMillis);
+            boolean isUrgent = probes && (isLastAttempt || throttle.isRecovering());
+            outage.failed(state, nowMillis - entry.unsettledMillis(nowMillis), isUrgent, nowMillis);
             if (probes && outage.isOn() && !throttle.isProbing()) {
                 throttle.beginProbes(Outage.CERTAIN_FAILURES - outage.failures(), nowMillis);
             }
