@@ -94,6 +94,20 @@ class ShovelApiTest {
     }
 
     @Test
+    void aShovelIsBlockedWhileItsSourceQueueIsPaused() {
+        admin.put(SHOVEL, body("amqp://")).expect(201);
+        await().until(() -> admin.get(STATUS).json().path("state").asText().equals("running"));
+
+        admin.put("queues/%2F/a/pause", "{}").expect(204);
+        JsonNode status = admin.get("shovels").json().get(0);
+        assertThat(status.path("state").asText()).isEqualTo("blocked");
+        assertThat(status.path("reason").asText()).contains("queue 'a'", "is paused");
+
+        admin.put("queues/%2F/a/resume", "{}").expect(204);
+        assertThat(admin.get(STATUS).json().path("state").asText()).isEqualTo("running");
+    }
+
+    @Test
     void aPolicymakerDeclaresReadsAndDeletesAShovel() {
         Api policymaker = user("policymaker");
         policymaker.put(SHOVEL, body("amqp://")).expect(201);

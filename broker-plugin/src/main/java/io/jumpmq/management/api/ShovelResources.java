@@ -4,9 +4,12 @@ import io.jumpmq.broker.ShovelWorkers;
 import io.jumpmq.broker.ShovelWorkers.State;
 import io.jumpmq.broker.ShovelWorkers.Status;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.ShovelSettings;
 import io.jumpmq.broker.catalog.ShovelUri;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
@@ -17,6 +20,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,11 +39,13 @@ final class ShovelResources {
 
     private final Node node;
     private final Function<Call, List<ScatterGather.Part>> statuses;
+    private final Function<Call, List<ScatterGather.Part>> pausedSources;
     private final Function<Call, List<ScatterGather.Part>> restarts;
 
     ShovelResources(Node node, ScatterGather gathering) {
         this.node = node;
         this.statuses = gathering.each("shovels", this::ownStatuses);
+        this.pausedSources = gathering.each("paused shovel sources", this::ownPausedSources);
         this.restarts = gathering.each("restart shovel", this::restartOwn);
     }
 
@@ -150,6 +156,7 @@ final class ShovelResources {
                         (first, second) -> "terminated".equals(first.get("state")) ? second : first);
             }
         }
+        notePausedSources(call, reported.values());
         State state = parts.stream().allMatch(part -> part.from().isReachable()) ? State.STARTING : State.TERMINATED;
         Status unreported = new Status(state, NO_NODE, node.clock().nowMillis(), 0, 0, 0, 0, OptionalLong.empty());
         return shovels.stream()
@@ -160,6 +167,49 @@ final class ShovelResources {
 
     private static String key(@Nullable Object vhost, @Nullable Object name) {
         return Json.text(List.of(String.valueOf(vhost), String.valueOf(name)));
+    }
+
+    /** Marks the running shovels whose source queue is paused as blocked. Only a queue's leader knows of its pause. */
+    private void notePausedSources(Call call, Collection<Map<String, @Nullable Object>> documents) {
+        Map<String, Map<String, @Nullable Object>> running = new HashMap<>();
+        documents.stream()
+                .filter(document -> "running".equals(document.get("state")))
+                .forEach(document -> running.put(key(document.get("vhost"), document.get("name")), document));
+        List<ScatterGather.Part> parts = running.isEmpty() ? List.of() : pausedSources.apply(call.withoutQuery());
+        for (ScatterGather.Part part : parts) {
+            for (Map<String, @Nullable Object> paused : Listing.maps(part.document())) {
+                Map<String, @Nullable Object> document = running.get(key(paused.get("vhost"), paused.get("name")));
+                if (document != null && Objects.equals(document.get("src_uri"), paused.get("src_uri"))) {
+                    document.put("state", "blocked");
+                    document.put("blocked_status", "blocked");
+                    document.put("reason", paused.get("reason"));
+                }
+            }
+        }
+    }
+
+    /** Lists the shovels' sources that are paused queues which this node leads. */
+    private Answer ownPausedSources(Call call) {
+        List<Map<String, String>> paused = new ArrayList<>();
+        for (Shovel shovel : selected(call)) {
+            ShovelSettings.End source = shovel.settings().source().end();
+            String name = Objects.requireNonNullElseGet(source.queue(), shovel::bufferName);
+            for (ShovelUri uri : source.uris()) {
+                VirtualHost vhost = uri.isLocal() ? node.broker().catalog().vhost(uri.vhost()) : null;
+                QueueRecord queue = vhost == null ? null : vhost.queue(name);
+                if (queue != null && isPausedHere(queue)) {
+                    String reason = "source " + queue + " is paused: resume it";
+                    paused.add(Map.of(
+                            "vhost", shovel.vhost(), "name", shovel.name(), "src_uri", uri.shown(), "reason", reason));
+                }
+            }
+        }
+        return Answer.of(paused);
+    }
+
+    private boolean isPausedHere(QueueRecord queue) {
+        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
+        return leader != null && leader.pausePeriod() != null;
     }
 
     private Answer ownStatuses(Call call) {
