@@ -210,6 +210,31 @@ class StuckKeysTest extends KeyScenario {
     }
 
     @Test
+    void aSequenceOfADeletedQueueMatchesNothingInItsSuccessor() throws Exception {
+        declare("work", ELASTIC);
+        publish("", "work", Map.of("customer", "k"), "old");
+        JsonNode sequence = api.get(KEYS + "first?key=k").json().get("sequence");
+        JsonNode before = api.post(KEYS + "purge", "{\"key\":\"k\",\"dry_run\":true}")
+                .json()
+                .get("before");
+
+        // Each queue has another offset, so its sequences may be higher or lower.
+        for (int successor = 0; successor < 4; successor++) {
+            channel.queueDelete("work");
+            declare("work", ELASTIC);
+            publish("", "work", Map.of("customer", "k"), "new");
+
+            api.post(KEYS + "skip", "{\"key\":\"k\",\"if_sequence\":" + sequence + "}")
+                    .expect(409);
+            api.post(KEYS + "stuck/skip", "{\"keys\":[{\"key\":\"k\",\"sequence\":" + sequence + "}]}")
+                    .expect(200);
+            api.post(KEYS + "purge", "{\"key\":\"k\",\"before\":" + before + "}")
+                    .expect(409);
+            assertThat(drain("work")).containsExactly("new");
+        }
+    }
+
+    @Test
     void aPlainQueueListsItsFailingMessagesByRoutingKey() throws Exception {
         declare("work", RETRY);
         assertThat(stick("k").path("key").asText()).isEqualTo("work");

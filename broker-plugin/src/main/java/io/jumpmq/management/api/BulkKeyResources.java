@@ -58,7 +58,7 @@ final class BulkKeyResources {
         StuckKeys keys = leaders.ask(
                 queue,
                 (leader, loop, reply) -> leader.keys().affected(loop, action, offset, KeyResources.MAX_LISTED, reply));
-        return Answer.of(KeyResources.document(keys));
+        return Answer.of(KeyResources.document(queue, keys));
     }
 
     private Answer act(Call call, QueueRecord queue, Action action) {
@@ -78,7 +78,7 @@ final class BulkKeyResources {
     private Answer skip(Call call, QueueRecord queue) {
         Fields body = call.json().only("keys", "drop");
         boolean mayDrop = body.truth("drop", false);
-        List<Seen> messages = seen(body);
+        List<Seen> messages = seen(queue, body);
         List<Supplier<String>> results = new ArrayList<>();
         BooleanSupplier hasTime = leaders.batchTimer();
         try {
@@ -93,7 +93,7 @@ final class BulkKeyResources {
         return Answer.of(Map.of("results", results.stream().map(Supplier::get).toList()));
     }
 
-    private static List<Seen> seen(Fields body) {
+    private static List<Seen> seen(QueueRecord queue, Fields body) {
         List<Fields> keys = body.objects("keys");
         if (keys.isEmpty() || keys.size() > MAX_SKIPPED) {
             throw HttpError.badRequest("keys must list from 1 to " + MAX_SKIPPED + " keys, not " + keys.size()
@@ -101,11 +101,11 @@ final class BulkKeyResources {
         }
         return keys.stream()
                 .map(key -> {
-                    long position = key.only("key", "hex", "sequence").number("sequence", -1);
-                    if (position < 0) {
+                    long sequence = key.only("key", "hex", "sequence").number("sequence", -1);
+                    if (sequence < 0) {
                         throw HttpError.badRequest("each key needs the sequence of the message that is to be skipped");
                     }
-                    return new Seen(KeyFields.required(key), position);
+                    return new Seen(KeyFields.required(key), Sequences.position(queue, sequence));
                 })
                 .toList();
     }

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyBacklogResources {
     private static final String FEATURE = "acting on a key's whole backlog";
+    private static final long ABSENT = -1;
     private static final int DEFAULT_COUNT = 100;
     private static final int MAX_COUNT = 1_000;
 
@@ -51,8 +52,8 @@ final class KeyBacklogResources {
                 call,
                 queue,
                 RingResources.key(call),
-                call.number("from", 0, 0, Long.MAX_VALUE),
-                call.number("before", Long.MAX_VALUE, 0, Long.MAX_VALUE));
+                position(queue, "from", call.number("from", ABSENT, 0, Long.MAX_VALUE), 0),
+                position(queue, "before", call.number("before", ABSENT, 0, Long.MAX_VALUE), Long.MAX_VALUE));
         List<Object> messages = new ArrayList<>();
         long bytes = 0;
         int unreadable = 0;
@@ -63,21 +64,22 @@ final class KeyBacklogResources {
             range = range.after(page);
             for (LogListener.Stored stored : page.messages()) {
                 if (messages.size() == count || bytes >= MAX_BYTES) {
-                    return answer(Map.of("messages", messages), unreadable, stored.position(), range.before());
+                    return answer(queue, Map.of("messages", messages), unreadable, stored.position(), range.before());
                 }
-                messages.add(PeekResources.document(stored.message(), stored.position()));
+                messages.add(PeekResources.document(queue, stored.message(), stored.position()));
                 bytes += stored.message().footprint()
                         - Math.max(0, stored.message().bodyBytes() - PeekResources.MAX_PAYLOAD_BYTES);
             }
         } while (range.from() < range.before() && hasTime.getAsBoolean());
-        return answer(Map.of("messages", messages), unreadable, range.from(), range.before());
+        return answer(queue, Map.of("messages", messages), unreadable, range.from(), range.before());
     }
 
     private Answer purge(Call call, QueueRecord queue) {
         Fields body = KeyFields.body(call, "dry_run", "from", "before");
         boolean drops = !body.truth("dry_run", false);
-        long from = sequence(body, "from", 0);
-        KeyRange range = range(call, queue, KeyFields.required(body), from, sequence(body, "before", Long.MAX_VALUE));
+        long from = position(queue, "from", sequence(body, "from"), 0);
+        long before = position(queue, "before", sequence(body, "before"), Long.MAX_VALUE);
+        KeyRange range = range(call, queue, KeyFields.required(body), from, before);
         int purged = 0;
         int unsettled = 0;
         int unreadable = 0;
@@ -95,15 +97,32 @@ final class KeyBacklogResources {
                 throw e; // Nothing has changed, so the next leader can run the whole request.
             }
         }
-        return answer(Map.of("purged", purged, "unacknowledged", unsettled), unreadable, range.from(), range.before());
+        return answer(
+                queue, Map.of("purged", purged, "unacknowledged", unsettled), unreadable, range.from(), range.before());
     }
 
-    private static long sequence(Fields body, String name, long otherwise) {
-        long value = body.number(name, otherwise);
-        if (value < 0) {
+    private static long sequence(Fields body, String name) {
+        long value = body.number(name, ABSENT);
+        if (body.has(name) && value < 0) {
             throw HttpError.badRequest(name + " must be a sequence from an earlier response, not " + value);
         }
         return value;
+    }
+
+    /** The position that a sequence from an earlier response stands for. It refuses a sequence of another queue. */
+    private long position(QueueRecord queue, String name, long sequence, long otherwise) {
+        if (sequence == ABSENT) {
+            return otherwise;
+        }
+        long position = Sequences.position(queue, sequence);
+        if (position > leaders.browse(queue, position).end()) {
+            throw new HttpError(
+                    409,
+                    "other_queue",
+                    name + " is no sequence of " + queue
+                            + ", which may have been declared again: start anew without it");
+        }
+        return position;
     }
 
     private static KeyRange range(Call call, QueueRecord queue, byte[] key, long from, long before) {
@@ -117,12 +136,12 @@ final class KeyBacklogResources {
                 : leaders.ask(queue, (leader, loop, reply) -> leader.keys().browse(loop, range, reply));
     }
 
-    /** The sequences are strings, since they may exceed JavaScript's precision. */
-    private static Answer answer(Map<String, Object> result, int unreadable, long next, long before) {
+    private static Answer answer(
+            QueueRecord queue, Map<String, Object> result, int unreadable, long next, long before) {
         Map<String, @Nullable Object> map = new TreeMap<>(result);
         map.put("unreadable", unreadable);
-        map.put("next", next < before ? Long.toString(next) : null);
-        map.put("before", Long.toString(before));
+        map.put("next", next < before ? Sequences.of(queue, next) : null);
+        map.put("before", Sequences.of(queue, before));
         return Answer.of(map);
     }
 }

@@ -62,22 +62,24 @@ final class KeyResources {
         StuckKeys stuck = leaders.ask(
                 queue,
                 (leader, loop, reply) -> leader.keys().stuck(loop, KeyOperations.OVERDUE_MILLIS, MAX_LISTED, reply));
-        return Answer.of(document(stuck));
+        return Answer.of(document(queue, stuck));
     }
 
-    static Map<String, Object> document(StuckKeys stuck) {
+    static Map<String, Object> document(QueueRecord queue, StuckKeys stuck) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("total", stuck.total());
-        map.put("keys", stuck.oldestFirst().stream().map(KeyResources::document).toList());
+        map.put(
+                "keys",
+                stuck.oldestFirst().stream().map(key -> document(queue, key)).toList());
         return map;
     }
 
-    private static Map<String, @Nullable Object> document(StuckKey key) {
+    private static Map<String, @Nullable Object> document(QueueRecord queue, StuckKey key) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("key", KeyFields.text(key.key()));
         map.put("hex", HexFormat.of().formatHex(key.key()));
         map.put("state", key.state().name().toLowerCase(Locale.ROOT));
-        map.put("sequence", key.position() < 0 ? null : Long.toString(key.position()));
+        map.put("sequence", key.position() < 0 ? null : Sequences.of(queue, key.position()));
         map.put("age_milliseconds", key.ageMillis());
         map.put("attempts", key.attempts());
         boolean isScheduled = key.nextAttemptInMillis() >= 0 && !key.awaitsTrial();
@@ -142,7 +144,9 @@ final class KeyResources {
                     "no_dead_letter_target",
                     "no queue would receive this dead letter of " + queue + ": set drop to true to discard it");
         }
-        carryOut(queue, Action.SKIP, key, body.number("if_sequence", first.position()));
+        long position =
+                body.has("if_sequence") ? Sequences.position(queue, body.number("if_sequence", 0)) : first.position();
+        carryOut(queue, Action.SKIP, key, position);
         return Answer.of(Map.of("dead_lettered", isKept));
     }
 

@@ -110,7 +110,7 @@ final class PeekResources {
         }
         KeyResources.requireDone(peeked.outcome(), queue);
         Delivery first = Objects.requireNonNull(peeked.first());
-        return Answer.of(document(first.message(), first.position()));
+        return Answer.of(document(queue, first.message(), first.position()));
     }
 
     /**
@@ -142,19 +142,19 @@ final class PeekResources {
     }
 
     private static Map<String, @Nullable Object> document(QueueRecord queue, LogListener.Stored stored) {
-        Map<String, @Nullable Object> map = document(stored.message(), stored.position());
+        Map<String, @Nullable Object> map = document(queue, stored.message(), stored.position());
         if (queue.isHolding()) {
             map.put("due_at", stored.expiresAtMillis());
         }
         return map;
     }
 
-    static Map<String, @Nullable Object> document(Message message, long position) {
+    static Map<String, @Nullable Object> document(QueueRecord queue, Message message, long position) {
         Map<String, @Nullable Object> map =
                 QueueResources.message(new OperatorChannel.Got(message, false, 0), true, MAX_PAYLOAD_BYTES);
         map.remove("redelivered");
         map.remove("message_count");
-        map.put("sequence", Long.toString(position)); // A string, since the number may exceed JavaScript's precision.
+        map.put("sequence", Sequences.of(queue, position));
         return map;
     }
 }
