@@ -272,8 +272,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
                 catalog().cluster().requireProposable(batch.commands().get(i));
                 ElasticUpgrade.requireProposable(batch.commands().get(i), catalog());
                 OrderingRules.requireProposable(batch.commands().get(i), catalog());
-                OptionUpgrade.requireProposable(
-                        batch.commands().get(i), catalog().cluster());
+                OptionUpgrade.requireProposable(batch.commands().get(i), catalog());
                 UnlimitedDeliveries.requireKnown(
                         batch.commands().get(i), catalog().cluster());
             } catch (AmqpException e) {

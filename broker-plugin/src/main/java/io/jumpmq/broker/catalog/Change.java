@@ -93,6 +93,7 @@ public sealed interface Change {
      * @param owner the connection that it is exclusive to, or null
      * @param elastic whether it is elastic. The arguments do not tell, because earlier releases stored {@code
      *     x-elastic} and ignored it
+     * @param tenants whether it is elastic and has tenants. Earlier releases stored and ignored those arguments too
      */
     record QueueDeclared(
             String vhost,
@@ -103,7 +104,8 @@ public sealed interface Change {
             Incarnation home,
             @Nullable ConnectionId owner,
             FieldTable arguments,
-            boolean elastic)
+            boolean elastic,
+            boolean tenants)
             implements Change {
         /** Declares a queue that is not elastic. */
         public QueueDeclared(
@@ -115,7 +117,7 @@ public sealed interface Change {
                 Incarnation home,
                 @Nullable ConnectionId owner,
                 FieldTable arguments) {
-            this(vhost, name, id, durable, autoDelete, home, owner, arguments, false);
+            this(vhost, name, id, durable, autoDelete, home, owner, arguments, false, false);
         }
 
         @Override
@@ -130,7 +132,7 @@ public sealed interface Change {
 
         /** A copy with another leader. */
         public QueueDeclared at(Incarnation newHome) {
-            return new QueueDeclared(vhost, name, id, durable, autoDelete, newHome, owner, arguments, elastic);
+            return new QueueDeclared(vhost, name, id, durable, autoDelete, newHome, owner, arguments, elastic, tenants);
         }
     }
 

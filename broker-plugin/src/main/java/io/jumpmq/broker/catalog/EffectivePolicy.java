@@ -85,6 +85,10 @@ public record EffectivePolicy(
     }
 
     private static Object combined(String key, Object users, Object operators) {
+        QueueOption option = QueueOption.of(key);
+        if (option != null && option.isRate()) {
+            return QueueOption.slower((String) users, (String) operators);
+        }
         return users instanceof Long a && operators instanceof Long b ? tighter(key, a, b) : operators;
     }
 

@@ -1,8 +1,10 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.settings.TenantSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -45,6 +47,10 @@ public record EffectiveSetting(
         listing.addRetries(settings.retry());
         listing.addGivingUp(settings, settings.quorum() ? defaultDeliveryLimit : Integer.MAX_VALUE);
         listing.addDeduplication(settings);
+        listing.addLimits(QueueOption.DELIVERY_RATE, QueueOption.MAX_UNACKED, settings.limits());
+        if (elastic.tenants() != null) {
+            listing.addTenants(elastic.tenants());
+        }
         return listing.all;
     }
 
@@ -112,6 +118,33 @@ public record EffectiveSetting(
                 add(
                         QueueOption.DEDUPLICATION_HEADER.key(),
                         settings.deduplication().ids().header());
+            }
+        }
+
+        void addTenants(TenantSettings tenants) {
+            if (tenants.header() == null) {
+                add(QueueOption.TENANT_WORD.key(), tenants.word());
+            } else {
+                add(QueueOption.TENANT_HEADER.key(), tenants.header());
+            }
+            addLimits(
+                    QueueOption.TENANT_RATE,
+                    QueueOption.TENANT_MAX_UNACKED,
+                    tenants.defaults().limits());
+            addCount(QueueOption.TENANT_MAX_LENGTH, tenants.defaults().maxLength());
+        }
+
+        /** Adds the limits that are set. */
+        void addLimits(QueueOption rate, QueueOption maxUnacked, DeliveryLimits limits) {
+            if (limits.rate() != null) {
+                add(rate.key(), limits.rate().toString());
+            }
+            addCount(maxUnacked, limits.maxUnacked());
+        }
+
+        private void addCount(QueueOption option, int limit) {
+            if (limit != DeliveryLimits.UNLIMITED) {
+                add(option.key(), limit);
             }
         }
 

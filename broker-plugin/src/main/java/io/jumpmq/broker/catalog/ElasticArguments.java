@@ -125,7 +125,7 @@ public final class ElasticArguments {
             Change.QueueDeclared declared, EffectivePolicy policy, Map<String, Integer> memberWeights) {
         ElasticArguments arguments = new ElasticArguments(declared, policy);
         arguments.requireCombinable(declared.arguments());
-        return arguments.read(declared.arguments(), memberWeights);
+        return arguments.read(declared, memberWeights);
     }
 
     private void requireCombinable(FieldTable arguments) {
@@ -145,7 +145,7 @@ public final class ElasticArguments {
         }
     }
 
-    private ElasticSettings read(FieldTable arguments, Map<String, Integer> memberWeights) {
+    private ElasticSettings read(Change.QueueDeclared declared, Map<String, Integer> memberWeights) {
         ElasticSettings defaults = ElasticSettings.DEFAULT;
         long buckets = given.integer(BUCKETS).orElse(defaults.buckets());
         if (buckets < Assignment.MIN_BUCKETS || buckets > Assignment.MAX_BUCKETS) {
@@ -166,9 +166,10 @@ public final class ElasticArguments {
                 bound(MEMBER_GRACE, defaults.graceMillis()),
                 bound(MEMBER_TTL, defaults.ttlMillis()),
                 memberWeights,
-                QueueOption.BALANCE.value(arguments, policy) instanceof String text
+                QueueOption.BALANCE.value(declared.arguments(), policy) instanceof String text
                         ? Balance.of(text)
-                        : defaults.balance());
+                        : defaults.balance(),
+                LimitArguments.tenants(declared, policy));
     }
 
     private @Nullable String header() {

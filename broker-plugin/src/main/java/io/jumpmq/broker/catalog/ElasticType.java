@@ -45,6 +45,13 @@ public final class ElasticType {
             case RETRY_MIN -> FIRST_DELAY_MILLIS;
             case RETRY_MULTIPLIER -> DELAY_MULTIPLIER;
             case RETRY_MAX, ON_DELIVERY_LIMIT, OUTAGE_DETECTION -> null;
+            case DELIVERY_RATE,
+                    MAX_UNACKED,
+                    TENANT_HEADER,
+                    TENANT_WORD,
+                    TENANT_RATE,
+                    TENANT_MAX_UNACKED,
+                    TENANT_MAX_LENGTH -> null;
         };
     }
 

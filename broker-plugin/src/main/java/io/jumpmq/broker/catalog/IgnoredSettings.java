@@ -209,22 +209,27 @@ public final class IgnoredSettings {
     /** The reason why a supported key has no effect on this kind of queue, or null. */
     private static @Nullable String unfit(String key, QueueRecord queue) {
         QueueSettings settings = queue.settings();
-        if (!queue.isElastic() && key.equals("elastic")) {
+        QueueOption option = QueueOption.of(key);
+        if (!queue.hasTenants() && option != null && option.namesTenants()) {
+            return "the queue was declared before tenants existed; delete it and declare it again";
+        } else if (!queue.hasTenants() && LimitArguments.TENANT_LIMITS.contains(option)) {
+            return LimitArguments.NEEDS_TENANTS;
+        } else if (!queue.isElastic() && key.equals("elastic")) {
             return ElasticArguments.asksForIt(queue.arguments())
                     ? "the queue was declared before elastic queues existed; delete it and declare it again"
                     : null;
         } else if (!queue.isElastic() && ElasticArguments.NAMES.contains(PREFIX + key)) {
             return ELASTIC_ONLY;
-        } else if (!queue.isElastic() && ELASTIC_OPTIONS.contains(QueueOption.of(key))) {
+        } else if (!queue.isElastic() && ELASTIC_OPTIONS.contains(option)) {
             return ELASTIC_ONLY;
         } else if (!queue.isElastic() && !settings.quorum() && key.equals(Policy.DELIVERY_LIMIT)) {
             return "it applies only to quorum queues and elastic queues";
         } else if (key.startsWith("delayed-retry-") && RetryArguments.isIncomplete(queue)) {
             return "delayed retry needs delayed-retry-type and a delayed-retry-min above 0";
-        } else if (QueueOption.of(key) == QueueOption.RETRY_MIN && RetryArguments.isMaximumBelowMinimum(queue)) {
+        } else if (option == QueueOption.RETRY_MIN && RetryArguments.isMaximumBelowMinimum(queue)) {
             return "delayed-retry-max is lower, so every delay is "
                     + settings.retry().maxMillis() + " ms";
-        } else if (QueueOption.of(key) == QueueOption.DEDUPLICATION_HEADER
+        } else if (option == QueueOption.DEDUPLICATION_HEADER
                 && !settings.deduplication().isEnabled()) {
             return "the queue has no deduplication window: set x-deduplication-window";
         } else if (key.equals("dead-letter-routing-key") && settings.deadLetterExchange() == null) {

@@ -141,7 +141,8 @@ public final class QueueArguments {
                 consumerTimeout(),
                 declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights) : null,
                 RetryArguments.settings(declared, policy, exchange != null, ownLimit),
-                deduplication());
+                deduplication(),
+                LimitArguments.ofQueue(arguments, policy));
     }
 
     private DeduplicationSettings deduplication() {

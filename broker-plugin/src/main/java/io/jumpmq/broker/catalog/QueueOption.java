@@ -1,14 +1,17 @@
 package io.jumpmq.broker.catalog;
 
 import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
+import static io.jumpmq.broker.catalog.LimitArguments.MAX_MESSAGES;
 
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
 import io.jumpmq.value.ShortString;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -18,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The queue arguments that were added in catalog version 5 or later, such as those for deduplication and delayed retry.
- * Each is also a policy key, and accepts numbers as text. Earlier releases stored them unchecked, so an invalid value
+ * Each accepts numbers as text, and is also a policy key unless it gives the queue tenants. Earlier releases stored them unchecked, so an invalid value
  * is refused only in a new declaration; a stored invalid value has no effect.
  */
 public enum QueueOption {
@@ -30,20 +33,31 @@ public enum QueueOption {
     RETRY_MAX("delayed-retry-max", Values.integers(0, MAX_MILLIS)),
     RETRY_MULTIPLIER("delayed-retry-multiplier", Values.decimals(1, 1_000)),
     ON_DELIVERY_LIMIT("on-delivery-limit", Values.words("dead-letter", "pause")),
-    OUTAGE_DETECTION("outage-detection", Values.booleans(), 7);
+    OUTAGE_DETECTION("outage-detection", Values.booleans(), 7),
+    DELIVERY_RATE("delivery-rate", Values.RATES, 7),
+    MAX_UNACKED("max-unacked", Values.integers(1, MAX_MESSAGES), 7),
+    TENANT_HEADER("tenant-header", Values.names(), 7),
+    TENANT_WORD("tenant-word", Values.integers(1, ShortString.MAX_BYTES), 7),
+    TENANT_RATE("tenant-rate", Values.RATES, 7),
+    TENANT_MAX_UNACKED("tenant-max-unacked", Values.integers(1, MAX_MESSAGES), 7),
+    TENANT_MAX_LENGTH("tenant-max-length", Values.integers(0, MAX_MESSAGES), 7);
 
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that supports any of these arguments. */
     public static final int FIRST_VERSION = 5;
 
     static final List<String> NAMES =
             Stream.of(values()).map(QueueOption::argument).toList();
-    public static final Set<String> KEYS =
-            Stream.of(values()).map(option -> option.key).collect(Collectors.toUnmodifiableSet());
+    public static final Set<String> KEYS = Stream.of(values())
+            .filter(option -> !option.namesTenants())
+            .map(option -> option.key)
+            .collect(Collectors.toUnmodifiableSet());
 
     /** The valid values: their description, and a parser that gives null for any other text. */
     private record Values(String expected, Function<String, @Nullable Object> parser) {
         private static final Pattern INTEGER = Pattern.compile("[0-9]{1,18}");
         private static final Pattern DECIMAL = Pattern.compile("[0-9]{1,18}(\\.[0-9]{1,18})?");
+
+        static final Values RATES = new Values(Rate.EXPECTED, text -> Objects.toString(Rate.parse(text), null));
 
         static Values words(String... words) {
             return new Values(
@@ -111,6 +125,22 @@ public enum QueueOption {
                 .orElse(null);
     }
 
+    /** Whether this option says how to find a message's tenant. That is fixed when the queue is declared. */
+    boolean namesTenants() {
+        return this == TENANT_HEADER || this == TENANT_WORD;
+    }
+
+    boolean isRate() {
+        return this == DELIVERY_RATE || this == TENANT_RATE;
+    }
+
+    /** Returns the slower of two valid rates, as text. */
+    static String slower(String a, String b) {
+        return Rate.ORDER.compare(Objects.requireNonNull(Rate.parse(a)), Objects.requireNonNull(Rate.parse(b))) < 0
+                ? a
+                : b;
+    }
+
     String argument() {
         return "x-" + key;
     }
@@ -126,14 +156,17 @@ public enum QueueOption {
         return "expected " + valid.expected + ", got " + (given instanceof byte[] ? "a byte array" : given);
     }
 
-    /** Why the argument is invalid; null if it is valid or absent. */
+    /** Why the argument is invalid, alone or together with the others; null if it is valid or absent. */
     @Nullable String fault(FieldTable arguments) {
         Object given = arguments.get(argument());
-        return arguments.has(argument()) && parse(given) == null ? whyInvalid(given) : null;
+        if (!arguments.has(argument())) {
+            return null;
+        }
+        return parse(given) == null ? whyInvalid(given) : LimitArguments.conflict(this, arguments);
     }
 
     /**
-     * Returns the value in effect, or null if none is set. If the policy and the argument both give an integer, the
+     * Returns the value in effect, or null if none is set. If the policy and the argument both give an integer or a rate, the
      * lower one wins. Otherwise the policy comes first, then the argument, then the queue type's default.
      */
     @Nullable Object value(FieldTable arguments, EffectivePolicy policy) {
@@ -141,6 +174,8 @@ public enum QueueOption {
         Object ofPolicy = policy.definition().get(key);
         if (argument instanceof Long a && ofPolicy instanceof Long b) {
             return Math.min(a, b);
+        } else if (isRate() && argument instanceof String a && ofPolicy instanceof String b) {
+            return slower(a, b);
         }
         Object given = ofPolicy == null ? argument : ofPolicy;
         return given == null && ElasticType.isNamedIn(arguments) ? ElasticType.defaultOf(this) : given;

@@ -56,7 +56,8 @@ public final class QueueRecord implements Destination {
                 declared.home(),
                 declared.owner(),
                 ARGUMENTS.intern(declared.arguments()),
-                declared.elastic());
+                declared.elastic(),
+                declared.tenants());
         this.delayedExchange = HoldingNames.exchangeOf(declared.name(), declared.arguments());
         this.policy = policy;
         this.settings = SETTINGS.intern(QueueArguments.settings(declared, policy, memberWeights));
@@ -85,6 +86,10 @@ public final class QueueRecord implements Destination {
     /** Whether it spreads keys over its consumers. */
     public boolean isElastic() {
         return declared.elastic();
+    }
+
+    public boolean hasTenants() {
+        return declared.tenants();
     }
 
     /** Whether it holds the pending messages of a delayed exchange. Clients can neither use nor list such a queue. */

@@ -81,7 +81,8 @@ public final class ShovelArguments {
                 Incarnation.UNKNOWN,
                 null,
                 command.arguments(),
-                ElasticArguments.asksForIt(command.arguments()));
+                ElasticArguments.asksForIt(command.arguments()),
+                false);
         QueueArguments.settings(queue, EffectivePolicy.NONE, Map.of());
         QueueOption.requireValid(queue, catalog.cluster());
         if (QueueArguments.isQuorum(queue.arguments())) {

@@ -88,7 +88,8 @@ record ConnectionLease(Incarnation node, long number) {
                         queue.home(),
                         own,
                         queue.arguments(),
-                        queue.elastic());
+                        queue.elastic(),
+                        queue.tenants());
             }
         }
         return change;

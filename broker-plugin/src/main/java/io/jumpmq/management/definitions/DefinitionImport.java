@@ -470,10 +470,10 @@ final class DefinitionImport {
             element.skip(NO_STREAMS);
             return;
         }
-        arguments = withoutInvalid(element, arguments, QueueOption.faults(arguments));
         if ((type.equals("quorum") || type.equals(ElasticType.NAME)) && arguments.get(QUEUE_TYPE) == null) {
             arguments = arguments.with(QUEUE_TYPE, new LongString(type.getBytes(UTF_8)));
         }
+        arguments = withoutInvalid(element, arguments, QueueOption.faults(arguments));
         element.add(new Command.DeclareQueue(
                 element.vhost(),
                 name,

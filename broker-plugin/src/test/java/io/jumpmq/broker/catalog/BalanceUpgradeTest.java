@@ -35,7 +35,7 @@ class BalanceUpgradeTest {
     }
 
     private void propose(Command command) {
-        OptionUpgrade.requireProposable(command, catalog.catalog.cluster());
+        OptionUpgrade.requireProposable(command, catalog.catalog);
     }
 
     @Test

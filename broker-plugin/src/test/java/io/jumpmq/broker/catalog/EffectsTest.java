@@ -6,7 +6,9 @@ import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.lang.reflect.RecordComponent;
@@ -33,6 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class EffectsTest {
     private static final Map<String, Object> QUORUM = Map.of("x-queue-type", "quorum");
     private static final Map<String, Object> ELASTIC = Map.of("x-elastic", true);
+    private static final Map<String, Object> TENANTS = Map.of("x-elastic", true, "x-tenant-word", 1);
     private static final String ELASTIC_TEST = "broker.catalog.ElasticDeclarationTest#*";
     private static final Map<String, Object> LETTERING = Map.of("x-dead-letter-exchange", "dlx");
     private static final Map<String, Object> SAFE_LETTERING =
@@ -56,6 +59,22 @@ class EffectsTest {
     private static Effect retry(Object value, Function<RetrySettings, Object> rule, Object expected) {
         return new Effect(
                 value, ELASTIC, rule.compose(QueueSettings::retry), expected, "broker.queue.ElasticStoryTest#*");
+    }
+
+    private static Effect limit(
+            Object value, Map<String, Object> with, Function<QueueSettings, Object> rule, Object expected) {
+        return new Effect(value, with, rule, expected, "broker.catalog.LimitDeclarationTest#*");
+    }
+
+    private static Effect tenants(
+            Object value, Map<String, Object> with, Function<TenantSettings, Object> rule, Object expected) {
+        return limit(
+                value,
+                with,
+                settings -> settings.elastic().tenants() == null
+                        ? "none"
+                        : rule.apply(settings.elastic().tenants()),
+                expected);
     }
 
     private static Map<String, Effect> arguments() {
@@ -203,6 +222,22 @@ class EffectsTest {
                         rules -> rules.retry().incidents().probesOutages(),
                         true,
                         "broker.queue.OutageTest#*"));
+        effects.put(
+                "x-delivery-rate",
+                limit("5/s", Map.of(), settings -> settings.limits().rate(), new Rate(5, 1_000)));
+        effects.put(
+                "x-max-unacked",
+                limit(5, Map.of(), settings -> settings.limits().maxUnacked(), 5));
+        effects.put("x-tenant-header", tenants("account", ELASTIC, TenantSettings::header, "account"));
+        effects.put("x-tenant-word", tenants(2, ELASTIC, TenantSettings::word, 2));
+        effects.put(
+                "x-tenant-rate",
+                tenants("5/m", TENANTS, all -> all.defaults().limits().rate(), new Rate(5, 60_000)));
+        effects.put(
+                "x-tenant-max-unacked",
+                tenants(5, TENANTS, all -> all.defaults().limits().maxUnacked(), 5));
+        effects.put(
+                "x-tenant-max-length", tenants(5, TENANTS, all -> all.defaults().maxLength(), 5));
         return effects;
     }
 

@@ -125,7 +125,7 @@ class RetryArgumentsTest {
         catalog.queue("unchecked", Map.of("x-deduplication-header", ""));
         assertThatThrownBy(() -> catalog.queue("q", Map.of("x-deduplication-window", 0)))
                 .hasMessageContaining("x-deduplication-window");
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog.cluster()))
+        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog))
                 .hasMessageContaining("finish the upgrade");
     }
 
@@ -136,11 +136,11 @@ class RetryArgumentsTest {
         foundCluster();
         catalog.run(new Command.AdmitMember(SECOND, 4));
         assertThatThrownBy(() -> catalog.queue("q", limited)).hasMessageContaining("finish the upgrade");
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog.cluster()))
+        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog))
                 .hasMessageContaining("finish the upgrade");
 
         catalog.run(new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION));
-        OptionUpgrade.requireProposable(policy, catalog.catalog.cluster());
+        OptionUpgrade.requireProposable(policy, catalog.catalog);
         assertThat(catalog.queue("q", limited).settings().deliveryLimit()).hasValue(3);
     }
 

@@ -1,10 +1,12 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.queue.settings.DeduplicationSettings;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
+import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -28,6 +30,7 @@ final class Rules {
     private @Nullable ElasticSettings elastic;
     private RetrySettings retry = RetrySettings.NONE;
     private DeduplicationSettings deduplication = DeduplicationSettings.NONE;
+    DeliveryLimits limits = DeliveryLimits.NONE;
 
     static Rules plain() {
         return new Rules();
@@ -124,6 +127,11 @@ final class Rules {
         return this;
     }
 
+    Rules limited(@Nullable String rate, int maxUnacked) {
+        limits = new DeliveryLimits(rate == null ? null : Rate.parse(rate), maxUnacked);
+        return this;
+    }
+
     QueueSettings settings() {
         return new QueueSettings(
                 quorum,
@@ -143,6 +151,7 @@ final class Rules {
                 OptionalLong.empty(),
                 elastic,
                 retry,
-                deduplication);
+                deduplication,
+                limits);
     }
 }

@@ -15,6 +15,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.DeduplicationSettings;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.broker.queue.settings.QueueSettings;
@@ -151,7 +152,8 @@ final class Fleet {
                 none,
                 new ElasticSettings(BUCKETS, null, null, 1, 0, 0, Map.of(), balance),
                 RetrySettings.NONE,
-                DeduplicationSettings.NONE);
+                DeduplicationSettings.NONE,
+                DeliveryLimits.NONE);
     }
 
     private static Message[] oneMessageForEachBucket() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.EffectivePolicy;
+import io.jumpmq.broker.catalog.LimitArguments;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.Incarnation;
@@ -100,7 +101,17 @@ final class Simulation {
                 .with("x-dead-letter-exchange", "dead")
                 .with("x-consumer-timeout", 1_000L * TIMEOUT_SECONDS);
         return QueueArguments.settings(
-                new Change.QueueDeclared("/", "q", 1, true, false, Incarnation.UNKNOWN, null, arguments, true),
+                new Change.QueueDeclared(
+                        "/",
+                        "q",
+                        1,
+                        true,
+                        false,
+                        Incarnation.UNKNOWN,
+                        null,
+                        arguments,
+                        true,
+                        LimitArguments.asksForTenants(arguments)),
                 EffectivePolicy.NONE,
                 Map.of());
     }

@@ -41,7 +41,7 @@ public final class ChangeCodec {
             },
             in -> in.isReadable() ? FieldCodecs.TEXT.read(in) : "");
 
-    /** A last field that older records lack. It is omitted when false. */
+    /** A last field that older records lack. It is omitted when false, so a flag after it must then be false too. */
     private static final Codec<Boolean> TRAILING_FLAG = new Codec<>(
             (out, flag) -> {
                 if (flag) {
@@ -83,7 +83,15 @@ public final class ChangeCodec {
                     3,
                     RecordCodec.of(
                             Change.QueueDeclared.class,
-                            Map.of("home", NO_HOME, "owner", OLD_OWNER, "elastic", TRAILING_FLAG)))
+                            Map.of(
+                                    "home",
+                                    NO_HOME,
+                                    "owner",
+                                    OLD_OWNER,
+                                    "elastic",
+                                    TRAILING_FLAG,
+                                    "tenants",
+                                    TRAILING_FLAG)))
             .add(4, Change.QueueDeleted.class)
             .add(5, Change.BindingAdded.class)
             .add(6, Change.BindingRemoved.class)
@@ -106,7 +114,7 @@ public final class ChangeCodec {
             .add(
                     26,
                     Change.QueueDeclared.class,
-                    Map.of("owner", nullable(ConnectionId.class), "elastic", TRAILING_FLAG))
+                    Map.of("owner", nullable(ConnectionId.class), "elastic", TRAILING_FLAG, "tenants", TRAILING_FLAG))
             .add(27, Change.ExchangeDeclared.class)
             .add(28, Change.NodeStarted.class)
             .add(29, Change.QueueIdsReserved.class)

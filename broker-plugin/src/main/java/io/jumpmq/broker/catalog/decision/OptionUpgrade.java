@@ -5,12 +5,14 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ElasticType;
+import io.jumpmq.broker.catalog.LimitArguments;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueOption;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
@@ -30,8 +32,19 @@ public final class OptionUpgrade {
 
     private OptionUpgrade() {}
 
-    /** Refuses a policy that a member could not read (406), before it enters the cluster's log. */
-    public static void requireProposable(Command command, ClusterRecord cluster) {
+    /**
+     * Refuses a policy that a member could not read, and a new queue whose tenants or limits a member would ignore
+     * (406), before the command enters the cluster's log.
+     */
+    public static void requireProposable(Command command, Catalog catalog) {
+        ClusterRecord cluster = catalog.cluster();
+        if (command instanceof Command.DeclareQueue declare && !cluster.allKnow(LimitArguments.VERSION)) {
+            VirtualHost vhost = catalog.vhost(declare.vhost());
+            String argument = LimitArguments.anyIn(declare.arguments());
+            if (argument != null && vhost != null && vhost.queue(declare.name()) == null) {
+                throw unsupported("the argument " + argument);
+            }
+        }
         if (command instanceof Command.SetPolicy set) {
             optionsOf(set.policy())
                     .filter(option -> !cluster.allKnow(option.version()))
@@ -68,6 +81,14 @@ public final class OptionUpgrade {
         if (catalog.vhosts().stream().anyMatch(vhost -> isUnreadable(vhost, command.catalogVersion()))) {
             throw AdmissionRefusal.unsupported(command, "policies or queue arguments");
         }
+        // An older member would skip this check and admit the node, and all members must reach the same result.
+        if (command.catalogVersion() < LimitArguments.VERSION
+                && catalog.cluster().allKnow(LimitArguments.VERSION)
+                && catalog.vhosts().stream()
+                        .flatMap(vhost -> vhost.queues().stream())
+                        .anyMatch(OptionUpgrade::hasTenantsOrLimits)) {
+            throw AdmissionRefusal.unsupported(command, "tenants or limits on deliveries");
+        }
         // Check this only if all members know "auto". An older member would skip the check and admit the node, and all
         // members must reach the same result.
         if (command.catalogVersion() < AUTO_BALANCE
@@ -75,6 +96,10 @@ public final class OptionUpgrade {
                 && catalog.vhosts().stream().anyMatch(OptionUpgrade::usesAuto)) {
             throw AdmissionRefusal.unsupported(command, "balance auto");
         }
+    }
+
+    private static boolean hasTenantsOrLimits(QueueRecord queue) {
+        return queue.hasTenants() || !queue.settings().limits().equals(DeliveryLimits.NONE);
     }
 
     private static boolean usesAuto(VirtualHost vhost) {

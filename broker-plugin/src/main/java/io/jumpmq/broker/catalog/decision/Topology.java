@@ -12,6 +12,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.ExchangeTypes;
 import io.jumpmq.broker.catalog.HoldingNames;
 import io.jumpmq.broker.catalog.Inequivalence;
+import io.jumpmq.broker.catalog.LimitArguments;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueOption;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -158,6 +159,7 @@ final class Topology {
                     ReplyCode.ACCESS_REFUSED, "queue name '" + declare.name() + "' contains reserved prefix 'amq.*'");
         }
         requireRoom(vhost, declare.name());
+        boolean isElastic = knowsElastic && ElasticArguments.asksForIt(declare.arguments());
         Change.QueueDeclared declared = new Change.QueueDeclared(
                 vhost.name(),
                 declare.name(),
@@ -167,7 +169,10 @@ final class Topology {
                 declare.connection().node(),
                 declare.exclusive() ? declare.connection() : null,
                 declare.arguments(),
-                knowsElastic && ElasticArguments.asksForIt(declare.arguments()));
+                isElastic,
+                isElastic
+                        && cluster.allKnow(LimitArguments.VERSION)
+                        && LimitArguments.asksForTenants(declare.arguments()));
         QueueArguments.settings(declared, EffectivePolicy.NONE, Map.of()); // Throws if an argument is invalid.
         OptionUpgrade.requireValid(declared, cluster);
         return List.of(declared);

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery; empty for the server's default,
  *     0 for no limit
  * @param elastic null unless the queue is elastic
+ * @param limits the limits on the deliveries to all consumers together
  */
 public record QueueSettings(
         boolean quorum,
@@ -45,7 +46,8 @@ public record QueueSettings(
         OptionalLong consumerTimeoutMillis,
         @Nullable ElasticSettings elastic,
         RetrySettings retry,
-        DeduplicationSettings deduplication) {
+        DeduplicationSettings deduplication,
+        DeliveryLimits limits) {
 
     /** A queue that is not elastic. */
     public QueueSettings(
@@ -82,7 +84,8 @@ public record QueueSettings(
                 consumerTimeoutMillis,
                 null,
                 RetrySettings.NONE,
-                DeduplicationSettings.NONE);
+                DeduplicationSettings.NONE,
+                DeliveryLimits.NONE);
     }
 
     /** What is dropped or refused when a queue is full. */
