@@ -356,6 +356,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
                 || command instanceof Command.SetUserLimits
                 || command instanceof Command.SetVhostProtection
                 || command instanceof Command.SetMemberWeights
+                || command instanceof Command.OverrideTenants
                 || command instanceof Command.RestoreRing;
     }
 

@@ -35,6 +35,7 @@ final class PermissionScene implements AutoCloseable {
                {"vhost": "v", "name": "q"}, {"vhost": "v", "name": "other"},
                {"vhost": "v", "name": "a"}, {"vhost": "v", "name": "b"}, {"vhost": "v", "name": "c"},
                {"vhost": "v", "name": "quorum", "durable": true, "arguments": {"x-queue-type": "quorum"}},
+               {"vhost": "v", "name": "shared", "arguments": {"x-elastic": true, "x-tenant-word": 1}},
                {"vhost": "v", "name": "elastic", "durable": true,
                 "arguments": {"x-elastic": true, "x-delayed-retry-type": "all", "x-delayed-retry-min": 600000}}],
              "exchanges": [

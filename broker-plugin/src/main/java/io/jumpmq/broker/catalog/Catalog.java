@@ -273,8 +273,8 @@ public final class Catalog {
                 if (placed != null) {
                     all.add(placed);
                 }
-                if (!queue.memberWeights().isEmpty()) {
-                    all.add(MemberWeight.change(queue, queue.memberWeights()));
+                if (!queue.memberWeights().isEmpty() || !queue.tenantOverrides().isEmpty()) {
+                    all.add(queue.overridesSet(queue.memberWeights(), queue.tenantOverrides()));
                 }
             }
             for (ExchangeRecord exchange : vhost.exchangesInOrder()) {

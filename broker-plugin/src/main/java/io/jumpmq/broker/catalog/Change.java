@@ -176,14 +176,16 @@ public sealed interface Change {
     }
 
     /**
-     * Replaces all weights that operators have set for the members of an elastic queue.
+     * Replaces all that operators have set for the members and the tenants of an elastic queue.
      *
-     * @param id the queue's id, which distinguishes these weights from those of an earlier queue of the same name
+     * @param id the queue's id, which distinguishes these overrides from those of an earlier queue of the same name
+     * @param tenants a router of release 0.3.0 ignores this field, which routing does not need
      */
-    record MemberWeightsSet(String vhost, String name, long id, List<MemberWeight> weights) implements Change {
+    record OverridesSet(String vhost, String name, long id, List<MemberWeight> weights, List<TenantOverride> tenants)
+            implements Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
-            return visitor.memberWeightsSet(this);
+            return visitor.overridesSet(this);
         }
     }
 
@@ -656,7 +658,7 @@ public sealed interface Change {
 
         R queueEpochRaised(QueueEpochRaised change);
 
-        R memberWeightsSet(MemberWeightsSet change);
+        R overridesSet(OverridesSet change);
 
         R queueDeleted(QueueDeleted change);
 

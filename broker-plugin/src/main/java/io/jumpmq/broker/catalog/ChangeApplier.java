@@ -93,9 +93,9 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
-    public Boolean memberWeightsSet(Change.MemberWeightsSet set) {
+    public Boolean overridesSet(Change.OverridesSet set) {
         QueueRecord queue = vhost(set.vhost(), set).requireQueue(set.name());
-        if (queue.weigh(set.weights())) {
+        if (queue.override(set)) {
             observer.queueSettingsChanged(queue);
         }
         return false;

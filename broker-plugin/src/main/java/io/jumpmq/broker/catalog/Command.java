@@ -165,6 +165,19 @@ public sealed interface Command {
     }
 
     /**
+     * Sets or removes operators' overrides for tenants of an elastic queue. All other overrides stay.
+     *
+     * @param nowMillis the proposer's time. The pauses that have ended by then are removed
+     */
+    record OverrideTenants(String vhost, String name, List<TenantOverride> overrides, long nowMillis)
+            implements InVirtualHost {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.overrideTenants(this);
+        }
+    }
+
+    /**
      * Ends the {@linkplain RingWait ring waits} for a queue, up to a {@linkplain QueueRecord#epoch queue epoch},
      * because the queue has settled the messages that others wait for.
      */
@@ -735,6 +748,8 @@ public sealed interface Command {
         R raiseQueueEpoch(RaiseQueueEpoch command);
 
         R setMemberWeights(SetMemberWeights command);
+
+        R overrideTenants(OverrideTenants command);
 
         R moveQueue(MoveQueue command);
 

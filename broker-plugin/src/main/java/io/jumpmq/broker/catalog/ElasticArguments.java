@@ -122,10 +122,13 @@ public final class ElasticArguments {
      * @throws AmqpException PRECONDITION_FAILED if an argument is invalid, or cannot be combined with an elastic queue
      */
     static ElasticSettings settings(
-            Change.QueueDeclared declared, EffectivePolicy policy, Map<String, Integer> memberWeights) {
+            Change.QueueDeclared declared,
+            EffectivePolicy policy,
+            Map<String, Integer> memberWeights,
+            List<TenantOverride> tenants) {
         ElasticArguments arguments = new ElasticArguments(declared, policy);
         arguments.requireCombinable(declared.arguments());
-        return arguments.read(declared, memberWeights);
+        return arguments.read(declared, memberWeights, tenants);
     }
 
     private void requireCombinable(FieldTable arguments) {
@@ -145,7 +148,8 @@ public final class ElasticArguments {
         }
     }
 
-    private ElasticSettings read(Change.QueueDeclared declared, Map<String, Integer> memberWeights) {
+    private ElasticSettings read(
+            Change.QueueDeclared declared, Map<String, Integer> memberWeights, List<TenantOverride> tenants) {
         ElasticSettings defaults = ElasticSettings.DEFAULT;
         long buckets = given.integer(BUCKETS).orElse(defaults.buckets());
         if (buckets < Assignment.MIN_BUCKETS || buckets > Assignment.MAX_BUCKETS) {
@@ -169,7 +173,7 @@ public final class ElasticArguments {
                 QueueOption.BALANCE.value(declared.arguments(), policy) instanceof String text
                         ? Balance.of(text)
                         : defaults.balance(),
-                LimitArguments.tenants(declared, policy));
+                LimitArguments.tenants(declared, policy, tenants));
     }
 
     private @Nullable String header() {

@@ -7,7 +7,7 @@ import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.value.FieldTable;
 import java.util.Collections;
 import java.util.EnumSet;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +61,8 @@ public final class LimitArguments {
     }
 
     /** Returns null for a queue without tenants. */
-    static @Nullable TenantSettings tenants(Change.QueueDeclared declared, EffectivePolicy policy) {
+    static @Nullable TenantSettings tenants(
+            Change.QueueDeclared declared, EffectivePolicy policy, List<TenantOverride> overrides) {
         if (!declared.tenants()) {
             return null;
         }
@@ -77,7 +78,7 @@ public final class LimitArguments {
                 QueueOption.TENANT_HEADER.value(arguments, policy) instanceof String header ? header : null,
                 QueueOption.TENANT_WORD.value(arguments, policy) instanceof Long word ? word.intValue() : 0,
                 defaults,
-                Map.of());
+                TenantOverride.rules(overrides, defaults));
     }
 
     private static @Nullable Rate rate(@Nullable Object value) {

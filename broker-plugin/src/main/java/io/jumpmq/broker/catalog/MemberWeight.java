@@ -63,16 +63,6 @@ public record MemberWeight(String member, int weight) {
         return values;
     }
 
-    public static Change change(QueueRecord queue, Map<String, Integer> weights) {
-        return new Change.MemberWeightsSet(
-                queue.vhost(),
-                queue.name(),
-                queue.id(),
-                weights.entrySet().stream()
-                        .map(entry -> new MemberWeight(entry.getKey(), entry.getValue()))
-                        .toList());
-    }
-
     private static AmqpException refused(String why) {
         return new AmqpException(ReplyCode.PRECONDITION_FAILED, why);
     }

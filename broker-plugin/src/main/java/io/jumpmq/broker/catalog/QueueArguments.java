@@ -82,7 +82,15 @@ public final class QueueArguments {
      */
     public static QueueSettings settings(
             Change.QueueDeclared declared, EffectivePolicy policy, Map<String, Integer> memberWeights) {
-        return new QueueArguments(declared, policy).read(declared, memberWeights);
+        return settings(declared, policy, memberWeights, List.of());
+    }
+
+    static QueueSettings settings(
+            Change.QueueDeclared declared,
+            EffectivePolicy policy,
+            Map<String, Integer> memberWeights,
+            List<TenantOverride> tenants) {
+        return new QueueArguments(declared, policy).read(declared, memberWeights, tenants);
     }
 
     /** Converts the values that a declaration gives as text; see {@link ElasticArguments#typed}. */
@@ -98,7 +106,8 @@ public final class QueueArguments {
         return "quorum".equals(arguments.text(TYPE)) || ElasticType.isNamedIn(arguments);
     }
 
-    private QueueSettings read(Change.QueueDeclared declared, Map<String, Integer> memberWeights) {
+    private QueueSettings read(
+            Change.QueueDeclared declared, Map<String, Integer> memberWeights, List<TenantOverride> tenants) {
         boolean quorum = isQuorum();
         requireFitting(quorum, declared);
         requireKnownModes();
@@ -139,7 +148,7 @@ public final class QueueArguments {
                 deliveryLimit,
                 given.truth("x-single-active-consumer"),
                 consumerTimeout(),
-                declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights) : null,
+                declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights, tenants) : null,
                 RetryArguments.settings(declared, policy, exchange != null, ownLimit),
                 deduplication(),
                 LimitArguments.ofQueue(arguments, policy));

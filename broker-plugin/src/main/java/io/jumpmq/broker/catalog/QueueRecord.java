@@ -34,6 +34,7 @@ public final class QueueRecord implements Destination {
     private final @Nullable String delayedExchange;
     private volatile EffectivePolicy policy;
     private volatile Map<String, Integer> memberWeights = Map.of();
+    private volatile List<TenantOverride> tenantOverrides = List.of();
     private volatile QueueSettings settings;
 
     /** The queue's latest placement; null if it is still where it was declared. */
@@ -69,17 +70,18 @@ public final class QueueRecord implements Destination {
         return updateSettings();
     }
 
-    /** Replaces the operators' member weights, and returns whether the settings changed. */
-    boolean weigh(List<MemberWeight> weights) {
+    /** Replaces the operators' overrides, and returns whether the settings changed. */
+    boolean override(Change.OverridesSet set) {
         Map<String, Integer> byMember = new TreeMap<>();
-        weights.forEach(one -> byMember.put(one.member(), one.weight()));
+        set.weights().forEach(one -> byMember.put(one.member(), one.weight()));
         memberWeights = Collections.unmodifiableMap(byMember);
+        tenantOverrides = set.tenants();
         return updateSettings();
     }
 
     private boolean updateSettings() {
         QueueSettings before = settings;
-        settings = SETTINGS.intern(QueueArguments.settings(declared, policy, memberWeights));
+        settings = SETTINGS.intern(QueueArguments.settings(declared, policy, memberWeights, tenantOverrides));
         return !settings.equals(before);
     }
 
@@ -105,6 +107,19 @@ public final class QueueRecord implements Destination {
     /** The weights that operators have set for its named members, in the order of their ids. */
     public Map<String, Integer> memberWeights() {
         return memberWeights;
+    }
+
+    /** What operators have set for its tenants, sorted by tenant and rule. A pause among them may have ended. */
+    public List<TenantOverride> tenantOverrides() {
+        return tenantOverrides;
+    }
+
+    /** The change that gives this queue these overrides. */
+    public Change overridesSet(Map<String, Integer> weights, List<TenantOverride> tenants) {
+        List<MemberWeight> members = weights.entrySet().stream()
+                .map(entry -> new MemberWeight(entry.getKey(), entry.getValue()))
+                .toList();
+        return new Change.OverridesSet(vhost(), name(), id(), members, tenants);
     }
 
     public EffectivePolicy policy() {

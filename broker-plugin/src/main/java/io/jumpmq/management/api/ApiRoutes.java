@@ -36,6 +36,7 @@ public final class ApiRoutes {
         new QueueResources(queues, channel).addTo(routes);
         LeaderRequests leaders = new LeaderRequests(node, gathering);
         new MemberResources(node, leaders).addTo(routes);
+        new TenantResources(node, leaders).addTo(routes);
         new HomeResources(node).addTo(routes);
         new BackupResources(node).addTo(routes.withoutQuorum());
         new ReplicaResources(node, queues).addTo(routes);

@@ -13,6 +13,7 @@ import io.jumpmq.management.api.Documents;
 import io.jumpmq.management.api.GlobalParameterResources;
 import io.jumpmq.management.api.RingDocuments;
 import io.jumpmq.management.api.RuntimeParameters;
+import io.jumpmq.management.api.TenantFields;
 import io.jumpmq.management.api.TopicPermissionResources;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.node.Node;
@@ -152,6 +153,10 @@ final class DefinitionExport {
         Map<String, @Nullable Object> map = EncodedArguments.addTo(Documents.queue(queue), queue.arguments());
         if (!queue.memberWeights().isEmpty()) {
             map.put("member_weights", MemberWeight.valuesOf(queue));
+        }
+        Map<String, Map<String, Object>> tenants = TenantFields.overridesOf(queue);
+        if (!tenants.isEmpty()) {
+            map.put("tenant_overrides", tenants);
         }
         return map;
     }

@@ -20,6 +20,7 @@ import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.ShovelArguments;
 import io.jumpmq.broker.catalog.ShovelSettings;
+import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
@@ -34,6 +35,7 @@ import io.jumpmq.management.api.RingDocuments;
 import io.jumpmq.management.api.RuntimeParameters;
 import io.jumpmq.management.api.ShovelBacklog;
 import io.jumpmq.management.api.ShovelParameters;
+import io.jumpmq.management.api.TenantFields;
 import io.jumpmq.management.api.TopicPermissionResources;
 import io.jumpmq.management.api.UserLimitResources;
 import io.jumpmq.management.definitions.ImportCommands.Stage;
@@ -485,6 +487,11 @@ final class DefinitionImport {
         List<MemberWeight> weights = MemberResources.weights(fields.object("member_weights"));
         if (!weights.isEmpty()) {
             element.also(new Command.SetMemberWeights(element.vhost(), name, weights));
+        }
+        List<TenantOverride> overrides = TenantFields.overrides(fields.object("tenant_overrides"));
+        if (!overrides.isEmpty()) {
+            element.also(new Command.OverrideTenants(
+                    element.vhost(), name, overrides, node.clock().nowMillis()));
         }
         MissingReplicas.of(arguments, nodes).ifPresent(element::warn);
         warn(element, IgnoredSettings.ofQueue(arguments));

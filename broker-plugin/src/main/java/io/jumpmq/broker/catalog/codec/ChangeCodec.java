@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog.codec;
 import static io.jumpmq.broker.catalog.codec.FieldCodecs.nullable;
 
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.codec.FieldCodecs.StoredTopicPermission;
 import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
@@ -131,7 +132,10 @@ public final class ChangeCodec {
             .add(40, Change.EvictionCompleted.class)
             .add(41, Change.ReplicasChanged.class, Map.of("replicas", REPLICA_SET))
             .add(42, Change.AvailabilityChanged.class)
-            .add(43, Change.MemberWeightsSet.class)
+            .add(
+                    43,
+                    Change.OverridesSet.class,
+                    Map.of("tenants", trailing(FieldCodecs.listOf(RecordCodec.of(TenantOverride.class)))))
             .add(44, Change.LeaderElected.class)
             .add(45, Change.NodeTagged.class)
             .add(60, Change.VhostProtectionSet.class)

@@ -85,7 +85,8 @@ public final class CommandCodec {
             .add(79, Command.SetShovel.class)
             .add(80, Command.DeleteShovel.class)
             .add(81, Command.FinishShovel.class)
-            .add(82, Command.RecordShovelOffset.class);
+            .add(82, Command.RecordShovelOffset.class)
+            .add(90, Command.OverrideTenants.class);
 
     private CommandCodec() {}
 

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.ReplicaRequest;
+import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.ring.hash.HashAlgorithm;
@@ -79,6 +80,7 @@ final class FieldCodecs {
         put(QueueMove.Step.class, TEXT.map(QueueMove.Step::valueOf, QueueMove.Step::name));
         put(ReplicaRequest.Kind.class, TEXT.map(ReplicaRequest.Kind::valueOf, ReplicaRequest.Kind::name));
         put(LostOrder.Cause.class, TEXT.map(LostOrder.Cause::valueOf, LostOrder.Cause::name));
+        put(TenantOverride.Rule.class, TEXT.map(TenantOverride.Rule::valueOf, TenantOverride.Rule::name));
         put(Policy.Target.class, TEXT.map(Policy.Target::valueOf, Policy.Target::name));
         put(Policy.class, RecordCodec.of(StoredPolicy.class).map(StoredPolicy::policy, StoredPolicy::of));
         put(

@@ -14,6 +14,7 @@ import io.jumpmq.broker.catalog.RetirementEffects;
 import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
@@ -122,7 +123,18 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     public List<Change> setMemberWeights(Command.SetMemberWeights command) {
         QueueRecord queue = vhost(command).requireQueue(command.name());
         Map<String, Integer> weights = MemberWeight.applied(queue, command.weights());
-        return weights.equals(queue.memberWeights()) ? List.of() : List.of(MemberWeight.change(queue, weights));
+        return weights.equals(queue.memberWeights())
+                ? List.of()
+                : List.of(queue.overridesSet(weights, queue.tenantOverrides()));
+    }
+
+    @Override
+    public List<Change> overrideTenants(Command.OverrideTenants command) {
+        QueueRecord queue = vhost(command).requireQueue(command.name());
+        List<TenantOverride> tenants = TenantOverride.applied(queue, command);
+        return tenants.equals(queue.tenantOverrides())
+                ? List.of()
+                : List.of(queue.overridesSet(queue.memberWeights(), tenants));
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ElasticArguments;
 import io.jumpmq.broker.catalog.ElasticType;
+import io.jumpmq.broker.catalog.LimitArguments;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -49,6 +50,11 @@ public final class ElasticUpgrade {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "elastic queues are not supported by all nodes of the cluster: finish the upgrade first");
+        }
+        if (command instanceof Command.OverrideTenants && !catalog.cluster().allKnow(LimitArguments.VERSION)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "overrides and pauses of tenants are not supported by all nodes of the cluster: finish the upgrade first");
         }
         if (command instanceof Command.SetMemberWeights set
                 && hasFraction(set.weights())

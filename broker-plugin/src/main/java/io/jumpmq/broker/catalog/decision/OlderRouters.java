@@ -71,7 +71,7 @@ public final class OlderRouters {
             return "a policy with the key retire-after";
         } else if (change instanceof Change.PolicySet set) {
             return OptionUpgrade.isAuto(set.policy()) ? "a policy with the balance auto" : null;
-        } else if (change instanceof Change.MemberWeightsSet set) {
+        } else if (change instanceof Change.OverridesSet set) {
             return ElasticUpgrade.hasFraction(set.weights()) ? "a weight below 1" : null;
         } else if (change instanceof Change.RetirementSet) {
             return "retiring a queue";

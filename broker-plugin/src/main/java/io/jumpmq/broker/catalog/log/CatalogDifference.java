@@ -232,8 +232,8 @@ public final class CatalogDifference {
             return destination(one.vhost(), DestinationKind.QUEUE, one.name());
         } else if (change instanceof Change.Placement one) {
             return List.of("place", one.vhost(), one.name());
-        } else if (change instanceof Change.MemberWeightsSet one) {
-            return List.of("member weights", one.id());
+        } else if (change instanceof Change.OverridesSet one) {
+            return List.of("overrides", one.id());
         } else if (change instanceof Change.WaitBegun one) {
             return List.of("drain", one.vhost(), one.ringWait().withoutRing());
         } else if (change instanceof Change.OrderLost one) {
@@ -279,8 +279,8 @@ public final class CatalogDifference {
             return new Change.ExchangeDeleted(one.vhost(), one.name());
         } else if (change instanceof Change.QueueDeclared one) {
             return new Change.QueueDeleted(one.vhost(), one.name());
-        } else if (change instanceof Change.MemberWeightsSet one) {
-            return new Change.MemberWeightsSet(one.vhost(), one.name(), one.id(), List.of());
+        } else if (change instanceof Change.OverridesSet one) {
+            return new Change.OverridesSet(one.vhost(), one.name(), one.id(), List.of(), List.of());
         } else if (change instanceof Change.WaitBegun one) {
             return new Change.WaitEnded(
                     one.vhost(), one.ringWait().queueId(), one.ringWait().epoch());
