@@ -135,6 +135,30 @@ groups:
         annotations:
           summary: "A consumer of queue {{ $labels.queue }} in {{ $labels.vhost }} has no prefetch limit, and delays {{ $value | humanize }} messages"
           description: "No other consumer can get them. 'jumpmq queues members {{ $labels.queue }}' names it: set a prefetch limit, and close its connection if it hangs."
+      - alert: JumpMqConsumerPrefetchesTooMuch
+        expr: max by (job, vhost, queue) (jumpmq_elastic_high_prefetch) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Consumers of queue {{ $labels.queue }} in {{ $labels.vhost }} are idle, because another has prefetched their messages"
+          description: "'jumpmq queues members {{ $labels.queue }}' names it: lower the prefetch limit."
+      - alert: JumpMqMemberFails
+        expr: max by (job, vhost, queue) (jumpmq_elastic_failing_member) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A member of queue {{ $labels.queue }} in {{ $labels.vhost }} fails every message, while others succeed"
+          description: "'jumpmq queues members {{ $labels.queue }}' names it: repair or stop its consumer."
+      - alert: JumpMqManyMessagesFail
+        expr: max by (job, vhost, queue) (jumpmq_elastic_frequent_failures) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "At least a quarter of the messages of queue {{ $labels.queue }} in {{ $labels.vhost }} fail at their first attempt"
+          description: "Check the consumers and the service behind them. 'jumpmq queues stuck {{ $labels.queue }}' shows how the keys fail."
       - alert: JumpMqAllKeysFail
         expr: max by (job, vhost, queue) (jumpmq_elastic_outage_seconds) > 120
         labels:

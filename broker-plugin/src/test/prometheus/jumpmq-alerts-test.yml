@@ -216,6 +216,39 @@ tests:
       - expr: *firing
         eval_time: 17m
         exp_samples: [{labels: '{alertname="JumpMqConsumerHasNoPrefetchLimit"}', value: 1}]
+  - name: the verdict high_prefetch is silent until it lasts
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_high_prefetch{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 1x3 0x5 1x10
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+      - expr: *firing
+        eval_time: 17m
+        exp_samples: [{labels: '{alertname="JumpMqConsumerPrefetchesTooMuch"}', value: 1}]
+  - name: the verdict failing_member is silent until it lasts
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_failing_member{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 1x3 0x5 1x10
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+      - expr: *firing
+        eval_time: 17m
+        exp_samples: [{labels: '{alertname="JumpMqMemberFails"}', value: 1}]
+  - name: the verdict frequent_failures is silent until it lasts
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_frequent_failures{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 1x3 0x5 1x10
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+      - expr: *firing
+        eval_time: 17m
+        exp_samples: [{labels: '{alertname="JumpMqManyMessagesFail"}', value: 1}]
   - name: a short outage is silent, and a long one is not
     interval: 1m
     input_series:

@@ -33,7 +33,7 @@ final class VerdictDocument {
         map.put("lag_milliseconds", verdict.lagMillis());
         map.put("member", verdict.member());
         map.put("bucket", verdict.bucket() < 0 ? null : verdict.bucket());
-        map.put("messages_prefetched_without_limit", verdict.prefetched());
+        map.put("messages_prefetched_without_limit", verdict.prefetchedWithoutLimit());
         OutageFigures outage = now.figures().outage();
         map.put("outage_since", outage == null ? null : time(outage.sinceMillis()));
         map.put("outage_milliseconds", outage == null ? null : outage.durationMillis());
@@ -57,6 +57,10 @@ final class VerdictDocument {
                         + (verdict.neededConsumers() == 1 ? " consumer." : " consumers.");
             case NO_CONSUMERS -> "The queue has no consumers.";
             case NO_PREFETCH_LIMIT -> "Member " + member(verdict, now) + " has no prefetch limit.";
+            case HIGH_PREFETCH -> "Member " + member(verdict, now) + " has prefetched too many messages.";
+            case FAILING_MEMBER -> "Member " + member(verdict, now) + " fails every message, while others succeed.";
+            case FREQUENT_FAILURES ->
+                Math.round(100 * verdict.failedShare()) + " % of the recent messages failed at their first attempt.";
             case PAUSED -> paused(Objects.requireNonNull(now.figures().pause()));
             case OUTAGE -> outage(Objects.requireNonNull(now.figures().outage()));
             case RECOVERING -> "The queue is recovering from an outage.";
@@ -119,11 +123,26 @@ final class VerdictDocument {
             case NEEDS_CONSUMERS -> lag + "Add consumers, or make them faster.";
             case NO_CONSUMERS -> lag + "Start a consumer.";
             case NO_PREFETCH_LIMIT -> lag + prefetchAdvice(verdict) + " If it hangs, close its connection.";
+            case HIGH_PREFETCH ->
+                lag + "It holds " + verdict.prefetched()
+                        + " messages while other consumers are idle: lower the prefetch limit (basic.qos).";
+            case FAILING_MEMBER ->
+                lag + "Repair or stop its consumer. "
+                        + failingMembersKeys(now.load().balance());
+            case FREQUENT_FAILURES ->
+                lag + "Check the consumers and the service behind them. 'jumpmq queues stuck' shows how the keys fail.";
             case PAUSED -> lag + "Publishing continues. 'jumpmq queues resume QUEUE --all' resumes the deliveries.";
             case OUTAGE ->
                 lag + "Check the service behind the consumers; more consumers would not help."
                         + " 'jumpmq queues stuck' shows how the keys fail.";
             case RECOVERING -> lag + "Wait for the consumers to clear the backlog.";
+        };
+    }
+
+    private static String failingMembersKeys(Balance balance) {
+        return switch (balance) {
+            case AUTO, LOAD -> "The others take over its keys, and it gets a few back from time to time as a test.";
+            case KEYS, FREE -> "It keeps getting messages, unless you set the policy key balance to auto.";
         };
     }
 

@@ -53,7 +53,23 @@ final class ElasticMetrics {
         families.gauge(
                 "elastic_prefetched_without_limit_messages",
                 "Messages that are delayed in the buffer of a consumer without a prefetch limit",
-                figures.verdict().prefetched(),
+                figures.verdict().prefetchedWithoutLimit(),
+                labels);
+        Verdict.Kind kind = figures.verdict().kind();
+        families.gauge(
+                "elastic_high_prefetch",
+                "1 while consumers are idle because another has prefetched their messages",
+                kind == Verdict.Kind.HIGH_PREFETCH ? 1 : 0,
+                labels);
+        families.gauge(
+                "elastic_failing_member",
+                "1 while a member fails every message and others succeed",
+                kind == Verdict.Kind.FAILING_MEMBER ? 1 : 0,
+                labels);
+        families.gauge(
+                "elastic_frequent_failures",
+                "1 while at least a quarter of the messages fail at their first attempt",
+                kind == Verdict.Kind.FREQUENT_FAILURES ? 1 : 0,
                 labels);
         OutageFigures outage = figures.outage();
         families.gauge("elastic_outage", "1 while all keys fail", outage == null ? 0 : 1, labels);
@@ -65,7 +81,7 @@ final class ElasticMetrics {
         families.gauge(
                 "elastic_recovering",
                 "1 while the consumers clear the backlog of an outage",
-                figures.verdict().kind() == Verdict.Kind.RECOVERING ? 1 : 0,
+                kind == Verdict.Kind.RECOVERING ? 1 : 0,
                 labels);
         families.counter(
                 "elastic_failed_attempts",

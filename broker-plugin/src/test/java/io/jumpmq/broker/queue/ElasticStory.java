@@ -100,6 +100,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     /** The consumers that got a message in the current call, by bucket. */
     private final Map<Integer, QueueConsumer> receivers = new HashMap<>();
 
+    private final Map<QueueConsumer, Integer> failuresInARow = new HashMap<>();
+    private boolean mayHaveFailingMember;
+
     /**
      * The log's record of the last acknowledged message. It is kept so that a simulated crash can undo the
      * acknowledgement.
@@ -450,8 +453,17 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             lastAcknowledgedItem = some.get(0).item();
             lastAcknowledged = log.kept.get(lastAcknowledgedItem.position);
         }
+        some.stream().filter(one -> !one.holdsBucketOnly()).forEach(one -> countFailures(one.consumer(), how));
         queue.settle(how, settleInModel(how, some), now);
         afterCall(how + " of " + some.stream().map(one -> one.item().position).toList());
+    }
+
+    private void countFailures(QueueConsumer consumer, Settlement how) {
+        if (how == Settlement.ACK) {
+            failuresInARow.remove(consumer);
+        } else if (how == Settlement.NACK || how == Settlement.REQUEUE || how == Settlement.TIMEOUT) {
+            mayHaveFailingMember |= failuresInARow.merge(consumer, 1, Integer::sum) >= 5;
+        }
     }
 
     private List<Delivery> settleInModel(Settlement how, List<Unsettled> settled) {
@@ -648,10 +660,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
      * @param newcomer the id of the member that a preview calls {@code amq.new-1}
      */
     private void requireOwners(Assignment expected, String newcomer, String rule) {
-        // With x-balance=auto, any call may move buckets, and a stalled member gets none.
-        boolean isAuto = model.settings.balance() == Balance.AUTO;
-        Assignment wanted = isAuto ? expected.withoutOverrides() : expected;
-        Assignment actual = isAuto ? assignment.withoutOverrides() : assignment;
+        // With x-balance=auto, any call may move buckets, and a stalled member gets none. A failing member
+        // has the same effects, also with x-balance=load.
+        boolean mayDiffer = model.settings.balance() == Balance.AUTO || (movesBuckets() && mayHaveFailingMember);
+        Assignment wanted = mayDiffer ? expected.withoutOverrides() : expected;
+        Assignment actual = mayDiffer ? assignment.withoutOverrides() : assignment;
         for (int bucket = 0; bucket < wanted.bucketCount(); bucket++) {
             String owner = wanted.ownerOf(bucket);
             require(Objects.equals("amq.new-1".equals(owner) ? newcomer : owner, actual.ownerOf(bucket)), rule, bucket);

@@ -255,6 +255,22 @@ class LagTest {
                 .hasSize(prefetch == 0 ? 1 : 0);
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, NO_PREFETCH_LIMIT", "250, HIGH_PREFETCH"})
+    void aMemberThatHasPrefetchedTheWorkOfIdleOnesIsNamedLongBeforeItLags(int prefetch, Kind kind) {
+        join("first", test.channel, prefetch);
+        publishFor("first", 200);
+        joinWorking("b");
+        joinWorking("c");
+        for (Delivery delivery : test.channel.taken().subList(0, 3)) {
+            idle(4);
+            test.acknowledge(delivery);
+        }
+        assertThat(verdict().kind()).isEqualTo(kind);
+        assertThat(verdict().member()).isEqualTo("first");
+        assertThat(verdict().neededConsumers()).isLessThanOrEqualTo(3);
+    }
+
     @Test
     void noConsumersAreRecommendedForMessagesThatAreAllInOneConsumersBuffer() {
         join("a", test.channel, 0);

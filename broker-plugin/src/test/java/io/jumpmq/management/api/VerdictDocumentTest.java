@@ -25,7 +25,7 @@ class VerdictDocumentTest {
             Instant.parse("2026-03-01T12:00:00.250Z").toEpochMilli();
 
     private static Object summary(Kind kind, String member) {
-        return document(new Verdict(kind, 2, Verdict.Age.NONE, member, -1, 0), null, null)
+        return document(new Verdict(kind, 2, Verdict.Age.NONE, member, -1, 0, 0), null, null)
                 .get("summary");
     }
 
@@ -44,6 +44,21 @@ class VerdictDocumentTest {
         assertThat(summary(Kind.SLOW_MEMBER, "amq.member-1"))
                 .isEqualTo("Member 'amq.member-1' (consumer tag 'second') is too slow for its keys.");
         assertThat(summary(Kind.BUSY_MEMBER, "worker")).isEqualTo("Member 'worker' has a backlog, but is not slow.");
+    }
+
+    @Test
+    void frequentFailuresHaveTheirShare() {
+        Verdict verdict = new Verdict(Kind.FREQUENT_FAILURES, 2, Verdict.Age.NONE, null, -1, 0, 0.496);
+        assertThat(document(verdict, null, null))
+                .containsEntry("summary", "50 % of the recent messages failed at their first attempt.");
+    }
+
+    @Test
+    void aHighPrefetchLimitIsNotReportedAsAMissingOne() {
+        Verdict verdict = new Verdict(Kind.HIGH_PREFETCH, 2, Verdict.Age.NONE, "worker", -1, 240, 0);
+        Map<String, Object> document = document(verdict, null, null);
+        assertThat(document).containsEntry("messages_prefetched_without_limit", 0);
+        assertThat(document.get("advice")).asString().contains("240 messages", "lower the prefetch limit");
     }
 
     @Test

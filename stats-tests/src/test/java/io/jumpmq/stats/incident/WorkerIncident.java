@@ -135,7 +135,7 @@ enum WorkerIncident implements Incident {
         }
     },
 
-    /** One worker fails every message for 30 s. Its own keys wait, but the other workers must not be slowed. */
+    /** One worker fails every message for 30 s. The others must take over its keys. */
     BROKEN_WORKER {
         @Override
         public boolean appliesTo(Setup setup) {
@@ -150,8 +150,7 @@ enum WorkerIncident implements Incident {
             Simulation run = steady(setup, seed, broken).runUntil(END);
             Control control = control(setup, seed);
             figures.atLeast("the others", (double) run.acknowledgementsOfOthers() / control.ofOthers(), 0.9);
-            figures.note("throughput", run.throughput(START, END) / control.throughput());
-            figures.note("p99", run.p99(START, END));
+            compare(run, 0.9, 5, figures);
             run.finishBy(200);
         }
     };

@@ -270,7 +270,11 @@ public final class Deliveries implements Claimable {
     public void requeue(List<Delivery> deliveries, Settlement how, long deliveryLimit, long nowMillis) {
         int older = 0;
         for (Delivery delivery : deliveries) {
-            Retries.Recipient recipient = recipientOf(unacked.get(delivery.position(), delivery.attempt()));
+            QueueEntry held = unacked.get(delivery.position(), delivery.attempt());
+            if (held != null && (how == Settlement.NACK || how == Settlement.REQUEUE || how == Settlement.TIMEOUT)) {
+                feed.failed(held, nowMillis);
+            }
+            Retries.Recipient recipient = recipientOf(held);
             QueueEntry entry = take(delivery);
             Retries.Requeue requeue = new Retries.Requeue(how, recipient, older++, deliveries.size(), deliveryLimit);
             if (entry != null && !passesBack(entry, how) && !retries.restore(entry, requeue, nowMillis)) {

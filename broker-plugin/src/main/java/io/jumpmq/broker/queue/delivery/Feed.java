@@ -92,6 +92,9 @@ public interface Feed {
      */
     default void acknowledged(QueueEntry entry, long nowMillis) {}
 
+    /** As {@link #acknowledged}, for a delivery that its consumer has failed to process, and that is requeued. */
+    default void failed(QueueEntry entry, long nowMillis) {}
+
     /** A message is handed out, and needs no acknowledgement. The consumer is null for a get. */
     default void sent(QueueEntry entry, @Nullable QueueConsumer consumer) {}
 

@@ -66,15 +66,28 @@ final class Diagnosis {
         }
     }
 
-    static Verdict of(LagMeter.Round round, Balance balance) {
-        return new Diagnosis(round, balance).verdict();
+    /** Failures come first, because they also cause lag, which further consumers would not cure. */
+    static Verdict of(LagMeter.Round round, Balance balance, FailingMembers failures) {
+        Verdict byLag = new Diagnosis(round, balance).verdict();
+        ElasticMember failing = failures.failing();
+        if (failing != null) {
+            return new Verdict(Kind.FAILING_MEMBER, byLag.neededConsumers(), byLag.lag(), failing.id, -1, 0, 0);
+        }
+        double share = failures.highShare();
+        return share == 0
+                ? byLag
+                : new Verdict(Kind.FREQUENT_FAILURES, byLag.neededConsumers(), byLag.lag(), null, -1, 0, share);
     }
 
     private Verdict verdict() {
         int members = round.members().size();
         int needed = neededConsumers();
+        MemberLag holder = holderOfOthersWork();
         if (members == 0) {
             return verdict(Kind.KEEPS_UP, needed, null, -1); // No member lags; LagControl reports that there is none.
+        } else if (holder != null) {
+            Kind kind = hasNoPrefetchLimit(holder) ? Kind.NO_PREFETCH_LIMIT : Kind.HIGH_PREFETCH;
+            return prefetchVerdict(kind, needed, holder, keptFromOthers(holder));
         } else if (lagging.isEmpty() && !lags(round.unowned())) {
             // A consumer with a thread pool may be able to do more than was measured, so recommend no further consumers
             // while nothing lags.
@@ -86,7 +99,7 @@ final class Diagnosis {
         int prefetched = worst == null ? 0 : prefetchedWithoutLimit(worst);
         if (worst != null && prefetched > 0) {
             Kind kind = worst.member.isSlow && !worst.isStalled ? Kind.SLOW_MEMBER : Kind.NO_PREFETCH_LIMIT;
-            return new Verdict(kind, Math.min(needed, members), round.oldest(), worst.member.id, -1, prefetched);
+            return prefetchVerdict(kind, needed, worst, prefetched);
         } else if (worst != null && worst.isStalled) {
             return verdict(Kind.SLOW_MEMBER, Math.min(needed, members + 1), worst, -1);
         } else if (worst == null
@@ -109,15 +122,43 @@ final class Diagnosis {
      * cause, or the other members are behind too and a further consumer would get work.
      */
     private int prefetchedWithoutLimit(MemberLag lag) {
-        QueueConsumer consumer = Objects.requireNonNull(lag.member.active);
         boolean movesByLag = balance == Balance.AUTO || balance == Balance.FREE;
         int movable = movesByLag ? lag.buffered : lag.bufferedForOthers;
-        boolean isCause = consumer.prefetch() == 0
-                && !consumer.needsCredit()
+        boolean isCause = hasNoPrefetchLimit(lag)
                 && movable > LagMeter.TOLERATED_MESSAGES
                 && (lag.isStalled || !hot.containsKey(lag))
                 && (round.isAllDelivered() || hasSpareMember(lag));
         return isCause ? movable : 0;
+    }
+
+    private static boolean hasNoPrefetchLimit(MemberLag lag) {
+        QueueConsumer consumer = Objects.requireNonNull(lag.member.active);
+        return consumer.prefetch() == 0 && !consumer.needsCredit();
+    }
+
+    /**
+     * The member that has prefetched the most work of other members, if a member is idle and that work takes longer
+     * than the tolerated lag. With slow handlers, that is clear minutes before the lag shows it. A slow or stalled
+     * member is the more urgent cause.
+     */
+    private @Nullable MemberLag holderOfOthersWork() {
+        if (round.capacity() == 0
+                || round.members().stream()
+                        .noneMatch(lag -> !lag.isAwaited && lag.oldestLine == null && lag.buffered == 0)
+                || lagging.stream().anyMatch(lag -> lag.isStalled || lag.member.isSlow)) {
+            return null;
+        }
+        return round.members().stream()
+                .filter(lag -> !lag.member.isSlow
+                        && lag.millis > LASTING * LagMeter.MIN_TOLERANCE_MILLIS
+                        && keptFromOthers(lag) > LagMeter.TOLERATED_MESSAGES
+                        && 1_000.0 * keptFromOthers(lag) / lag.capacity > round.toleranceMillis())
+                .max(Comparator.comparingInt(this::keptFromOthers))
+                .orElse(null);
+    }
+
+    private int keptFromOthers(MemberLag lag) {
+        return balance == Balance.FREE ? lag.buffered : lag.bufferedForOthers;
     }
 
     /** Whether another member could do this one's work. If most members lag, the few that do not are not enough. */
@@ -202,7 +243,7 @@ final class Diagnosis {
      */
     private int neededConsumers() {
         double capacity = round.members().stream()
-                .filter(lag -> !lag.isStalled)
+                .filter(lag -> !lag.isStalled && !lag.member.isFailing())
                 .mapToDouble(lag -> Math.min(lag.capacity, 2 * round.capacity()))
                 .average()
                 .orElse(round.capacity());
@@ -220,7 +261,12 @@ final class Diagnosis {
         return Stream.concat(round.members().stream(), Stream.of(round.unowned()));
     }
 
+    private Verdict prefetchVerdict(Kind kind, int needed, MemberLag cause, int prefetched) {
+        return new Verdict(
+                kind, Math.min(needed, round.members().size()), round.oldest(), cause.member.id, -1, prefetched, 0);
+    }
+
     private Verdict verdict(Kind kind, int needed, @Nullable MemberLag cause, int bucket) {
-        return new Verdict(kind, needed, round.oldest(), cause == null ? null : cause.member.id, bucket, 0);
+        return new Verdict(kind, needed, round.oldest(), cause == null ? null : cause.member.id, bucket, 0, 0);
     }
 }

@@ -303,6 +303,11 @@ public final class ElasticFeed implements Feed {
     }
 
     @Override
+    public void failed(QueueEntry entry, long nowMillis) {
+        ready.lag.meter.failed(entry, nowMillis);
+    }
+
+    @Override
     public void sent(QueueEntry entry, @Nullable QueueConsumer consumer) {
         ready.lag.meter.sent(entry, consumer);
     }

@@ -114,6 +114,9 @@ public final class ElasticMembers implements Dispatcher {
         if (member.active != null) {
             turns.exit(member.active);
         }
+        if (member.active != active) {
+            member.failures = new FailureStreak();
+        }
         member.active = active;
         if (active == null) {
             roster.disconnect(member.id);

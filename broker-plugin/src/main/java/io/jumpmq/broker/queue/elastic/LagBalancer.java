@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <li>If a member's {@linkplain #HEAVY heavy} buckets alone overload it, one of them goes to a member that can handle
  *     it better. That member then gives away other buckets.
  * <li>A member that has kept up for a while takes back its <i>original</i> buckets, which it would own without these
- *     moves, from members that are busier and no faster.
+ *     moves, from members that are busier and no faster. A bucket with a parked key stays where it is.
  * </ol>
  *
  * <p>Reasons: {@code docs/decisions/0019-balancing.md}.
@@ -67,8 +67,10 @@ final class LagBalancer {
     // messages take long).
     private static final int DRAIN = 20;
     private static final int CALM_TO_TAKE = 2;
-    private static final int CALM_TO_RECLAIM = 30;
-    private static final int HEAVY_MOVE_INTERVAL = 300;
+    static final int CALM_TO_RECLAIM = 30;
+
+    /** For how many tolerances a bucket stays where it is, after a move that might otherwise be repeated. */
+    static final int PIN = 300;
 
     /** One round moves at most the number of buckets divided by this, or {@link #MIN_BUDGET} if that is more. */
     private static final int BUDGET_ONE_IN = 32;
@@ -114,6 +116,10 @@ final class LagBalancer {
             return (heavyLoad + change) / lag.capacity;
         }
 
+        boolean works() {
+            return lag.member.pace.silentMillis() == 0 && !lag.member.isSuspect();
+        }
+
         boolean hasKeptUp(int tolerances) {
             return lag.member.behindAtMillis <= nowMillis - tolerances * round.toleranceMillis();
         }
@@ -141,12 +147,12 @@ final class LagBalancer {
                     Objects.requireNonNull(assignment.member(lag.member.id)).weight();
             plans.put(lag.member.id, new Plan(lag, weight));
             load += Math.min(lag.load, 2 * lag.capacity);
-            capacity += lag.isStalled ? 0 : lag.capacity;
+            capacity += lag.isStalled || lag.member.isFailing() ? 0 : lag.capacity;
         }
         this.meanLevel = load / capacity;
         this.target = Math.max(MIN_TARGET, Math.min(MAX_TARGET, meanLevel));
         this.takers = plans.values().stream()
-                .filter(plan -> plan.hasKeptUp(CALM_TO_TAKE) && plan.lag.member.pace.silentMillis() == 0)
+                .filter(plan -> plan.hasKeptUp(CALM_TO_TAKE) && plan.works())
                 .toList();
     }
 
@@ -213,11 +219,8 @@ final class LagBalancer {
     }
 
     private void evacuate(Plan giver, List<BucketLine> lines) {
-        List<Plan> candidates = takers.isEmpty()
-                ? plans.values().stream()
-                        .filter(plan -> plan.lag.member.pace.silentMillis() == 0)
-                        .toList()
-                : takers;
+        List<Plan> candidates =
+                takers.isEmpty() ? plans.values().stream().filter(Plan::works).toList() : takers;
         if (candidates.isEmpty()) {
             return;
         }
@@ -248,7 +251,7 @@ final class LagBalancer {
                 Plan taker = Collections.min(takers, Comparator.comparingDouble(plan -> plan.heavyLevelWith(load)));
                 double peak = Math.max(taker.heavyLevelWith(load), giver.heavyLevelWith(-load));
                 if (CLEARLY * peak < giver.heavyLevelWith(0)) {
-                    line.pinnedUntilMillis = nowMillis + HEAVY_MOVE_INTERVAL * round.toleranceMillis();
+                    line.pinnedUntilMillis = nowMillis + PIN * round.toleranceMillis();
                     move(line, giver, taker);
                     return;
                 }
@@ -303,6 +306,7 @@ final class LagBalancer {
                 if (home != null
                         && home != owner
                         && home.reclaimed < most
+                        && line.parkedCount() == 0
                         && moves.size() < budget
                         && !moves.containsKey(line.number)
                         && mayReclaim(home, owner, line.demand.load())) {

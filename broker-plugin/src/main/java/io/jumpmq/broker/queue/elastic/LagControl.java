@@ -7,16 +7,18 @@ import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import io.jumpmq.metrics.QueueEvent;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Triggers the {@link LagMeter}'s measurements of an elastic queue (<i>rounds</i>). After each, it updates the {@link
  * Verdict} on whether the queue keeps up, and may move buckets. With {@link Balance#AUTO}, the queue's timer ends a
- * round each second while there are messages and several members. Otherwise no buckets move, and {@link #review} ends a
- * round every few seconds.
+ * round each second while there are messages and several members. With {@link Balance#LOAD}, it does so while a member
+ * {@linkplain FailingMembers fails}. Otherwise no buckets move, and {@link #review} ends a round every few seconds.
  */
 public final class LagControl {
     final LagMeter meter;
@@ -101,7 +103,7 @@ public final class LagControl {
         }
     }
 
-    /** Null if the measured verdict applies. During a recovery, that can only be one about a stalled member. */
+    /** Null if the measured verdict applies. During a recovery, that can only be one about a stalled member or failures. */
     private @Nullable Kind kindForWholeQueue(boolean lacksConsumers) {
         if (lacksConsumers && interruptions.phase() != Phase.PAUSE) {
             return Kind.NO_CONSUMERS;
@@ -130,12 +132,12 @@ public final class LagControl {
         if (nextDeadline(unacked) <= nowMillis) {
             LagMeter.Round round = endRound(unacked, nowMillis);
             boolean delivers = interruptions.phase() == Phase.NONE || interruptions.phase() == Phase.RECOVERY;
-            members.roster.move(
-                    delivers ? LagBalancer.moves(round, members.roster.assignment(), nowMillis) : Map.of(),
-                    round.members().stream()
-                            .filter(lag -> lag.isStalled)
-                            .map(lag -> lag.member.id)
-                            .collect(Collectors.toUnmodifiableSet()));
+            Map<Integer, String> moves = new HashMap<>();
+            if (delivers && members.roster.balance() == Balance.AUTO) {
+                moves.putAll(LagBalancer.moves(round, members.roster.assignment(), nowMillis));
+            }
+            moves.putAll(meter.failures.moves(round, nowMillis));
+            members.roster.move(moves);
             members.review(nowMillis);
         }
     }
@@ -151,13 +153,21 @@ public final class LagControl {
     }
 
     private boolean mayMove() {
-        return members.roster.balance() == Balance.AUTO && members.present().size() > 1;
+        Balance balance = members.roster.balance();
+        return (balance == Balance.AUTO || (balance == Balance.LOAD && meter.failures.mayMove()))
+                && members.present().size() > 1;
     }
 
     private LagMeter.Round endRound(UnackedMessages unacked, long nowMillis) {
         updateInterruptions(unacked, nowMillis);
         LagMeter.Round round = meter.endRound(unacked, nowMillis);
-        measured = Diagnosis.of(round, members.roster.balance());
+        measured = Diagnosis.of(round, members.roster.balance(), meter.failures);
+        Stream<ElasticMember> stalled = round.members().stream()
+                .filter(lag -> lag.isStalled && members.roster.balance() == Balance.AUTO)
+                .map(lag -> lag.member);
+        members.roster.avoid(Stream.concat(stalled, meter.failures.resting(round.toleranceMillis(), nowMillis))
+                .map(member -> member.id)
+                .collect(Collectors.toUnmodifiableSet()));
         updateVerdict(unacked, nowMillis);
         return round;
     }

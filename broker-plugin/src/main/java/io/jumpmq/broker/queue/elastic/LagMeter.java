@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class LagMeter {
     static final long ROUND_MILLIS = 1_000;
 
-    private static final long MIN_TOLERANCE_MILLIS = 1_000;
+    static final long MIN_TOLERANCE_MILLIS = 1_000;
 
     /**
      * The tolerance is at least the time for this many messages. A member that keeps up seldom has that many waiting.
@@ -75,6 +75,7 @@ final class LagMeter {
             Age oldest,
             boolean isAllDelivered) {}
 
+    final FailingMembers failures;
     private final Buckets buckets;
     private final ElasticMembers members;
     private final ArrivalTimes arrivals;
@@ -101,6 +102,7 @@ final class LagMeter {
         this.buckets = buckets;
         this.members = members;
         this.arrivals = arrivals;
+        this.failures = new FailingMembers(buckets, members);
     }
 
     void acknowledged(QueueEntry entry, long nowMillis) {
@@ -112,6 +114,15 @@ final class LagMeter {
             long latency = entry.unsettledMillis(nowMillis);
             member.pace.acknowledged(demand, nowMillis - latency, nowMillis);
             roundShortestMillis = Math.min(roundShortestMillis, latency);
+            failures.acknowledged(entry, member, nowMillis);
+        }
+    }
+
+    void failed(QueueEntry entry, long nowMillis) {
+        hadWork = true;
+        ElasticMember member = ElasticMember.of(entry.consumer());
+        if (member != null) {
+            failures.failed(entry, member, nowMillis);
         }
     }
 
@@ -132,7 +143,7 @@ final class LagMeter {
 
     /** When the current round has lasted long enough; {@link QueueEntry#NEVER} while there is nothing to measure. */
     long roundEndMillis(UnackedMessages unacked) {
-        return hadWork || unacked.count() > 0 || !buckets.byAge.isEmpty()
+        return hadWork || unacked.count() > 0 || !buckets.byAge.isEmpty() || failures.isReporting()
                 ? startMillis + ROUND_MILLIS
                 : QueueEntry.NEVER;
     }
@@ -171,6 +182,7 @@ final class LagMeter {
         }
         updateTolerance(all, millis);
         all.forEach(lag -> judge(lag, nowMillis));
+        failures.endRound(all, phase, millis, toleranceMillis, nowMillis);
         long oldest = all.stream().mapToLong(lag -> lag.oldestPosition).reduce(unowned.oldestPosition, Math::min);
         boolean isAllDelivered = buckets.byAge.isEmpty() && arrivals.quietMillis(nowMillis) > toleranceMillis;
         return new Round(

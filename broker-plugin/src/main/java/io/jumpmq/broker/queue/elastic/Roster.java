@@ -11,6 +11,7 @@ import io.jumpmq.ring.RingFormatException;
 import io.jumpmq.ring.Traffic;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -57,7 +58,8 @@ public final class Roster {
     /** The bucket moves that the next {@link #review} applies: the new owner's id by bucket. */
     private Map<Integer, String> moves = Map.of();
 
-    private Set<String> stalled = Set.of();
+    /** The members that get no buckets from members that leave, nor by {@code x-balance=load}. */
+    private Set<String> avoided = Set.of();
 
     private long reviewAtMillis = NEVER;
     private long saveAtMillis = NEVER;
@@ -103,6 +105,7 @@ public final class Roster {
     }
 
     public void adopt(ElasticSettings next) {
+        avoided = next.balance() == balance() ? avoided : Set.of();
         settings = next;
         reviewAtMillis = NOW;
     }
@@ -122,15 +125,17 @@ public final class Roster {
     }
 
     /**
-     * Records the bucket moves that the {@link LagBalancer} has chosen. {@link #review} must be called before the
+     * Records the bucket moves that {@link LagControl} has chosen. {@link #review} must be called before the
      * members change.
-     *
-     * @param stalledMembers the members that have stopped acknowledging; they get no buckets from members that leave
      */
-    void move(Map<Integer, String> newOwners, Set<String> stalledMembers) {
+    void move(Map<Integer, String> newOwners) {
         moves = newOwners;
-        stalled = stalledMembers;
         reviewAtMillis = moves.isEmpty() ? reviewAtMillis : NOW;
+    }
+
+    /** Names the members that have stopped acknowledging, and so must get no further buckets. */
+    void avoid(Set<String> ids) {
+        avoided = ids;
     }
 
     /** A member has a new active consumer, with these options. */
@@ -211,24 +216,30 @@ public final class Roster {
     private Assignment balanced(Assignment edited) {
         return switch (balance()) {
             case KEYS, FREE -> edited.withoutOverrides();
-            case LOAD -> unbalanced == null ? edited : Balancer.rebalance(edited, unbalanced, connected.keySet());
-            case AUTO -> avoidingStalled(edited).withOverrides(moves);
+            case LOAD ->
+                unbalanced == null
+                        ? moved(edited)
+                        : Balancer.rebalance(moved(edited), unbalanced, new LinkedHashSet<>(takers()));
+            case AUTO -> moved(edited);
         };
     }
 
-    /** Redirects to other members the buckets that a membership change would give to a stalled member. */
-    private Assignment avoidingStalled(Assignment edited) {
-        List<String> others =
-                connected.keySet().stream().filter(id -> !stalled.contains(id)).toList();
+    private List<String> takers() {
+        return connected.keySet().stream().filter(id -> !avoided.contains(id)).toList();
+    }
+
+    /** Applies the chosen moves, and redirects the buckets that a membership change would give to an avoided member. */
+    private Assignment moved(Assignment edited) {
+        List<String> others = takers();
         Map<Integer, String> passed = new HashMap<>();
-        if (!stalled.isEmpty() && !others.isEmpty()) {
+        if (!avoided.isEmpty() && !others.isEmpty()) {
             edited.forEachMove(assignment, (bucket, from, to) -> {
-                if (to != null && stalled.contains(to)) {
+                if (to != null && avoided.contains(to)) {
                     passed.put(bucket, others.get(passed.size() % others.size()));
                 }
             });
         }
-        return edited.withOverrides(passed);
+        return edited.withOverrides(passed).withOverrides(moves);
     }
 
     private int weightOf(String id, int ownWeight) {

@@ -55,7 +55,7 @@ final class VerdictEvents {
         if (noConsumers.changes(verdict.kind() == Verdict.Kind.NO_CONSUMERS, nowMillis)) {
             events.accept(new QueueEvent.NoConsumers(!noConsumers.holds));
         }
-        if (noPrefetchLimit.changes(verdict.prefetched() > 0, nowMillis)) {
+        if (noPrefetchLimit.changes(verdict.prefetchedWithoutLimit() > 0, nowMillis)) {
             unlimited = noPrefetchLimit.holds ? verdict.member() : unlimited;
             events.accept(new QueueEvent.NoPrefetchLimit(Objects.requireNonNull(unlimited), !noPrefetchLimit.holds));
         }

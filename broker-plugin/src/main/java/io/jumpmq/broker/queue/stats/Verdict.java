@@ -10,15 +10,23 @@ import org.jspecify.annotations.Nullable;
  *     it never exceeds the number of buckets that have messages
  * @param lag the age of the oldest message that waits for a consumer, in the queue or in a prefetch buffer. Stuck keys
  *     count only while the queue cannot deliver normally to any consumer
- * @param member the member that is slow, is busy, lacks a prefetch limit or has the hot key; else null
+ * @param member the member that is slow, is busy, fails, has prefetched too much or has the hot key; else null
  * @param bucket the bucket of the hot key; else -1
- * @param prefetched how many messages that member's consumer keeps from other consumers because it has no prefetch
- *     limit; 0 unless that causes a delay
+ * @param prefetched how many messages that member's consumer keeps from other consumers because its prefetch
+ *     limit is too high or missing; 0 unless that causes a delay
+ * @param failedShare for {@link Kind#FREQUENT_FAILURES}, the share of recent messages that failed at their first
+ *     attempt; else 0
  */
 public record Verdict(
-        Kind kind, int neededConsumers, Age lag, @Nullable String member, int bucket, int prefetched) {
+        Kind kind,
+        int neededConsumers,
+        Age lag,
+        @Nullable String member,
+        int bucket,
+        int prefetched,
+        double failedShare) {
     /** The verdict on a queue without messages. */
-    public static final Verdict IDLE = new Verdict(Kind.KEEPS_UP, 0, Age.NONE, null, -1, 0);
+    public static final Verdict IDLE = new Verdict(Kind.KEEPS_UP, 0, Age.NONE, null, -1, 0, 0);
 
     /**
      * How long a message has waited.
@@ -45,6 +53,12 @@ public record Verdict(
         NO_CONSUMERS,
         /** Messages wait in the buffer of a consumer without a prefetch limit, where no other consumer can get them. */
         NO_PREFETCH_LIMIT,
+        /** Consumers are idle, because one with a high prefetch limit holds the messages of their keys. */
+        HIGH_PREFETCH,
+        /** One member fails every message, while others succeed. */
+        FAILING_MEMBER,
+        /** A large share of the messages fails, but not all. */
+        FREQUENT_FAILURES,
         /** An operator has paused the whole queue. */
         PAUSED,
         /** All keys fail. */
@@ -67,11 +81,16 @@ public record Verdict(
 
     /** A verdict that names no member. */
     public static Verdict forWholeQueue(Kind kind, int neededConsumers, Age lag) {
-        return new Verdict(kind, neededConsumers, lag, null, -1, 0);
+        return new Verdict(kind, neededConsumers, lag, null, -1, 0, 0);
     }
 
     public Verdict withNeededConsumers(int needed) {
-        return new Verdict(kind, needed, lag, member, bucket, prefetched);
+        return new Verdict(kind, needed, lag, member, bucket, prefetched, failedShare);
+    }
+
+    /** As {@link #prefetched}, but 0 if the consumer has a prefetch limit. */
+    public int prefetchedWithoutLimit() {
+        return kind == Kind.HIGH_PREFETCH ? 0 : prefetched;
     }
 
     public long lagMillis() {

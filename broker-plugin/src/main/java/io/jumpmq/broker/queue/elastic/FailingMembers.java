@@ -1,0 +1,178 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.elastic.FailureStreak.Judgement;
+import io.jumpmq.broker.queue.elastic.Interruptions.Phase;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.ring.Assignment;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the members of an elastic queue that fail every message while others succeed, and takes their buckets away.
+ *
+ * <ol>
+ * <li>Such a member is a <i>suspect</i>, because its messages may be bad. It gives away only the buckets in which it
+ *     has failed, so that other members retry those messages.
+ * <li>If one of those retries succeeds, the member is <i>failing</i>, and gives away all its buckets.
+ * <li>Once it has failed nothing for a while, the balance returns a few buckets to it. An acknowledgement clears it,
+ *     and a failure takes them away again.
+ * </ol>
+ *
+ * <p>In an outage no member succeeds, so none is a suspect. Reasons: {@code docs/decisions/0019-balancing.md}.
+ */
+final class FailingMembers {
+    // A shorter streak of failures may be chance.
+    private static final int MIN_FAILURES = 5;
+    private static final long MIN_STREAK_MILLIS = 500;
+
+    /** With {@link Balance#KEYS}, no other member retries a message. Failures in this many buckets count as proof. */
+    private static final int PROVING_BUCKETS = 20;
+
+    /** Fewer recent failures than this give no meaningful share for the whole queue. */
+    private static final int MIN_FAILURES_FOR_SHARE = 20;
+
+    /** The period over which shares of failures are averaged, as a multiple of the tolerated lag. */
+    private static final int SHARE_WINDOW = 10;
+
+    private final Buckets buckets;
+    private final ElasticMembers members;
+    private final FailureShare share = new FailureShare();
+
+    /** The members that were suspects or failing at the end of the last round. */
+    private List<ElasticMember> suspects = List.of();
+
+    /** Those of them that have failed in the last round while another member succeeded. */
+    private List<ElasticMember> givers = List.of();
+
+    private boolean hasLongStreak;
+    private long roundStartMillis = Long.MIN_VALUE;
+
+    FailingMembers(Buckets buckets, ElasticMembers members) {
+        this.buckets = buckets;
+        this.members = members;
+    }
+
+    void failed(QueueEntry entry, ElasticMember member, long nowMillis) {
+        count(entry, member, true);
+        member.failures.failed(entry.bucket(), nowMillis);
+        hasLongStreak |= member.failures.length >= MIN_FAILURES;
+    }
+
+    void acknowledged(QueueEntry entry, ElasticMember member, long nowMillis) {
+        count(entry, member, false);
+        member.failures.acknowledged(nowMillis);
+        if (entry.redelivered()) {
+            for (ElasticMember suspect : suspects) {
+                if (suspect.failures.judgement == Judgement.SUSPECT && suspect.failures.buckets.get(entry.bucket())) {
+                    suspect.failures.judgement = Judgement.FAILING;
+                }
+            }
+        }
+    }
+
+    private void count(QueueEntry entry, ElasticMember member, boolean hasFailed) {
+        if (!entry.redelivered()) {
+            share.count(hasFailed);
+            member.failures.share.count(hasFailed);
+        }
+    }
+
+    /** Whether the next round may move buckets. */
+    boolean mayMove() {
+        return hasLongStreak || !suspects.isEmpty();
+    }
+
+    /** Whether the last round has found something that must be checked again, even if the queue stays idle. */
+    boolean isReporting() {
+        return !suspects.isEmpty() || highShare() > 0;
+    }
+
+    /** Judges the members at the end of one of the {@link LagMeter}'s rounds. */
+    void endRound(List<MemberLag> lags, Phase phase, long millis, long toleranceMillis, long nowMillis) {
+        List<ElasticMember> all = lags.stream().map(lag -> lag.member).toList();
+        givers = all.stream().filter(member -> failsAlone(member.failures, all)).toList();
+        for (ElasticMember giver : givers) {
+            FailureStreak streak = giver.failures;
+            giver.behindAtMillis = nowMillis;
+            if (members.roster.balance() == Balance.KEYS && streak.buckets.cardinality() >= PROVING_BUCKETS) {
+                streak.judgement = Judgement.FAILING;
+            } else if (streak.judgement == Judgement.NONE) {
+                streak.judgement = Judgement.SUSPECT;
+            }
+        }
+        suspects = all.stream().filter(ElasticMember::isSuspect).toList();
+        hasLongStreak = false;
+        roundStartMillis = nowMillis;
+
+        double decay = Math.exp(-(double) millis / (SHARE_WINDOW * toleranceMillis));
+        all.forEach(member -> member.failures.share.decay(decay));
+        // The failures of an outage or of one member have their own verdicts.
+        share.decay(phase == Phase.OUTAGE || !givers.isEmpty() ? 0 : decay);
+    }
+
+    private boolean failsAlone(FailureStreak streak, List<ElasticMember> all) {
+        return streak.length >= MIN_FAILURES
+                && streak.lastMillis >= roundStartMillis
+                && streak.lastMillis - streak.firstMillis >= MIN_STREAK_MILLIS
+                && all.stream().anyMatch(other -> other.failures.hasSucceededDuring(streak));
+    }
+
+    /** A member that is known to fail; null if there is none. */
+    @Nullable ElasticMember failing() {
+        return suspects.stream().filter(ElasticMember::isFailing).findFirst().orElse(null);
+    }
+
+    /** The share of the queue's recent messages that failed at their first attempt, if it is high; otherwise 0. */
+    double highShare() {
+        return share.failures() >= MIN_FAILURES_FOR_SHARE && share.isHigh() ? share.value() : 0;
+    }
+
+    /** The suspects that have failed too recently to get buckets. */
+    Stream<ElasticMember> resting(long toleranceMillis, long nowMillis) {
+        return suspects.stream()
+                .filter(member -> member.behindAtMillis > nowMillis - LagBalancer.CALM_TO_RECLAIM * toleranceMillis);
+    }
+
+    /** Returns the new owners' ids, by bucket, for the round that has just ended. */
+    Map<Integer, String> moves(LagMeter.Round round, long nowMillis) {
+        List<String> takers = round.members().stream()
+                .filter(lag -> !lag.isStalled && lag.member.failures.length < MIN_FAILURES)
+                .map(lag -> lag.member.id)
+                .toList();
+        Assignment assignment = members.roster.assignment();
+        Map<Integer, String> moves = new HashMap<>();
+        for (ElasticMember member : takers.isEmpty() ? List.<ElasticMember>of() : suspects) {
+            // A member that has just been proven to fail need not fail once more.
+            boolean gives = givers.contains(member) || (member.isFailing() && !member.failures.hasGivenAll);
+            for (int bucket = 0; gives && bucket < assignment.bucketCount(); bucket++) {
+                if (member.id.equals(assignment.ownerOf(bucket))
+                        && (member.isFailing() || pinForRetry(bucket, member, round, nowMillis))) {
+                    moves.put(bucket, takers.get(moves.size() % takers.size()));
+                }
+            }
+            member.failures.hasGivenAll = member.isFailing();
+        }
+        return moves;
+    }
+
+    /**
+     * Returns whether a suspect's bucket moves, so that another member retries its message. If so, the bucket is pinned
+     * there, because a bad message would otherwise take it from member to member.
+     */
+    private boolean pinForRetry(int bucket, ElasticMember suspect, LagMeter.Round round, long nowMillis) {
+        if (!suspect.failures.buckets.get(bucket)) {
+            return false;
+        }
+        BucketLine line = buckets.line(bucket);
+        boolean isAtHome = suspect.id.equals(members.roster.assignment().homeOf(bucket));
+        if (!isAtHome && line.pinnedUntilMillis > nowMillis) {
+            return false;
+        }
+        line.pinnedUntilMillis = nowMillis + LagBalancer.PIN * round.toleranceMillis();
+        return true;
+    }
+}

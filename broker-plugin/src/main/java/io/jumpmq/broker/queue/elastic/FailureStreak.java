@@ -1,0 +1,60 @@
+package io.jumpmq.broker.queue.elastic;
+
+import java.util.BitSet;
+
+/** A member's failed attempts since its last acknowledgement, from which {@link FailingMembers} judges it. */
+final class FailureStreak {
+    /** What the streak says about the member. */
+    enum Judgement {
+        NONE,
+        /** Other members succeed meanwhile, but the messages may be to blame. */
+        SUSPECT,
+        /** The member itself is to blame. */
+        FAILING
+    }
+
+    /** The buckets in which it has failed. */
+    final BitSet buckets = new BitSet(0);
+
+    /** It includes the attempts before the streak. */
+    final FailureShare share = new FailureShare();
+
+    Judgement judgement = Judgement.NONE;
+
+    /** Whether the member has given away all its buckets since it was judged to be failing. */
+    boolean hasGivenAll;
+
+    int length;
+
+    // The times of the streak's first and latest failure.
+    long firstMillis;
+    long lastMillis;
+
+    // The times of the first and the latest acknowledgement since the previous streak.
+    private long firstSuccessMillis = Long.MAX_VALUE;
+    private long lastSuccessMillis = Long.MIN_VALUE;
+
+    void failed(int bucket, long nowMillis) {
+        firstMillis = length == 0 ? nowMillis : firstMillis;
+        lastMillis = nowMillis;
+        length = Math.min(length, Integer.MAX_VALUE - 1) + 1;
+        buckets.set(bucket);
+        firstSuccessMillis = Long.MAX_VALUE;
+    }
+
+    void acknowledged(long nowMillis) {
+        if (length > 0) {
+            length = 0;
+            buckets.clear();
+            judgement = Judgement.NONE;
+            hasGivenAll = false;
+        }
+        firstSuccessMillis = Math.min(firstSuccessMillis, nowMillis);
+        lastSuccessMillis = nowMillis;
+    }
+
+    /** Whether this member has succeeded during another's streak, has not failed since, and seldom fails at all. */
+    boolean hasSucceededDuring(FailureStreak other) {
+        return firstSuccessMillis <= other.lastMillis && lastSuccessMillis >= other.firstMillis && !share.isHigh();
+    }
+}
