@@ -70,7 +70,7 @@ public record EffectiveSetting(
             }
             add("elastic-buckets", elastic.buckets());
             add(QueueOption.BALANCE.key(), elastic.balance().text());
-            add(ElasticArguments.BUCKET_PREFETCH, elastic.bucketPrefetch());
+            add(ElasticArguments.BUCKET_PREFETCH, elastic.hasOneDeliveryPerKey() ? 1 : elastic.bucketPrefetch());
             add(ElasticArguments.MEMBER_GRACE, elastic.graceMillis());
             add(ElasticArguments.MEMBER_TTL, elastic.ttlMillis());
         }

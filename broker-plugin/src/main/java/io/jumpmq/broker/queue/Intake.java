@@ -74,7 +74,7 @@ final class Intake {
             }
             id = null; // A duplicate that is exempt from deduplication. Its id is already recorded.
         }
-        if (wouldOverflow(settings, message)) {
+        if (wouldOverflow(settings, message) || !ready.prepare(message)) {
             refuse(settings, message, ticket, nowMillis);
             return false;
         }

@@ -69,8 +69,8 @@ public final class KeyBacklog {
             unacked.entries()
                     .filter(entry -> ready.keyId(entry.message(), entry.position()) == id)
                     .forEach(browsing::offer);
-            elastic.forEachHeld(id, browsing::offer);
-            browsing.finish(storage, elastic.nextPagedOut(id, range.from() - 1), select);
+            elastic.forEachHeld(id, range.key(), browsing::offer);
+            browsing.finish(storage, elastic.nextPagedOut(id, range.key(), range.from() - 1), select);
         }
     }
 
@@ -79,7 +79,7 @@ public final class KeyBacklog {
                 page.messages().stream().filter(this::hasKey).toList();
         int unsettled = countUnsettled(messages);
         long unreadable = browsing.unreadable().stream()
-                .filter(position -> elastic == null || elastic.nextPagedOut(id, position - 1) == position)
+                .filter(position -> elastic == null || elastic.nextPagedOut(id, range.key(), position - 1) == position)
                 .count();
         return new KeyPage(messages, messages.size() - unsettled, unsettled, (int) unreadable, page.next(), page.end());
     }

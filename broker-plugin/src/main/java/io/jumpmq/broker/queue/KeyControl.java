@@ -171,12 +171,12 @@ public final class KeyControl {
             receiver.receive(new Found(Outcome.NO_MESSAGE, null));
             return;
         }
-        search(ids.contains(position) ? position : ids.get(0), -1, 0, expecting(position, receiver));
+        search(ids.contains(position) ? position : ids.get(0), key, -1, 0, expecting(position, receiver));
     }
 
     /** Finds the message at a position of an elastic queue, whether or not its key has earlier ones. */
     public void findAt(byte[] key, long position, Receiver<Found> receiver) {
-        search(idsOf(key).get(0), position - 1, 0, expecting(position, receiver));
+        search(idsOf(key).get(0), key, position - 1, 0, expecting(position, receiver));
     }
 
     private static Receiver<Found> expecting(long position, Receiver<Found> receiver) {
@@ -192,9 +192,9 @@ public final class KeyControl {
      * Searches for the key's first message after position {@code after}. Messages may be paged in or out while the log
      * is read, so both memory and the log are searched again after each read.
      */
-    private void search(long id, long after, int reads, Receiver<Found> receiver) {
-        long nextPagedOut = elastic != null ? elastic.nextPagedOut(id, after) : id > after ? id : Long.MAX_VALUE;
-        QueueEntry held = firstInMemory(id, after, nextPagedOut);
+    private void search(long id, byte[] key, long after, int reads, Receiver<Found> receiver) {
+        long nextPagedOut = elastic != null ? elastic.nextPagedOut(id, key, after) : id > after ? id : Long.MAX_VALUE;
+        QueueEntry held = firstInMemory(id, key, after, nextPagedOut);
         long pagedOut = held == null ? nextPagedOut : held.position();
         if (held != null && held.hasBody()) {
             receiver.receive(new Found(Outcome.DONE, held.stored(held.persistent())));
@@ -211,13 +211,13 @@ public final class KeyControl {
                 } else if (loaded.unreadable().stream().anyMatch(one -> one.position() == pagedOut)) {
                     receiver.receive(new Found(Outcome.UNREADABLE, null));
                 } else {
-                    search(id, pagedOut, reads + 1, receiver);
+                    search(id, key, pagedOut, reads + 1, receiver);
                 }
             });
         }
     }
 
-    private @Nullable QueueEntry firstInMemory(long id, long after, long upTo) {
+    private @Nullable QueueEntry firstInMemory(long id, byte[] key, long after, long upTo) {
         @Nullable QueueEntry[] first = {null};
         Consumer<QueueEntry> visitor = entry -> {
             QueueEntry best = first[0];
@@ -231,7 +231,7 @@ public final class KeyControl {
         if (elastic == null) {
             ready.forEachHeld(visitor);
         } else {
-            elastic.forEachHeld(id, visitor);
+            elastic.forEachHeld(id, key, visitor);
         }
         return first[0];
     }
@@ -311,7 +311,11 @@ public final class KeyControl {
             long id, @Nullable KeyState state, @Nullable QueueEntry unsettled, int readyCount, long nowMillis) {
         String holder =
                 unsettled == null || unsettled.consumer() == null ? null : KeyLookup.nameOf(unsettled.consumer());
-        int atMost = readyCount + (elastic == null ? 0 : elastic.countUnread(id));
+        byte[] key = state != null
+                ? state.key()
+                : KeyState.shortened(
+                        ready.keyOf(Objects.requireNonNull(unsettled).message()));
+        int atMost = readyCount + (elastic == null ? 0 : elastic.countUnread(id, key));
         if (state != null) {
             boolean isReady = state.position() != KeyState.NO_MESSAGE && unacked.attemptAt(state.position()) == 0;
             int first = isReady ? 1 : 0;
@@ -319,7 +323,7 @@ public final class KeyControl {
         }
         QueueEntry entry = Objects.requireNonNull(unsettled);
         return new StuckKey(
-                KeyState.shortened(ready.keyOf(entry.message())),
+                key,
                 StuckKey.State.UNACKNOWLEDGED,
                 entry.position(),
                 overdue.ageMillis(entry, nowMillis),

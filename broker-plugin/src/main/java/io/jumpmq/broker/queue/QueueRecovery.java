@@ -43,6 +43,7 @@ record QueueRecovery(
 
     private void stateRecovered(LogListener.Stored record) {
         storage.states().recovered(record);
+        ready.stateRecovered(record);
         if (StateSlot.PAUSES.has(record) || StateSlot.TIMED_PAUSES.has(record)) {
             retries.recovered(record);
         }
@@ -54,6 +55,7 @@ record QueueRecovery(
     }
 
     private void restore(LogListener.Recovered recovered) {
+        ready.restoreState();
         if (recovered.last() >= 0) {
             ready.recover(recovered);
         }

@@ -159,6 +159,7 @@ public final class QueueStatistics {
     public long footprint() {
         return heldFootprint()
                 + (long) storage.pagedOut.count() * pagedOutBytes
+                + ready.indexBytes()
                 + deadLetters.indexBytes()
                 + forwarding.indexBytes()
                 + retries.footprint()

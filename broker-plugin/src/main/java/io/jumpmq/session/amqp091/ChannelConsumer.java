@@ -161,7 +161,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
      */
     void holdRejects() {
         ElasticSettings elastic = queueRecord.settings().elastic();
-        isPaused = elastic == null ? !queueRecord.settings().retry().delays(true) : elastic.bucketPrefetch() != 1;
+        isPaused = elastic == null ? !queueRecord.settings().retry().delays(true) : !elastic.hasOneDeliveryPerKey();
         if (isPaused || prefetch == 1) {
             queue.setPrefetch(loop, number, isPaused ? 1 : 2);
         }

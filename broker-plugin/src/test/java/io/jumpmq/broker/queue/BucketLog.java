@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.LogListener.Loaded;
@@ -48,10 +49,14 @@ final class BucketLog implements MessageLog {
     int messagesRead;
     int loadCount;
     long highestMessage = -1;
+    long highestTenantRecord = -1;
 
     @Override
     public boolean append(QueueEntry entry, boolean persistent) {
         highestMessage = Math.max(highestMessage, entry.bucket() == Stored.STATE ? -1 : entry.position());
+        if (entry.bucket() == Stored.STATE && StateSlot.TENANTS.has(entry.stored(persistent))) {
+            highestTenantRecord = entry.position();
+        }
         (entry.bucket() == Stored.STATE ? states : kept).put(entry.position(), entry.stored(persistent));
         return true;
     }

@@ -59,6 +59,9 @@ final class ElasticModel {
 
         int failures;
 
+        /** Whether each key had one delivery at a time when it was last delivered. */
+        boolean isTracked;
+
         Item(int key, long position, long expiresAtMillis) {
             this.key = key;
             this.position = position;
@@ -72,6 +75,8 @@ final class ElasticModel {
             return Resumed.holdsBucketOnly(delivery.attempt());
         }
     }
+
+    private static final int TENANTS = 3;
 
     final List<Unsettled> unsettled = new ArrayList<>();
 
@@ -103,7 +108,7 @@ final class ElasticModel {
         this.trials = trials;
         this.retries = retries;
         this.settings = settings;
-        this.promisesOrder = settings.bucketPrefetch() == 1;
+        this.promisesOrder = settings.hasOneDeliveryPerKey();
         this.bucketOfKey = new int[keys];
         this.lastAcknowledged = new long[keys];
         this.highestOut = new long[settings.buckets()];
@@ -115,11 +120,59 @@ final class ElasticModel {
     }
 
     static String keyName(int key) {
-        return "k" + key;
+        return tenantName(key) + ".k" + key;
+    }
+
+    static String tenantName(int key) {
+        return "t" + key % TENANTS;
+    }
+
+    private boolean isPerKey() {
+        return settings.bucketPrefetch() == ElasticSettings.PER_KEY;
+    }
+
+    /** Whether two keys' messages wait in one line, in the order of their positions. */
+    private boolean shareLine(int key, int other) {
+        return isPerKey()
+                ? key == other
+                : bucketOfKey[key] == bucketOfKey[other]
+                        && (settings.tenants() == null || key % TENANTS == other % TENANTS);
+    }
+
+    /** The position of the message that must be delivered next among those in a key's line. */
+    private long nextInLineOf(int key) {
+        return IntStream.range(0, bucketOfKey.length)
+                .filter(other -> shareLine(key, other)
+                        && !retries.isParked(other)
+                        && !readyByKey.get(other).isEmpty())
+                .mapToLong(other -> readyByKey.get(other).firstKey())
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
+    private boolean isAtTenantLimit(int key) {
+        return settings.tenants() != null
+                && unsettled.stream()
+                                .filter(one -> !one.holdsBucketOnly() && one.item.key % TENANTS == key % TENANTS)
+                                .count()
+                        >= settings.tenants().rulesOf(tenantName(key)).limits().maxUnacked();
+    }
+
+    /** Whether the unsettled deliveries allow a consumer to get a key's message at this position. */
+    private boolean mayGet(QueueConsumer consumer, int key, long position) {
+        return !isAtTenantLimit(key)
+                && (isPerKey()
+                        ? unsettled.stream()
+                                .filter(one -> bucketOf(one.item) == bucketOfKey[key])
+                                .allMatch(one -> one.consumer == consumer
+                                        && !one.holdsBucketOnly()
+                                        && one.item.isTracked
+                                        && one.item.key != key)
+                        : isOpen(bucketOfKey[key], consumer, position));
     }
 
     static int keyOf(String name) {
-        return Integer.parseInt(name.substring(1));
+        return Integer.parseInt(name.substring(name.indexOf('k') + 1));
     }
 
     static void require(boolean holds, String rule, Object about) {
@@ -165,19 +218,9 @@ final class ElasticModel {
         return readyByKey.stream().mapToInt(TreeMap::size).sum();
     }
 
-    /**
-     * The lowest ready position among a bucket's keys that are not parked. For bucket -1, the lowest of all ready
-     * positions.
-     */
-    long oldest(int bucket) {
-        long oldest = Long.MAX_VALUE;
-        for (int key = 0; key < bucketOfKey.length; key++) {
-            if ((bucket < 0 || (bucketOfKey[key] == bucket && !retries.isParked(key)))
-                    && !readyByKey.get(key).isEmpty()) {
-                oldest = Math.min(oldest, readyByKey.get(key).firstKey());
-            }
-        }
-        return oldest;
+    /** The lowest ready position. */
+    long oldest() {
+        return ready().stream().mapToLong(item -> item.position).min().orElse(Long.MAX_VALUE);
     }
 
     /** A key's oldest ready or unsettled message; null if it has none. */
@@ -211,15 +254,18 @@ final class ElasticModel {
     /** The position that a get must return; {@link Long#MAX_VALUE} if there is none. */
     long nextToFetch() {
         long next = Long.MAX_VALUE;
-        for (int bucket = 0; bucket < settings.buckets(); bucket++) {
-            next = isOpen(bucket, null, 0) ? Math.min(next, oldest(bucket)) : next;
+        for (int key = 0; key < bucketOfKey.length; key++) {
+            next = isOpen(bucketOfKey[key], null, 0) && !isAtTenantLimit(key)
+                    ? Math.min(next, nextInLineOf(key))
+                    : next;
         }
         return next;
     }
 
     void delivered(QueueConsumer consumer, Delivery delivery, long nowMillis) {
-        require(delivery.position() == oldest(delivery.bucket()), "2: not the oldest of its bucket", delivery);
-        require(isOpen(delivery.bucket(), consumer, delivery.position()), "1: the bucket is held", delivery);
+        int key = keyOf(new String(delivery.message().routingKey(), UTF_8));
+        require(delivery.position() == nextInLineOf(key), "2: not the oldest of its line", delivery);
+        require(mayGet(consumer, key, delivery.position()), "1: the key or its bucket is held", delivery);
         Item item = takeReady(delivery.position());
         require(item.expiresAtMillis > nowMillis, "delivered although expired", delivery);
         require(
@@ -242,6 +288,7 @@ final class ElasticModel {
     void hold(Unsettled added) {
         int bucket = bucketOf(added.item);
         added.item.isDeferred = false;
+        added.item.isTracked = isPerKey();
         highestOut[bucket] = Math.max(isOpen(bucket, null, 0) ? -1 : highestOut[bucket], added.item.position);
         unsettled.add(added);
     }
@@ -352,15 +399,17 @@ final class ElasticModel {
         for (QueueConsumer consumer : consumers) {
             boolean isFull = consumer.wantsCredit()
                     || consumer.windowBytes() <= 0
+                    || (settings.tenants() != null && consumer.unacknowledged() >= 2)
                     || (consumer.prefetch() > 0 && consumer.unacknowledged() >= consumer.prefetch());
             require(consumer.hasRoom() || isFull || consumer.isHeldBack(), "4: has no capacity", consumer);
         }
-        for (int bucket = 0; bucket < settings.buckets(); bucket++) {
-            long oldest = oldest(bucket);
+        for (int key = 0; key < bucketOfKey.length; key++) {
+            int bucket = bucketOfKey[key];
+            long oldest = nextInLineOf(key);
             for (QueueConsumer consumer : active.values()) {
                 if (oldest != Long.MAX_VALUE && consumer.hasRoom() && owns(assignment, consumer, bucket)) {
                     require(
-                            !isOpen(bucket, consumer, oldest) || mayAwaitUnread(bucket, consumer, knownParked),
+                            !mayGet(consumer, key, oldest) || mayAwaitUnread(bucket, consumer, knownParked),
                             "4: not delivered",
                             oldest);
                 }
@@ -375,7 +424,8 @@ final class ElasticModel {
     private boolean mayAwaitUnread(int bucket, QueueConsumer consumer, long knownParked) {
         List<Item> parked =
                 ready().stream().filter(item -> retries.isParked(item.key)).toList();
-        return knownParked < parked.size()
+        return !isPerKey()
+                && knownParked < parked.size()
                 && parked.stream()
                         .anyMatch(item -> bucketOf(item) == bucket && !isOpen(bucket, consumer, item.position));
     }

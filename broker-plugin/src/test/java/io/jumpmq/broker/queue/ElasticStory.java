@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import static io.jumpmq.broker.queue.ElasticModel.idOf;
 import static io.jumpmq.broker.queue.ElasticModel.require;
+import static io.jumpmq.broker.queue.settings.ElasticSettings.PER_KEY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.fence.Route;
@@ -22,9 +23,12 @@ import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.settings.TenantRules;
+import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stored.DeathReason;
@@ -82,11 +86,12 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                     oneOf(16, 17, 32),
                     null,
                     null,
-                    oneOf(0, 1, 1, 1, 3),
+                    oneOf(0, 1, PER_KEY, PER_KEY, PER_KEY, 3),
                     oneOf(0, 0, 300),
                     oneOf(0, 500, 3_600_000),
                     Map.of(),
-                    oneOf(List.of(Balance.values()))),
+                    oneOf(List.of(Balance.values())),
+                    percent(40) ? tenants() : null),
             new RetryModel(retry, deliveryLimit),
             new TrialModel(counts),
             keys);
@@ -141,6 +146,19 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     private <T> T oneOf(List<T> values) {
         return values.get(random.nextInt(values.size()));
+    }
+
+    /** Tenants that are named by the first word of the key. One of them has a weight and may have a limit. */
+    private TenantSettings tenants() {
+        DeliveryLimits limits = new DeliveryLimits(null, oneOf(1, 3, DeliveryLimits.UNLIMITED));
+        TenantRules own = new TenantRules(oneOf(1, 5), limits, DeliveryLimits.UNLIMITED, TenantRules.NOT_PAUSED);
+        return new TenantSettings(
+                null, 1, TenantRules.DEFAULT, Map.of(ElasticModel.tenantName(random.nextInt(2)), own));
+    }
+
+    /** After a change of leader, the queue finds the buckets of the tenants' messages only as it reads them. */
+    private boolean knowsAllBuckets() {
+        return model.settings.tenants() == null || !model.hasRestarted;
     }
 
     private boolean percent(int chance) {
@@ -223,6 +241,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         observeKeys();
         model.delivered(consumer, delivery, now);
         receivers.put(delivery.bucket(), consumer);
+        counts.add("deliveries of tenants after a change of leader", knowsAllBuckets() ? 0 : 1);
         counts.add("deliveries by " + model.settings.balance().text());
     }
 
@@ -259,7 +278,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         DeathReason reason = entry.death();
         long position = entry.position();
         trace("  " + position + " dies: " + reason);
-        boolean isExcess = position == model.oldest(-1) && model.readyCount() > maxLength;
+        boolean isExcess = position == model.oldest() && model.readyCount() > maxLength;
         Item item = model.removeReady(position);
         require(item != null, "a message died that was not ready", position);
         require(reason != DeathReason.EXPIRED || item.expiresAtMillis <= now, "expired early", position);
@@ -336,7 +355,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             model.checkBusy(assignment, queue.keys().figures().parkedMessages());
             require(queue.ready() <= maxLength, "over the length limit", queue.ready());
         }
-        if (!assignment.equals(before)) {
+        if (!assignment.equals(before) && knowsAllBuckets()) {
             model.checkSnapshot(snapshot);
             counts.add("hand-overs that wait", snapshot.figures().bucketsWaiting());
         }
@@ -401,7 +420,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         long next = queue.nextPosition();
         if (!isDuplicate) {
             arriving = () -> {
-                Item item = new Item(key, Math.max(next, log.highestMessage), expiry);
+                Item item = new Item(
+                        key, Math.max(Math.max(next, log.highestTenantRecord + 1), log.highestMessage), expiry);
                 model.addReady(item);
                 resends.accepted(id, item.position, isPersistent);
                 trace("  " + item.position + " enters bucket " + model.bucketOf(item));
@@ -472,7 +492,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private void get() {
-        if (!queue.awaitsLoad(true, now)) {
+        if (!queue.awaitsLoad(true, now) && knowsAllBuckets()) {
             long expected = model.nextToFetch();
             Delivery fetched = fetch(expected);
             require(
@@ -527,7 +547,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         now = end;
         model.trials.advance(now);
         if (log.answers.isEmpty() && hasMemory && model.readyCount() > 0) {
-            long oldest = model.oldest(-1);
+            long oldest = model.oldest();
             require(
                     model.ready().stream().noneMatch(item -> item.position == oldest && item.expiresAtMillis <= now),
                     "has not expired",
@@ -707,11 +727,12 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             weights.clear();
         }
         Balance balance = !isPreviewed && percent(30) ? oneOf(List.of(Balance.values())) : old.balance();
-        int prefetch = percent(3) ? oneOf(0, 1, 2) : old.bucketPrefetch();
-        model.promisesOrder &= prefetch == 1;
+        int prefetch = percent(3) ? oneOf(0, 1, 2, PER_KEY) : old.bucketPrefetch();
+        TenantSettings tenants = old.tenants() != null && percent(30) ? tenants() : old.tenants();
         Assignment preview = snapshot().preview(0, List.of(), set).after();
         model.settings = new ElasticSettings(
-                old.buckets(), null, null, prefetch, old.graceMillis(), old.ttlMillis(), weights, balance);
+                old.buckets(), null, null, prefetch, old.graceMillis(), old.ttlMillis(), weights, balance, tenants);
+        model.promisesOrder &= model.settings.hasOneDeliveryPerKey();
         queue.update(rules.elastic(model.settings).settings(), now);
         counts.add(MEMBERSHIP);
         afterCall("settings " + model.settings);

@@ -30,6 +30,7 @@ class ElasticStoryTest {
                     "moves by load",
                     "moves by auto",
                     "deliveries by free",
+                    "deliveries of tenants after a change of leader",
                     "due retries",
                     "deaths without a body",
                     "trials",

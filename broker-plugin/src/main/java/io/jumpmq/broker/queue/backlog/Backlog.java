@@ -4,6 +4,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Stamp;
+import io.jumpmq.broker.queue.tenant.Tenant;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -40,6 +41,24 @@ public interface Backlog {
 
     /** A lower bound for the positions of the ready messages; {@link Long#MAX_VALUE} if there are none. */
     long firstPosition();
+
+    /**
+     * Prepares for a published message before it gets its position, because the log may need a record of its tenant first.
+     * Returns false if the tenant's length limit refuses the message. Otherwise a call of {@link #newEntry} must follow.
+     */
+    default boolean prepare(Message message) {
+        return true;
+    }
+
+    /** A message's tenant; null unless the queue has tenants. */
+    default @Nullable Tenant tenantOf(QueueEntry entry) {
+        return null;
+    }
+
+    /** The memory of the structures that order the messages, where that can be large. Any thread may call it. */
+    default long indexBytes() {
+        return 0;
+    }
 
     /** Creates the entry for a published message, without adding it to the backlog. */
     QueueEntry newEntry(Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis);
@@ -85,7 +104,7 @@ public interface Backlog {
      * message for which a key was paused still exists. Only elastic queues implement it, because only their keys can be
      * paused.
      */
-    default boolean hasRecovered(long keyId, long position) {
+    default boolean hasRecovered(long keyId, byte[] key, long position) {
         return false;
     }
 
@@ -124,6 +143,12 @@ public interface Backlog {
      * released since.
      */
     void resume();
+
+    /** Reads a state record that the log had when the queue started, if the record is the backlog's. */
+    default void stateRecovered(LogListener.Stored record) {}
+
+    /** Applies those records, before {@link #recover}. */
+    default void restoreState() {}
 
     /** Restores the messages that were in the log when the queue started. */
     void recover(LogListener.Recovered found);

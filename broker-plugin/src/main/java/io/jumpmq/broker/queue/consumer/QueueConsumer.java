@@ -43,6 +43,7 @@ public final class QueueConsumer {
     private boolean isPaused;
 
     private int prefetch;
+    private int deliveryWindow = Integer.MAX_VALUE;
     private boolean needsCredit;
 
     private int delivered;
@@ -180,6 +181,11 @@ public final class QueueConsumer {
         prefetch = limit;
     }
 
+    /** Sets the queue's own limit on its unsettled deliveries, which applies beside its prefetch limit. */
+    public void setDeliveryWindow(int limit) {
+        deliveryWindow = limit;
+    }
+
     public void requireCredit(boolean required) {
         needsCredit = required;
     }
@@ -287,7 +293,7 @@ public final class QueueConsumer {
                 && !isHeldBack
                 && !isThrottled
                 && !isPaused
-                && (noAck || prefetch == 0 || unacknowledged < prefetch);
+                && (noAck || ((prefetch == 0 || unacknowledged < prefetch) && unacknowledged < deliveryWindow));
     }
 
     /**

@@ -40,7 +40,7 @@ public final class DelayFeed implements Feed {
     }
 
     @Override
-    public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry) {
+    public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry, long nowMillis) {
         return null;
     }
 

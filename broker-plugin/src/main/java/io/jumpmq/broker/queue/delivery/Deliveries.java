@@ -100,6 +100,7 @@ public final class Deliveries implements Claimable {
         if (!entry.relayed()) {
             ready.markSeen(entry);
         }
+        feed.handedOut(entry);
         Delivery delivery;
         if (noAck) {
             feed.sent(entry, consumer);

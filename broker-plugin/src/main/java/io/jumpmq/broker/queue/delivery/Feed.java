@@ -38,7 +38,7 @@ public interface Feed {
     /**
      * The consumer that can take a relayed message now, ahead of the backlog and despite the gate; null if none can.
      */
-    @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry);
+    @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry, long nowMillis);
 
     /** Delivers messages until no consumer can take another. */
     void deliver(Deliveries deliveries, long nowMillis);
@@ -66,6 +66,9 @@ public interface Feed {
 
     // Only an elastic queue needs the remaining methods, because it tracks each bucket's holder, and saves the buckets'
     // owners for the next leader.
+
+    /** A consumer or a get receives a message. */
+    default void handedOut(QueueEntry entry) {}
 
     /**
      * A message has become an unsettled delivery. The consumer is null if the delivery counts against no prefetch

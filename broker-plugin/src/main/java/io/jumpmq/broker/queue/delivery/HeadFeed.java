@@ -109,7 +109,7 @@ public final class HeadFeed implements Feed {
     }
 
     @Override
-    public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry) {
+    public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry, long nowMillis) {
         return consumers.next(entry);
     }
 

@@ -65,7 +65,7 @@ public final class Relays {
         for (Iterator<Waiting> each = waiting.iterator(); each.hasNext(); ) {
             Waiting next = each.next();
             boolean isDeclined = !isServed() || next.untilMillis <= nowMillis;
-            QueueConsumer consumer = isDeclined ? null : feed.receiverOfRelayed(next.entry);
+            QueueConsumer consumer = isDeclined ? null : feed.receiverOfRelayed(next.entry, nowMillis);
             if (isDeclined) {
                 each.remove();
                 retries.forget(next.entry);

@@ -6,11 +6,14 @@ import io.jumpmq.broker.queue.stored.Stamp;
 import org.jspecify.annotations.Nullable;
 
 /** A message in an elastic queue. */
-final class BucketEntry extends QueueEntry {
+sealed class BucketEntry extends QueueEntry permits TenantEntry {
+    /** The hash of its key. */
+    final long key;
+
     private final char bucket;
     private final @Nullable Stamp stamp;
 
-    /** While it is ready: the next message in memory of its {@link BucketLine}. */
+    /** The next message in memory of its line; while it is unsettled, the next delivery that its bucket tracks. */
     @Nullable BucketEntry next;
 
     /**
@@ -22,10 +25,22 @@ final class BucketEntry extends QueueEntry {
     /** While it is unsettled: the lower 32 bits of the time of its delivery. A long would make the entry larger. */
     int deliveredMillis;
 
-    BucketEntry(Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, int bucket) {
+    BucketEntry(Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, int bucket, long key) {
         super(message, position, expiresAtMillis, 0);
+        this.key = key;
         this.stamp = stamp;
         this.bucket = (char) bucket;
+    }
+
+    /** Null unless the queue has tenants. */
+    @Nullable TenantBacklog tenant() {
+        return null;
+    }
+
+    /** Whether its tenant is paused or limited, so that its age says nothing about the consumers. */
+    boolean isRestrained() {
+        TenantBacklog tenant = tenant();
+        return tenant != null && tenant.isRestrained;
     }
 
     @Override

@@ -10,7 +10,7 @@ public final class BucketInts {
     /** Stands for every page that has not been allocated, so that a read needs no test. */
     private static final int[] ZEROS = new int[PAGE_SIZE];
 
-    private final int[][] pages;
+    private int[][] pages;
     private final int size;
 
     public BucketInts(int buckets) {
@@ -24,10 +24,17 @@ public final class BucketInts {
     }
 
     int get(int bucket) {
-        return pages[bucket >> PAGE_BITS][bucket & (PAGE_SIZE - 1)];
+        int page = bucket >> PAGE_BITS;
+        return page < pages.length ? pages[page][bucket & (PAGE_SIZE - 1)] : 0;
     }
 
+    /** Sets a number. The ids of the tenants' lines may exceed the number of buckets. */
     void set(int bucket, int value) {
+        if (bucket >> PAGE_BITS >= pages.length) {
+            int before = pages.length;
+            pages = Arrays.copyOf(pages, 2 * pageCount(bucket + 1));
+            Arrays.fill(pages, before, pages.length, ZEROS);
+        }
         int[] page = pages[bucket >> PAGE_BITS];
         if (page == ZEROS) {
             page = new int[PAGE_SIZE];

@@ -2,55 +2,38 @@ package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bucket of an elastic queue: its ready messages, and its unsettled deliveries. Messages wait in a line that all
- * the bucket's keys share. The messages of a parked key move to a separate {@link KeyLine}. The bucket's next message
- * is the oldest one in the shared line or in the line of a key that is no longer parked.
+ * One bucket of an elastic queue: its owner, its unsettled deliveries, and its ready messages. Those wait in one {@link
+ * SharedLine}, or in one for each tenant that has any.
  */
 final class BucketLine {
     final int number;
-
-    /** The line that all keys share. Every message enters the bucket here. */
-    final MessageLine shared = new MessageLine(this);
-
     final BucketDemand demand = new BucketDemand();
 
     /** Null while no member is present. Only {@link Buckets} sets it. */
     @Nullable ElasticMember owner;
 
-    /** Null unless one of its keys has a line of its own. */
-    @Nullable KeyLines keys;
+    /** The first of its linked shared lines. Without tenants, it has exactly one. */
+    @Nullable SharedLine first;
 
-    // The next three fields are here and not in KeyLines, so that delivering a message whose key is not parked seldom
-    // has to read another object.
+    /** The number of ready messages, without those of parked keys and restrained tenants. Only {@link Buckets} sets it. */
+    int counted;
+
+    int parkedKeys;
 
     /** A filter for parked keys: the bit {@code 1L << hash} is set for each of them. Other bits may be set too. */
     long parkedBits;
 
-    /**
-     * The position of the last message whose key was checked and found not to be parked, so that it is not checked
-     * again.
-     */
-    long passed = -1;
-
-    int resumedMessages;
-
-    /**
-     * The number of parked keys that got no {@link KeyLine} because too many keys are parked. Any such key stops the
-     * whole bucket.
-     */
+    /** The number of keys that were parked beyond the limit on parked keys. Any such key stops the whole bucket. */
     int blockingKeys;
 
-    /** The value of {@link #count} that was last added to the owner's count of ready messages. */
-    int counted;
-
-    // Its place in the order in which its owner's buckets deliver; the lowest goes first. See {@link BucketRanks}.
-    long rank;
-    long rankedHead = PositionLine.NONE;
+    /** The highest position that it has delivered. */
+    long seen = -1;
 
     private @Nullable QueueConsumer holder;
     private int heldByHolder;
@@ -64,6 +47,10 @@ final class BucketLine {
     /** The highest position handed out since the bucket last had no unsettled delivery. */
     private long heldUpTo = -1;
 
+    // The linked deliveries of the holder whose keys are tracked, and their number.
+    private @Nullable BucketEntry inFlight;
+    private int tracked;
+
     /** When its owner began to wait for the holder to settle. */
     long waitingSinceMillis = QueueEntry.NEVER;
 
@@ -73,12 +60,6 @@ final class BucketLine {
      */
     long pinnedUntilMillis = Long.MIN_VALUE;
 
-    /**
-     * The heap of its owner's deliverable buckets that contains this bucket; null if its next message may not be
-     * delivered now.
-     */
-    @Nullable BucketHeap heap;
-
     BucketLine(int number, @Nullable ElasticMember owner) {
         this.number = number;
         this.owner = owner;
@@ -86,45 +67,74 @@ final class BucketLine {
 
     // Ready messages.
 
-    /** The number of ready messages, without those of parked keys. */
-    int count() {
-        return shared.count() + resumedMessages;
+    void add(SharedLine line) {
+        line.nextInBucket = first;
+        if (first != null) {
+            first.previousInBucket = line;
+        }
+        first = line;
     }
 
-    int parkedCount() {
-        return keys == null ? 0 : keys.parkedMessages;
+    void remove(SharedLine line) {
+        if (line.previousInBucket == null) {
+            first = line.nextInBucket;
+        } else {
+            line.previousInBucket.nextInBucket = line.nextInBucket;
+        }
+        if (line.nextInBucket != null) {
+            line.nextInBucket.previousInBucket = line.previousInBucket;
+        }
     }
 
-    /** The line with the next message. */
-    MessageLine front() {
-        return keys == null || resumedMessages == 0 || shared.headPosition() < keys.resumed.firstKey()
-                ? shared
-                : keys.resumed.firstEntry().getValue();
+    /** A copy of the list of its shared lines. */
+    List<SharedLine> sharedLines() {
+        List<SharedLine> all = new ArrayList<>(1);
+        for (SharedLine line = first; line != null; line = line.nextInBucket) {
+            all.add(line);
+        }
+        return all;
     }
 
-    /** The position of the next message; {@link PositionLine#NONE} if there is none. */
-    long headPosition() {
-        return front().headPosition();
-    }
-
-    /**
-     * Whether the bucket delivers nothing, because of an unreadable message or a parked key without a line of its own.
-     */
-    boolean isStopped() {
-        MessageLine front = front();
-        return blockingKeys > 0 || front.headPosition() == front.stopsAt;
-    }
-
-    /** A copy of the list of all its lines. */
+    /** A copy of the list of its shared lines and their keys' lines. */
     List<MessageLine> lines() {
-        return keys == null
-                ? List.of(shared)
-                : Stream.concat(Stream.of(shared), keys.byHash.values().stream())
-                        .toList();
+        return sharedLines().stream().flatMap(line -> line.parts().stream()).toList();
     }
 
-    @Nullable KeyLine lineOf(long keyHash) {
-        return keys == null ? null : keys.byHash.get(keyHash);
+    /** The number of ready messages that are lag: those of keys that are not parked, and of tenants not restrained. */
+    int count() {
+        return counted;
+    }
+
+    /** The number of the other ready messages. */
+    int parkedCount() {
+        return sharedLines().stream().mapToInt(SharedLine::totalCount).sum() - counted;
+    }
+
+    private @Nullable SharedLine oldest() {
+        SharedLine oldest = null;
+        for (SharedLine line = first; line != null; line = line.nextInBucket) {
+            if (line.counted > 0
+                    && (oldest == null
+                            || line.front().headPosition() < oldest.front().headPosition())) {
+                oldest = line;
+            }
+        }
+        return oldest;
+    }
+
+    /** The line with the oldest message that {@link #count} includes. There must be one. */
+    MessageLine front() {
+        return Objects.requireNonNull(oldest()).front();
+    }
+
+    /** The position of that message; {@link PositionLine#NONE} if there is none. */
+    long headPosition() {
+        return counted == 0 ? PositionLine.NONE : front().headPosition();
+    }
+
+    /** See {@link SharedLine#isStopped}. */
+    boolean isStopped() {
+        return counted > 0 && front().shared().isStopped();
     }
 
     // Unsettled deliveries.
@@ -138,15 +148,31 @@ final class BucketLine {
     }
 
     /**
-     * Whether a consumer may get the message at this position. It may not while another consumer has an unsettled
-     * delivery of this bucket. It gets a requeued message only after it has settled its other deliveries of the bucket,
-     * since it would otherwise process that message after later ones.
+     * Whether a consumer may get the message at this position, in a queue that sets a bucket prefetch. It may not while
+     * another consumer has an unsettled delivery of this bucket. It gets a requeued message only after it has settled its
+     * other deliveries of the bucket, since it would otherwise process that message after later ones.
      *
      * @param limit how many unsettled deliveries the bucket may have
      */
     boolean isOpenTo(QueueConsumer consumer, long position, int limit) {
         return heldByOthers == 0
                 && (heldByHolder == 0 || (holder == consumer && heldByHolder < limit && position > heldUpTo));
+    }
+
+    /**
+     * Whether a consumer may get a message of a key that is not {@linkplain #isInFlight in flight}. It may not while the
+     * bucket has a delivery whose key is not tracked, because that could be any key.
+     */
+    boolean isOpenForOtherKeys(QueueConsumer consumer, int limit) {
+        return unsettled() == tracked && (tracked == 0 || (holder == consumer && tracked < limit));
+    }
+
+    boolean isInFlight(long key) {
+        BucketEntry entry = inFlight;
+        while (entry != null && entry.key != key) {
+            entry = entry.next;
+        }
+        return entry != null;
     }
 
     /**
@@ -172,5 +198,29 @@ final class BucketLine {
             waitingSinceMillis = QueueEntry.NEVER;
         }
         heldUpTo = unsettled() == 0 ? -1 : heldUpTo;
+    }
+
+    /** Tracks the key of a delivery that the holder has. */
+    void track(BucketEntry entry) {
+        entry.next = inFlight;
+        inFlight = entry;
+        tracked++;
+    }
+
+    /** Ends {@link #track}, if it applies to this delivery. */
+    void untrack(BucketEntry entry) {
+        BucketEntry before = null;
+        for (BucketEntry each = inFlight; each != null; before = each, each = each.next) {
+            if (each == entry) {
+                if (before == null) {
+                    inFlight = entry.next;
+                } else {
+                    before.next = entry.next;
+                }
+                entry.next = null;
+                tracked--;
+                return;
+            }
+        }
     }
 }

@@ -22,6 +22,9 @@ final class BucketLoads {
     /** The most that a load reads for all members. */
     private static final int MAX_LOAD_BYTES = 4 << 20;
 
+    /** While all members are busy, the tenants' unsorted messages are sorted this many times as fast as they are delivered. */
+    private static final int SORTED_PER_DELIVERY = 4;
+
     /** The positions that one load reads from the log. Those of the same line are in ascending order. */
     private static final class Load {
         final long number;
@@ -44,16 +47,15 @@ final class BucketLoads {
         }
 
         /**
-         * Adds about {@code depth} of a bucket's next messages to this load. They come in equal parts from its shared
-         * line and from the lines of its keys that are no longer parked.
+         * Adds about {@code depth} of a shared line's next messages to this load, beginning with its part {@code first}.
+         * They come in equal numbers from the line itself and from the lines of its keys that are not parked.
          */
-        void add(BucketLine bucket, int depth) {
-            KeyLines keys = bucket.keys;
-            int part = keys == null ? depth : Math.max(1, depth / (1 + keys.resumed.size()));
-            add(bucket.front(), part);
+        void add(SharedLine shared, MessageLine first, int depth) {
+            KeyLines keys = shared.keys;
+            int part = keys == null ? depth : Math.max(1, depth / keys.turns.size());
+            add(first, part);
             if (keys != null && depth > 1) {
-                add(bucket.shared, part);
-                keys.resumed.values().stream().limit(depth - 1).forEach(line -> add(line, part));
+                keys.turns.stream().limit(depth).forEach(line -> add(line, part));
             }
         }
 
@@ -80,8 +82,11 @@ final class BucketLoads {
     /** The members that wait for the next load, in the order in which they asked. */
     private final Set<ElasticMember> waiting = new LinkedHashSet<>();
 
-    /** The bucket whose next message a {@code basic.get} waits for. */
-    private @Nullable BucketLine fetched;
+    /** The line whose first message a {@code basic.get} waits for. */
+    private @Nullable MessageLine fetched;
+
+    /** How many of the tenants' unsorted messages the next load may read. */
+    private int sortable;
 
     private boolean wantsOldest;
 
@@ -135,9 +140,23 @@ final class BucketLoads {
         wantsOldest = true;
     }
 
-    void supplyGet(BucketLine line, boolean mayAccumulate) {
+    void supplyGet(MessageLine line, boolean mayAccumulate) {
         accumulates &= mayAccumulate;
         fetched = line;
+    }
+
+    /** Asks for as many unsorted messages as one load can read, because someone lacks messages. */
+    void supplyUnsorted() {
+        sortable = Pager.MAX_LOAD_MESSAGES;
+    }
+
+    void countDelivery() {
+        sortable = Math.min(sortable + SORTED_PER_DELIVERY, Pager.MAX_LOAD_MESSAGES);
+    }
+
+    /** Whether the queue has unsorted messages that a load could read. */
+    boolean maySort() {
+        return buckets.tenantLines != null && buckets.tenantLines.maySort();
     }
 
     /** Counts a message that was fetched or dropped. */
@@ -146,7 +165,7 @@ final class BucketLoads {
     }
 
     boolean isAsked() {
-        return wantsOldest || fetched != null || !waiting.isEmpty();
+        return wantsOldest || fetched != null || !waiting.isEmpty() || (sortable > 0 && maySort());
     }
 
     // Loading.
@@ -179,6 +198,11 @@ final class BucketLoads {
         if (most > 0 && pager.reserve(most, outstandingBytes)) {
             addMembers(next, share, next.size() + most);
         }
+        int unsorted = Math.min(sortable, pager.messagesIn(paging.keepBytes(output.keepBytes()) / 2));
+        if (unsorted > 0 && maySort() && pager.reserve(unsorted, outstandingBytes)) {
+            Objects.requireNonNull(buckets.tenantLines).chooseForSorting(unsorted, next::add);
+            sortable = 0;
+        }
         if (next.size() == 0) {
             pager.endLoad();
         } else {
@@ -188,20 +212,30 @@ final class BucketLoads {
     }
 
     private void addOldest(Load next, int count) {
-        int depth = Math.max(1, count / Math.max(1, buckets.byAge.size() + buckets.parked.byAge.size()));
+        int depth = Math.max(
+                1,
+                count
+                        / Math.max(
+                                1,
+                                buckets.byAge.size() + buckets.restrainedByAge.size() + buckets.parked.byAge.size()));
         if (fetched != null) {
-            next.add(fetched, depth);
+            next.add(fetched.shared(), fetched, depth);
         }
-        if (wantsOldest) {
+        MessageLine oldest = wantsOldest ? buckets.oldest() : null;
+        if (oldest != null) {
+            next.add(oldest, oldest instanceof UnsortedLine ? count : depth);
             buckets.parked.byAge.headMap(buckets.byAge.firstPosition()).values().stream()
                     .limit(count)
                     .forEach(line -> next.add(line, depth));
         }
         int[] visited = {0};
-        buckets.byAge.visit(bucket -> {
-            next.add(buckets.line(bucket), depth);
-            return ++visited[0] < count && next.size() < count;
-        });
+        for (BucketHeap heap : List.of(buckets.byAge, buckets.restrainedByAge)) {
+            heap.visit(id -> {
+                SharedLine line = buckets.shared(id);
+                next.add(line, line.front(), depth);
+                return ++visited[0] < count && next.size() < count;
+            });
+        }
         oldestTaken = 0;
     }
 
@@ -217,13 +251,13 @@ final class BucketLoads {
             int depth = Math.max(1, share / Math.max(1, member.busyLines));
             BucketHeap inMemory = member.inMemory;
             next.starts.put(member, start);
-            member.pagedOut.visit(bucket -> {
-                BucketLine line = buckets.line(bucket);
+            member.pagedOut.visit(id -> {
+                SharedLine line = buckets.shared(id);
                 int taken = next.size() - start;
                 boolean isWanted =
                         taken + inMemory.size() < share || (taken < share && line.rank < inMemory.firstPosition());
                 if (isWanted) {
-                    next.add(line, depth);
+                    next.add(line, Objects.requireNonNull(line.next), depth);
                 }
                 return isWanted;
             });

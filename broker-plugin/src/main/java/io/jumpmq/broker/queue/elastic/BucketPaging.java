@@ -1,13 +1,16 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.backlog.Pager;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses the messages of an elastic queue that are paged out, and returns loaded ones to their lines. */
@@ -29,7 +32,8 @@ final class BucketPaging {
 
     private final Buckets buckets;
     private final Pager pager;
-    private final boolean canLoad;
+    private final EntrySource entries;
+    private final QueueStorage storage;
 
     /** The footprint of the ready messages in memory. */
     private long residentBytes;
@@ -42,36 +46,44 @@ final class BucketPaging {
     private long oldestPosition = -1;
     private long oldestExpiryMillis;
 
-    BucketPaging(Buckets buckets, Pager pager, boolean canLoad) {
-        this.canLoad = canLoad;
+    BucketPaging(Buckets buckets, Pager pager, EntrySource entries, QueueStorage storage) {
+        this.entries = entries;
+        this.storage = storage;
         this.buckets = buckets;
         this.pager = pager;
     }
 
     /** Puts a published or requeued message into its line. If its body is not in memory, it is paged out. */
-    void add(MessageLine line, BucketEntry entry) {
-        if (entry.hasBody()) {
-            hold(line, entry);
-        } else {
-            residentBytes += entry.footprint();
-            pageOut(line, entry);
-        }
-    }
-
-    private void hold(MessageLine line, BucketEntry entry) {
-        buckets.insert(line, entry);
+    void add(BucketEntry entry) {
+        MessageLine line = buckets.lineFor(entry, storage.log().loads());
         residentBytes += entry.footprint();
+        put(line, entry, entry.hasBody());
+        buckets.changed(line);
     }
 
-    /** Adds a message from the shared line to a parked key's line. Only the key's first message stays in memory. */
-    void park(KeyLine line, BucketEntry entry) {
+    /**
+     * Puts a message that has left another line into this one. Behind the line's first message, it stays in memory only if
+     * it may be delivered soon and memory allows that.
+     */
+    void move(MessageLine line, BucketEntry entry) {
+        boolean isPagedOut = entry.position() > line.headPosition()
+                && storage.log().loads()
+                && (isUnneeded(line, entry) || residentBytes > keepBytes(storage.keepBytes()));
+        put(line, entry, !isPagedOut);
+    }
+
+    private static boolean isUnneeded(MessageLine line, BucketEntry entry) {
+        return entry.position() > line.pagedOut.first() || (line instanceof KeyLine key && key.isParked);
+    }
+
+    private void put(MessageLine line, BucketEntry entry, boolean staysInMemory) {
         if (entry.redelivered()) {
             line.seen = Math.max(line.seen, entry.position());
         }
-        if (canLoad && entry.position() > line.headPosition()) {
-            pageOut(line, entry);
-        } else {
+        if (staysInMemory && !(line instanceof UnsortedLine)) {
             buckets.insert(line, entry);
+        } else {
+            pageOut(line, entry);
         }
     }
 
@@ -111,11 +123,11 @@ final class BucketPaging {
         List<Resident> residents = new ArrayList<>();
         List<Resident> leaving = new ArrayList<>();
         for (MessageLine line : lines) {
-            Share share = shares.computeIfAbsent(buckets.ownerOf(line.bucket), owner -> new Share());
+            Share share = shares.computeIfAbsent(line.shared().bucket.owner, owner -> new Share());
             int before = residents.size();
             line.takeFromMemory(entry -> {
                 Resident resident = new Resident(line, entry, residents.size() - before, share);
-                if (entry.position() > line.pagedOut.first() || (line instanceof KeyLine key && key.isParked)) {
+                if (isUnneeded(line, entry)) {
                     leaving.add(resident);
                 } else {
                     share.wanted += entry.footprint();
@@ -172,30 +184,52 @@ final class BucketPaging {
      */
     void recover(LogListener.Recovered found) {
         found.ready().forEach(pager::recover);
-        found.buckets()
-                .forEach((position, bucket) ->
-                        buckets.line(bucket).shared.pagedOut.add(position));
-        buckets.forEach(line -> {
-            line.shared.seen = Math.min(found.seen(), found.last());
-            buckets.place(line);
+        Set<MessageLine> lines = new LinkedHashSet<>();
+        found.buckets().forEach((position, bucket) -> {
+            MessageLine line = entries.lineOfStored(bucket);
+            if (line.pagedOut.size() == 0) {
+                lines.add(line);
+            }
+            line.pagedOut.add(position);
         });
+        for (MessageLine line : lines) {
+            line.seen = Math.min(found.seen(), found.last());
+            if (line instanceof SharedLine shared) {
+                shared.recovered(found.last());
+            }
+            buckets.changed(line);
+        }
         earliestExpiryMillis = UNKNOWN;
     }
 
-    // Returns a loaded message to its line. The caller must then call {@link Buckets#changed}. A message that is not
-    // paged out is ignored, because it was purged or claimed meanwhile.
-
-    void pageIn(MessageLine line, LogListener.Stored stored) {
+    /**
+     * Takes a message that was read from the log out of its line. Returns null if it is not paged out there, because it was
+     * purged or claimed meanwhile. The caller must then call {@link Buckets#changed}.
+     */
+    @Nullable BucketEntry takePagedOut(MessageLine line, LogListener.Stored stored) {
         if (!line.pagedOut.remove(stored.position())) {
-            return;
+            return null;
         }
-        BucketEntry entry = new BucketEntry(
-                stored.message(), stored.position(), stored.expiresAtMillis(), stored.stamp(), line.bucket.number);
+        BucketEntry entry = entries.loaded(line, stored);
         pager.pageIn(stored, entry);
         if (entry.position() <= line.seen) {
             entry.markPossiblyAcquired();
         }
-        hold(line, entry);
+        residentBytes += entry.footprint();
+        return entry;
+    }
+
+    /** Returns a loaded message to its line, or sorts it into its bucket. */
+    private void pageIn(MessageLine line, LogListener.Stored stored) {
+        BucketEntry entry = takePagedOut(line, stored);
+        if (entry != null && line instanceof UnsortedLine) {
+            buckets.changed(line);
+            MessageLine sorted = buckets.lineFor(entry, false);
+            move(sorted, entry);
+            buckets.changed(sorted);
+        } else if (entry != null) {
+            buckets.insert(line, entry);
+        }
     }
 
     /**

@@ -1,11 +1,18 @@
 package io.jumpmq.broker.queue.elastic;
 
 /**
- * Decides from which of its buckets a member gets the next message: the one with the lowest <i>rank</i>. A bucket's
- * rank is normally the position of its next message plus an offset. A bucket whose next message has failed gets a
- * higher rank, because failing messages are the oldest and would otherwise starve all others.
+ * Decides from which of its lines a member gets the next message: the one with the lowest <i>rank</i>.
+ *
+ * <ul>
+ * <li>By default, the lines take turns: a line with a new first message goes behind all others. So no key's backlog delays
+ *     another key.
+ * <li>In a queue that sets a bucket prefetch, a line's rank is the position of its next message plus an offset. A line whose
+ *     next message has failed gets a higher rank, because failing messages are the oldest and would starve all others.
+ * <li>In a queue with tenants, the {@link TenantTurns} decide.
+ * </ul>
  */
 final class BucketRanks {
+    final TenantTurns tenantTurns = new TenantTurns();
     private final ElasticMember pool;
 
     /**
@@ -14,20 +21,32 @@ final class BucketRanks {
      */
     private long offset;
 
+    /** The highest position that has been first in a line. */
+    private long newest;
+
     BucketRanks(ElasticMember pool) {
         this.pool = pool;
     }
 
-    /** Recomputes a bucket's rank if its next message has changed. */
-    void update(BucketLine line, long head) {
+    /** Recomputes a line's rank if its oldest message has changed. */
+    void update(SharedLine line, long head, boolean takesTurns) {
         if (line.rankedHead != head) {
             line.rankedHead = head;
-            line.rank = head == PositionLine.NONE ? 0 : head + offset;
+            if (head != PositionLine.NONE) {
+                newest = Math.max(newest, head);
+                line.rank = takesTurns ? newest + offset++ : head + offset;
+            }
         }
     }
 
+    /** Makes a line's rank invalid, because the line has had its turn. */
+    void endTurn(SharedLine line) {
+        line.rankedHead = PositionLine.NONE;
+        line.rankedFor = null;
+    }
+
     /** Ranks a bucket behind all other buckets from which its owner could take a message. */
-    void last(BucketLine line, ElasticMember owner) {
+    void last(SharedLine line, ElasticMember owner) {
         line.rank = Math.max(line.rank, Math.max(owner.lastRank(), pool.lastRank()) + 1);
         offset++;
     }
@@ -38,7 +57,7 @@ final class BucketRanks {
      *
      * @param spacing the usual distance between the positions of one member's messages
      */
-    void retry(BucketLine line, ElasticMember owner, int spacing) {
+    void retry(SharedLine line, ElasticMember owner, int spacing) {
         long first = Math.min(owner.firstRank(), pool.firstRank());
         if (first != PositionLine.NONE) {
             long wanted = Math.max(first - 1, owner.retryRank + spacing);

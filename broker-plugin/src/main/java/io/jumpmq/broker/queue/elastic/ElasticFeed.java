@@ -22,7 +22,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Feeds each member of an elastic queue from its own buckets, the oldest message first. A member that takes nothing
+ * Feeds each member of an elastic queue from its own buckets, in the order of their {@link BucketRanks}. A member that takes nothing
  * delays no other. Reasons: {@code docs/decisions/0014-elastic-queue.md}.
  */
 public final class ElasticFeed implements Feed {
@@ -37,6 +37,7 @@ public final class ElasticFeed implements Feed {
     private final Buckets buckets;
     private final ElasticMembers members;
     private final BucketLoads loads;
+    private final @Nullable TenantDispatch tenants;
     private final Consumers consumers;
     private final UnackedMessages unacked;
     private final DeadLettering deadLetters;
@@ -61,6 +62,7 @@ public final class ElasticFeed implements Feed {
         this.buckets = ready.buckets;
         this.members = ready.members;
         this.loads = ready.loads;
+        this.tenants = ready.tenantDispatch;
         this.consumers = consumers;
         this.unacked = unacked;
         this.deadLetters = deadLetters;
@@ -72,6 +74,9 @@ public final class ElasticFeed implements Feed {
         limits = new QueueLimits(settings);
         buckets.adopt(elastic);
         members.roster.adopt(elastic);
+        if (ready.tenants != null) {
+            ready.tenants.adopt(Objects.requireNonNull(elastic.tenants()));
+        }
         ready.arrivals.start(nowMillis);
         ready.nowMillis = nowMillis;
     }
@@ -132,25 +137,30 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public long nextDeadline() {
-        return isClosed
-                ? QueueEntry.NEVER
-                : Math.min(
-                        nextExpiryMillis(), Math.min(members.roster.nextDeadline(), ready.lag.nextDeadline(unacked)));
+        if (isClosed) {
+            return QueueEntry.NEVER;
+        }
+        return Math.min(
+                Math.min(nextExpiryMillis(), tenants == null ? QueueEntry.NEVER : tenants.nextDeadline()),
+                Math.min(members.roster.nextDeadline(), ready.lag.nextDeadline(unacked)));
     }
 
     // Consumers.
 
     @Override
     public @Nullable QueueConsumer passThrough(QueueEntry entry) {
-        return buckets.parked.lineFor(buckets.line(entry.bucket()), entry) == null ? members.next(entry) : null;
+        return tenantAllows(((BucketEntry) entry).tenant(), ready.nowMillis) ? members.next(entry) : null;
     }
 
     @Override
-    public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry) {
-        BucketLine line = buckets.line(entry.bucket());
-        return buckets.parked.lineFor(line, entry) == null
-                ? members.takingTurn(buckets.openOwnerOf(line, entry.position()))
-                : null;
+    public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry, long nowMillis) {
+        BucketEntry relayed = (BucketEntry) entry;
+        ready.nowMillis = nowMillis;
+        return tenantAllows(relayed.tenant(), nowMillis) ? members.takingTurn(buckets.receiverOf(relayed)) : null;
+    }
+
+    private boolean tenantAllows(@Nullable TenantBacklog tenant, long nowMillis) {
+        return tenant == null || Objects.requireNonNull(tenants).restraints.allows(tenant, nowMillis);
     }
 
     @Override
@@ -162,15 +172,38 @@ public final class ElasticFeed implements Feed {
         members.review(nowMillis);
         ready.lag.balance(unacked, nowMillis);
         dropExpired(nowMillis);
+        serveAwake(deliveries, nowMillis);
+        if (tenants != null) {
+            serveTenants(tenants, deliveries, nowMillis);
+        }
+        startLoad();
+        consumers.endWaits(this);
+    }
+
+    private void serveAwake(Deliveries deliveries, long nowMillis) {
         for (ElasticMember member = buckets.nextAwake(); member != null; member = buckets.nextAwake()) {
             serve(member, deliveries, nowMillis);
             buckets.served();
             dropExpired(nowMillis);
         }
+    }
+
+    /** Delivers the messages that have waited for their tenants' limits, and asks for unsorted ones if they are needed. */
+    private void serveTenants(TenantDispatch dispatch, Deliveries deliveries, long nowMillis) {
+        dispatch.review(nowMillis);
+        do {
+            serveAwake(deliveries, nowMillis);
+        } while (dispatch.restraints.releaseOne(nowMillis));
+        dispatch.planReview(unacked.count() > 0, nowMillis);
+        if (!loads.isInFlight() && loads.maySort() && (buckets.byAge.isEmpty() || members.anyHasCapacity())) {
+            loads.supplyUnsorted();
+        }
+    }
+
+    private void startLoad() {
         if (loads.isAsked() && !loads.isInFlight()) {
             loads.start(unacked.footprint() + deadLetters.indexBytes());
         }
-        consumers.endWaits(this);
     }
 
     private void serve(ElasticMember member, Deliveries deliveries, long nowMillis) {
@@ -178,9 +211,12 @@ public final class ElasticFeed implements Feed {
         boolean hasDelivered = false;
         for (; consumer != null && !member.inMemory.isEmpty(); consumer = members.withCapacity(member)) {
             ElasticMember taker = Objects.requireNonNull(ElasticMember.of(consumer));
-            MessageLine line = (consumers.prefersNewest() ? buckets.newestFor(taker) : buckets.nextFor(taker)).front();
+            SharedLine shared = consumers.prefersNewest() ? buckets.newestFor(taker) : buckets.nextFor(taker);
+            MessageLine line = Objects.requireNonNull(shared.next);
             if (hasExpired(line, nowMillis)) {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
+            } else if (shared.tenant != null && !tenantAllows(shared.tenant, nowMillis)) {
+                Objects.requireNonNull(tenants).restraints.setAside(shared, shared.tenant);
             } else if (consumer.takesTurn()
                     && deliveries.admit(consumer, Objects.requireNonNull(line.head()), nowMillis)) {
                 deliveries.deliver(consumer, ready.take(line));
@@ -216,7 +252,7 @@ public final class ElasticFeed implements Feed {
         return loads.isInFlight()
                 && member != null
                 && member.active == consumer
-                && !(member.pagedOut.isEmpty() && buckets.pool.pagedOut.isEmpty());
+                && (!member.pagedOut.isEmpty() || !buckets.pool.pagedOut.isEmpty() || loads.maySort());
     }
 
     // Gets.
@@ -235,22 +271,23 @@ public final class ElasticFeed implements Feed {
     @Override
     public boolean awaitsLoad(boolean accumulates, long nowMillis) {
         MessageLine line = nextToFetch(nowMillis);
-        if (line == null || line.head() != null) {
+        if (line == null && loads.maySort()) {
+            loads.supplyUnsorted();
+            startLoad();
+            return !loads.isIdle();
+        } else if (line == null || line.head() != null) {
             return false;
         }
-        loads.supplyGet(line.bucket, accumulates);
+        loads.supplyGet(line, accumulates);
         return true;
     }
 
     /** The line with the oldest message among those without unsettled deliveries. */
     private @Nullable MessageLine nextToFetch(long nowMillis) {
         while (true) {
-            int bucket = buckets.byAge.first(number -> {
-                BucketLine line = buckets.line(number);
-                return line.unsettled() == 0 && !line.isStopped();
-            });
-            MessageLine line =
-                    bucket == BucketHeap.NONE ? null : buckets.line(bucket).front();
+            MessageLine line = firstToFetch(buckets.byAge, nowMillis);
+            MessageLine limited = firstToFetch(buckets.restrainedByAge, nowMillis);
+            line = line == null || (limited != null && limited.headPosition() < line.headPosition()) ? limited : line;
             if (line == null || buckets.isGated(line.headPosition())) {
                 return null;
             } else if (!hasExpired(line, nowMillis)) {
@@ -258,6 +295,16 @@ public final class ElasticFeed implements Feed {
             }
             drop(line, DeathReason.EXPIRED);
         }
+    }
+
+    private @Nullable MessageLine firstToFetch(BucketHeap byAge, long nowMillis) {
+        int found = byAge.first(id -> {
+            SharedLine line = buckets.shared(id);
+            return line.bucket.unsettled() == 0
+                    && !line.isStopped()
+                    && (line.tenant == null || line.tenant.restraint(nowMillis) == null);
+        });
+        return found == BucketHeap.NONE ? null : buckets.shared(found).front();
     }
 
     @Override
@@ -269,22 +316,30 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public void held(QueueEntry entry, @Nullable QueueConsumer consumer) {
-        BucketLine line = buckets.line(entry.bucket());
         ((BucketEntry) entry).deliveredMillis = (int) ready.nowMillis;
-        ((BucketEntry) entry).isWithHolder = hold(line, consumer, entry.position());
-        buckets.place(line);
+        noteReceiver(entry.bucket(), consumer);
+        buckets.hold((BucketEntry) entry, consumer);
+        if (tenants != null) {
+            tenants.held((TenantEntry) entry, consumer, ready.nowMillis);
+        }
     }
 
     /**
-     * Counts an unsettled delivery of a bucket; see {@link BucketLine#hold}. It also tells the {@link
-     * AssignmentHeaders}, because a delivery that is claimed after a failover may belong to a different consumer than
-     * the bucket's previous delivery.
+     * Tells the {@link AssignmentHeaders} who holds a delivery, because one that is claimed after a failover may belong to a
+     * different consumer than the bucket's previous delivery.
      */
-    private boolean hold(BucketLine line, @Nullable QueueConsumer consumer, long position) {
+    private void noteReceiver(int bucket, @Nullable QueueConsumer consumer) {
         if (members.headers != null) {
-            members.headers.wentTo(line.number, consumer);
+            members.headers.wentTo(bucket, consumer);
         }
-        return line.hold(consumer, position);
+    }
+
+    @Override
+    public void handedOut(QueueEntry entry) {
+        if (entry instanceof TenantEntry own) {
+            own.tenant().handedOut(ready.nowMillis);
+            loads.countDelivery();
+        }
     }
 
     @Override
@@ -300,6 +355,9 @@ public final class ElasticFeed implements Feed {
     @Override
     public void acknowledged(QueueEntry entry, long nowMillis) {
         ready.lag.meter.acknowledged(entry, nowMillis);
+        if (tenants != null) {
+            tenants.acknowledged((TenantEntry) entry, nowMillis);
+        }
     }
 
     @Override
@@ -314,12 +372,10 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public void settled(QueueEntry entry) {
-        release(buckets.line(entry.bucket()), ((BucketEntry) entry).isWithHolder);
-    }
-
-    private void release(BucketLine line, boolean isWithHolder) {
-        line.release(isWithHolder);
-        buckets.place(line);
+        buckets.release((BucketEntry) entry);
+        if (entry instanceof TenantEntry own) {
+            own.tenant().settled();
+        }
     }
 
     @Override
@@ -328,7 +384,8 @@ public final class ElasticFeed implements Feed {
             return Resumed.GONE;
         }
         BucketLine line = buckets.line(claim.bucket());
-        holds.put(--lastHoldAttempt, new Hold(line, claim.position(), hold(line, consumer, claim.position())));
+        noteReceiver(line.number, consumer);
+        holds.put(--lastHoldAttempt, new Hold(line, claim.position(), line.hold(consumer, claim.position())));
         buckets.place(line);
         return lastHoldAttempt;
     }
@@ -347,7 +404,8 @@ public final class ElasticFeed implements Feed {
     public void releaseBucket(Delivery delivery) {
         Hold hold = takeHold(delivery);
         if (hold != null) {
-            release(hold.line, hold.isWithHolder);
+            hold.line.release(hold.isWithHolder);
+            buckets.place(hold.line);
         }
     }
 

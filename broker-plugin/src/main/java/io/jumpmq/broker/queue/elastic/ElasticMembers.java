@@ -116,6 +116,7 @@ public final class ElasticMembers implements Dispatcher {
         }
         if (member.active != active) {
             member.failures = new FailureStreak();
+            member.window = active == null || buckets.tenantLines == null ? null : new DeliveryWindow(active);
         }
         member.active = active;
         if (active == null) {
@@ -164,8 +165,8 @@ public final class ElasticMembers implements Dispatcher {
 
     @Override
     public @Nullable QueueConsumer next(QueueEntry entry) {
-        BucketLine line = buckets.line(entry.bucket());
-        return takingTurn(line.count() == 0 ? buckets.receiverOf(line, entry.position()) : null);
+        BucketEntry arriving = (BucketEntry) entry;
+        return takingTurn(buckets.isFirst(arriving) ? buckets.receiverOf(arriving) : null);
     }
 
     /** As {@link #withCapacity}, for the consumer whose turn it is. */
@@ -280,6 +281,11 @@ public final class ElasticMembers implements Dispatcher {
             }
         }
         return leastBehind == null ? 0 : (long) leastBehind.lag() * working.size();
+    }
+
+    /** Whether a member that owns buckets could take a message. Costs O(members). */
+    boolean anyHasCapacity() {
+        return working.stream().anyMatch(member -> withCapacity(member) != null);
     }
 
     /** Any thread may call it. */

@@ -18,25 +18,28 @@ public final class KeyLookup {
         this.ready = ready;
     }
 
-    /** Visits the ready messages in memory that may belong to the key with this hash. */
-    public void forEachHeld(long hash, Consumer<QueueEntry> visitor) {
-        linesOf(hash).forEach(line -> line.forEachInMemory(visitor));
+    // In the next methods, a key is given by its hash and by its text, which names its tenant.
+
+    /** Visits the ready messages in memory that may belong to a key. */
+    public void forEachHeld(long hash, byte[] key, Consumer<QueueEntry> visitor) {
+        ready.entries.linesOf(hash, key).forEach(line -> line.forEachInMemory(visitor));
     }
 
-    /**
-     * The position of the next paged-out message that may belong to the key with this hash; {@link Long#MAX_VALUE} if
-     * there is none.
-     */
-    public long nextPagedOut(long hash, long position) {
-        return linesOf(hash)
+    /** The position of the next paged-out message that may belong to a key; {@link Long#MAX_VALUE} if there is none. */
+    public long nextPagedOut(long hash, byte[] key, long position) {
+        return ready.entries
+                .linesOf(hash, key)
                 .mapToLong(line -> line.pagedOut.after(position))
                 .min()
                 .orElseThrow();
     }
 
-    private Stream<MessageLine> linesOf(long hash) {
-        BucketLine bucket = ready.buckets.lineOfKey(hash);
-        return Stream.concat(Stream.of(bucket.shared), Stream.ofNullable(bucket.lineOf(hash)));
+    /** Counts the paged-out messages that {@link #countReady} leaves out, and that may belong to a key. */
+    public int countUnread(long hash, byte[] key) {
+        return ready.entries
+                .linesOf(hash, key)
+                .mapToInt(line -> line instanceof KeyLine ? 0 : line.pagedOut.size())
+                .sum();
     }
 
     /**
@@ -45,25 +48,17 @@ public final class KeyLookup {
      */
     public Map<Long, Integer> countReady(List<Long> hashes) {
         Map<Long, Integer> counts = new HashMap<>();
-        Set<BucketLine> buckets = new HashSet<>();
+        Set<SharedLine> lines = new HashSet<>();
         for (long hash : hashes) {
             BucketLine bucket = ready.buckets.lineOfKey(hash);
-            KeyLine own = bucket.lineOf(hash);
+            KeyLine own = ParkedKeys.lineOf(bucket, hash);
             counts.put(hash, own == null ? 0 : own.count());
-            buckets.add(bucket);
+            lines.addAll(bucket.sharedLines());
         }
-        for (BucketLine bucket : buckets) {
-            bucket.shared.forEachInMemory(entry ->
-                    counts.computeIfPresent(ready.messageKeys.hashOf(entry.message()), (hash, count) -> count + 1));
+        for (SharedLine line : lines) {
+            line.forEachInMemory(entry -> counts.computeIfPresent(entry.key, (hash, count) -> count + 1));
         }
         return counts;
-    }
-
-    /**
-     * Counts the paged-out messages that {@link #countReady} leaves out, and that may belong to the key with this hash.
-     */
-    public int countUnread(long hash) {
-        return ready.buckets.lineOfKey(hash).shared.pagedOut.size();
     }
 
     /** The hashes of the parked keys that have a message before a position. */
@@ -76,7 +71,7 @@ public final class KeyLookup {
      * are none.
      */
     public long firstUnparkedPosition() {
-        return ready.buckets.byAge.firstPosition();
+        return ready.buckets.firstUnparkedPosition();
     }
 
     /**

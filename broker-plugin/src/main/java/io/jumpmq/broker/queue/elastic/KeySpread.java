@@ -2,7 +2,6 @@ package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.exchange.HotKeys;
 import io.jumpmq.broker.exchange.KeySource;
-import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.metrics.QueueEvent;
@@ -72,11 +71,15 @@ public final class KeySpread {
         this.events = events;
     }
 
-    /** Counts a message, and returns its bucket. An empty key counts as a missing key. */
-    public int bucketOf(Message message, long nowMillis) {
-        Object key = source.keyOf(message);
-        withoutKey += key.equals("") ? 1 : 0;
-        int bucket = ElasticHash.bucket(MessageKeys.hash(key), buckets);
+    /**
+     * Counts a message, and returns its bucket.
+     *
+     * @param key the message's full key
+     * @param hasKey false if the message's key is missing or empty
+     */
+    int bucketOf(Object key, long hash, boolean hasKey, long nowMillis) {
+        withoutKey += hasKey ? 0 : 1;
+        int bucket = ElasticHash.bucket(hash, buckets);
         vote(bucket, nowMillis);
         if (sample.wants()) {
             byte[] bytes = KeySource.bytes(key);

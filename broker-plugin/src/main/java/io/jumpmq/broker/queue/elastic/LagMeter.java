@@ -229,7 +229,7 @@ final class LagMeter {
             line.demand.isStuck = true;
         } else {
             holder.isAwaited = true;
-            holder.waitsWith(line, entry.position());
+            holder.waitsWith(line, ((BucketEntry) entry).isRestrained() ? PositionLine.NONE : entry.position());
         }
     }
 

@@ -3,9 +3,8 @@ package io.jumpmq.broker.queue.elastic;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Ready messages of one bucket in the order of their positions, each in memory or paged out. */
-sealed class MessageLine permits KeyLine {
-    final BucketLine bucket;
+/** Ready messages in the order of their positions, each in memory or paged out. */
+abstract sealed class MessageLine permits SharedLine, KeyLine, UnsortedLine {
     final PositionLine pagedOut = new PositionLine();
 
     // The ready messages in memory, linked by ascending position.
@@ -34,9 +33,8 @@ sealed class MessageLine permits KeyLine {
     /** The number of the last load that asked for its messages. */
     long lastLoad = -1;
 
-    MessageLine(BucketLine bucket) {
-        this.bucket = bucket;
-    }
+    /** The shared line that it is, or is a part of. */
+    abstract SharedLine shared();
 
     int count() {
         return inMemory + pagedOut.size();

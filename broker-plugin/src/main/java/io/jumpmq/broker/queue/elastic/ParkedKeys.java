@@ -1,29 +1,29 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.backlog.Backlog;
-import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the other keys of a bucket overtake a parked key. The log's index has no keys, so a message's key is examined
- * only when the message is in memory at the head of its bucket's shared line. If the key is parked, the message moves
- * to a separate {@link KeyLine}. It never moves back: when the key resumes, the bucket delivers from both lines in the
- * order of positions.
+ * Lets the other keys of a bucket overtake a key that is parked or has a backlog. The log's index has no keys, so a
+ * message's key is examined only when the message is in memory at the head of its shared line. If it cannot be delivered
+ * because of its key, it moves to a separate {@link KeyLine}, and never moves back.
  *
  * <p>After each call that changes a bucket, the caller must call {@link Buckets#place} for it.
  */
 final class ParkedKeys {
-    /** The parked lines that have messages, by the position of their oldest. */
+    /** The parked lines, by the position of their oldest message. */
     final TreeMap<Long, KeyLine> byAge = new TreeMap<>();
 
-    private final MessageKeys keys;
     private final BiConsumer<KeyLine, BucketEntry> mover;
+    private final Set<Long> parked = new HashSet<>(0);
 
     /**
      * The hashes of the keys that were parked beyond {@link KeyOperations#MAX_PARKED_KEYS}, the earliest first. Each
@@ -31,53 +31,47 @@ final class ParkedKeys {
      */
     private final Map<Long, BucketLine> blocking = new LinkedHashMap<>();
 
-    private int count;
     private int messages;
     private int blockedBuckets;
 
     /**
      * Creates an index without parked keys.
      *
-     * @param mover adds a message to its key's line, after it was removed from the bucket's shared line
+     * @param mover adds a message to its key's line, after it was removed from the shared line
      */
-    ParkedKeys(MessageKeys keys, BiConsumer<KeyLine, BucketEntry> mover) {
-        this.keys = keys;
+    ParkedKeys(BiConsumer<KeyLine, BucketEntry> mover) {
         this.mover = mover;
     }
 
     Backlog.Parked figures() {
-        return new Backlog.Parked(count, messages, blockedBuckets);
+        return new Backlog.Parked(parked.size(), messages, blockedBuckets);
     }
 
-    /**
-     * Parks a key that is not parked yet. Beyond the limit on parked keys, the key gets no line and blocks its whole
-     * bucket.
-     */
+    /** Parks a key that is not parked yet. Beyond the limit on parked keys, the key blocks its whole bucket instead. */
     void park(BucketLine bucket, long hash) {
-        if (count == KeyOperations.MAX_PARKED_KEYS) {
+        if (parked.size() == KeyOperations.MAX_PARKED_KEYS) {
             blocking.put(hash, bucket);
             blockedBuckets += bucket.blockingKeys++ == 0 ? 1 : 0;
             return;
         }
-        bucket.parkedBits = (bucket.keys == null ? 0 : bucket.parkedBits) | (1L << hash);
-        KeyLines lines = Objects.requireNonNullElseGet(bucket.keys, KeyLines::new);
-        bucket.keys = lines;
-        bucket.passed = -1;
-        count++;
-        index(lines.byHash.computeIfAbsent(hash, unused -> new KeyLine(bucket, hash)), true);
+        parked.add(hash);
+        bucket.parkedKeys++;
+        bucket.parkedBits |= 1L << hash;
+        setParked(bucket, hash, true);
     }
 
     /**
-     * Resumes a parked key. Another key that was parked beyond the limit, and so blocked its whole bucket, may then get
-     * a line of its own. Returns that key's bucket, or null if there is none.
+     * Resumes a parked key. Another key that was parked beyond the limit, and so blocked its whole bucket, may then take
+     * its place. Returns that key's bucket, or null if there is none.
      */
     @Nullable BucketLine unpark(BucketLine bucket, long hash) {
         if (blocking.containsKey(hash)) {
             unblock(hash);
             return null;
         }
-        count--;
-        index(Objects.requireNonNull(bucket.lineOf(hash)), false);
+        parked.remove(hash);
+        bucket.parkedBits = --bucket.parkedKeys == 0 ? 0 : bucket.parkedBits;
+        setParked(bucket, hash, false);
         if (blocking.isEmpty()) {
             return null;
         }
@@ -93,30 +87,45 @@ final class ParkedKeys {
         return bucket;
     }
 
-    /** The line of a message's key, if that is parked. */
-    @Nullable KeyLine lineFor(BucketLine bucket, QueueEntry entry) {
-        if (bucket.keys == null || bucket.passed == entry.position()) {
-            return null;
+    private void setParked(BucketLine bucket, long hash, boolean isParked) {
+        KeyLine line = lineOf(bucket, hash);
+        if (line != null) {
+            index(line, isParked);
         }
-        long hash = keys.hashOf(entry.message());
-        KeyLine line = (bucket.parkedBits & (1L << hash)) == 0 ? null : bucket.lineOf(hash);
-        if (line != null && line.isParked) {
-            return line;
-        }
-        bucket.passed = entry.position();
-        return null;
     }
 
-    /** Moves the messages of parked keys away from the head of a bucket's shared line. */
-    void clearHead(BucketLine bucket) {
-        for (BucketEntry head = bucket.shared.head(); head != null; head = bucket.shared.head()) {
-            KeyLine line = lineFor(bucket, head);
-            if (line == null) {
+    /** A key's own line, whichever tenant has the key. */
+    static @Nullable KeyLine lineOf(BucketLine bucket, long hash) {
+        KeyLine line = null;
+        for (SharedLine shared = bucket.first; shared != null && line == null; shared = shared.nextInBucket) {
+            line = shared.lineOf(hash);
+        }
+        return line;
+    }
+
+    boolean isParked(BucketLine bucket, long hash) {
+        return (bucket.parkedBits & (1L << hash)) != 0 && parked.contains(hash);
+    }
+
+    /**
+     * Moves the messages that block other keys away from the head of a shared line.
+     *
+     * @param isPerKey whether each key has one delivery at a time; otherwise only parked keys block others
+     */
+    void clearHead(SharedLine shared, boolean isPerKey) {
+        for (BucketEntry head = shared.head(); head != null; head = shared.head()) {
+            boolean isParked = isParked(shared.bucket, head.key);
+            if (!isParked && !(isPerKey && shared.isBlockedBy(head))) {
                 return;
             }
-            bucket.shared.remove(head.position());
+            KeyLines lines = shared.keys == null ? new KeyLines(shared) : shared.keys;
+            shared.keys = lines;
+            KeyLine line = lines.byHash.computeIfAbsent(head.key, hash -> new KeyLine(shared, hash));
+            shared.remove(head.position());
+            line.lastMoved = Math.max(line.lastMoved, head.position());
+            line.isParked = isParked;
             mover.accept(line, head);
-            changed(line);
+            index(line, isParked);
         }
     }
 
@@ -125,36 +134,41 @@ final class ParkedKeys {
      * finish after that.
      */
     void changed(KeyLine line) {
-        if (line.bucket.lineOf(line.hash) == line) {
+        if (line.shared().lineOf(line.hash) == line) {
             index(line, line.isParked);
         }
     }
 
     private void index(KeyLine line, boolean isParked) {
-        KeyLines lines = Objects.requireNonNull(line.bucket.keys);
-        count(line.bucket, line.isParked, -line.indexedCount);
-        count(line.bucket, isParked, line.count());
+        KeyLines lines = Objects.requireNonNull(line.shared().keys);
+        count(lines, line.isParked, -line.indexedCount);
+        count(lines, isParked, line.count());
         line.indexedCount = line.count();
         if (isParked != line.isParked || line.headPosition() != line.indexedHead) {
-            (line.isParked ? byAge : lines.resumed).remove(line.indexedHead);
+            (line.isParked ? byAge : lines.unparked).remove(line.indexedHead);
             line.isParked = isParked;
             line.indexedHead = line.headPosition();
             if (line.count() > 0) {
-                (isParked ? byAge : lines.resumed).put(line.indexedHead, line);
+                (isParked ? byAge : lines.unparked).put(line.indexedHead, line);
+            }
+            if (line.count() > 0 && !isParked) {
+                lines.turns.add(line);
+            } else {
+                lines.turns.remove(line);
             }
         }
-        if (line.count() == 0 && !isParked) {
+        if (line.count() == 0) {
             lines.byHash.remove(line.hash);
-            line.bucket.keys = lines.byHash.isEmpty() ? null : lines;
+            line.shared().keys = lines.byHash.isEmpty() ? null : lines;
         }
     }
 
-    private void count(BucketLine bucket, boolean areParked, int added) {
+    private void count(KeyLines lines, boolean areParked, int added) {
         if (areParked) {
-            Objects.requireNonNull(bucket.keys).parkedMessages += added;
+            lines.parkedMessages += added;
             messages += added;
         } else {
-            bucket.resumedMessages += added;
+            lines.unparkedMessages += added;
         }
     }
 }

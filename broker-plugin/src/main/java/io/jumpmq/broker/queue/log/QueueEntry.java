@@ -82,7 +82,20 @@ public class QueueEntry {
     /** An immutable copy, as a log stores it. */
     public LogListener.Stored stored(boolean isPersistent) {
         return new LogListener.Stored(
-                position, message, expiresAtMillis, deliveryCount, death(), isPersistent, annotated, stamp(), bucket());
+                position,
+                message,
+                expiresAtMillis,
+                deliveryCount,
+                death(),
+                isPersistent,
+                annotated,
+                stamp(),
+                storedBucket());
+    }
+
+    /** See {@link LogListener.Stored#bucket}. */
+    protected int storedBucket() {
+        return bucket();
     }
 
     public Delivery delivery(int attempt) {

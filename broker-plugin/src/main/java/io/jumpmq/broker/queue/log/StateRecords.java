@@ -45,6 +45,11 @@ public final class StateRecords {
         this.newPosition = newPosition;
     }
 
+    /** Whether the queue survives a restart. */
+    public boolean isDurable() {
+        return isDurable;
+    }
+
     /** The value that was saved or recovered last; empty if there is none. */
     public byte[] get(StateSlot slot) {
         return values.getOrDefault(slot.number, EMPTY);

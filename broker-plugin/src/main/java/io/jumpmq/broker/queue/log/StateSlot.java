@@ -18,6 +18,9 @@ public enum StateSlot {
     /** One record for each pause of a key that has a duration. */
     TIMED_PAUSES(6),
 
+    /** The names of an elastic queue's tenants, which are spread over many records. */
+    TENANTS(7),
+
     /** The stamps by which a new leader recognizes publishes that other nodes resend. */
     STAMPS(9),
 

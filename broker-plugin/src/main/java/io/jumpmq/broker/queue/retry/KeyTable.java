@@ -225,7 +225,7 @@ final class KeyTable implements Suspects.Turns {
             if (pause.position() == KeyState.NO_MESSAGE) {
                 setEndOfPause(state, pause.untilMillis());
                 apply(state, state.dueMillis, true);
-            } else if (ready.hasRecovered(pause.id(), pause.position())) {
+            } else if (ready.hasRecovered(pause.id(), pause.key(), pause.position())) {
                 state.position = pause.position();
                 state.acquiredCount = pause.attempts();
                 apply(state, KeyState.AT_LIMIT, state.isPausedByOperator);

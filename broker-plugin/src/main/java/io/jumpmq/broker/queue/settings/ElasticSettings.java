@@ -30,10 +30,16 @@ public record ElasticSettings(
     /** The only property that an elastic queue can hash and a consistent-hash exchange cannot. */
     public static final String GROUP_ID = "group_id";
 
-    public static final ElasticSettings DEFAULT = new ElasticSettings(4096, null, null, 1, 0, 3_600_000, Map.of());
+    public static final ElasticSettings DEFAULT =
+            new ElasticSettings(4096, null, null, PER_KEY, 0, 3_600_000, Map.of());
 
     public ElasticSettings {
         operatorWeights = Map.copyOf(operatorWeights);
+    }
+
+    /** Whether a key's next message is delivered only once its last one is settled. */
+    public boolean hasOneDeliveryPerKey() {
+        return bucketPrefetch == PER_KEY || bucketPrefetch == 1;
     }
 
     /** The factor that turns the members' weights into whole numbers; see {@link Weights}. */

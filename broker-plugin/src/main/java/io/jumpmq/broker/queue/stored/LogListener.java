@@ -57,7 +57,8 @@ public interface LogListener {
      * @param death why it died, if the log records it as dead
      * @param persistent whether it survives a restart
      * @param annotated whether its header changed after it was enqueued
-     * @param bucket 0 to 65,535 in an elastic queue, otherwise {@link #NO_BUCKET}; or {@link #STATE}
+     * @param bucket 0 to 65,535 in an elastic queue, which stores the number of the message's tenant here if it has
+     *     tenants; otherwise {@link #NO_BUCKET}; or {@link #STATE}
      */
     record Stored(
             long position,

@@ -13,8 +13,7 @@ class BucketsTest {
     private static final Message MESSAGE =
             new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
 
-    private final Buckets buckets = new Buckets(
-            ElasticSettings.DEFAULT, new ParkedKeys(new MessageKeys(ElasticSettings.DEFAULT), (line, entry) -> {}));
+    private final Buckets buckets = new Buckets(ElasticSettings.DEFAULT, new ParkedKeys(this::insert));
 
     @Test
     void anUnparkedKeysEmptyLineIsNoLongerTrackedAsInMemory() {
@@ -25,28 +24,29 @@ class BucketsTest {
             removeMessage(line);
         }
 
-        assertThat(buckets.takeResident()).containsExactly(waiting);
+        assertThat(buckets.takeResident()).filteredOn(KeyLine.class::isInstance).containsExactly(waiting);
     }
 
     @Test
     void aParkedKeysLineThatIsEmptiedAndRefilledCanBePagedOut() {
         KeyLine line = parkWithMessage(0);
         removeMessage(line);
-        addMessage(line);
+        buckets.unpark(0);
+        KeyLine next = parkWithMessage(0);
 
-        assertThat(buckets.takeResident()).containsExactly(line);
+        assertThat(buckets.takeResident()).filteredOn(KeyLine.class::isInstance).containsExactly(next);
     }
 
     private KeyLine parkWithMessage(long key) {
         buckets.park(key);
-        KeyLine line = buckets.lineOfKey(key).lineOf(key);
-        addMessage(line);
-        return line;
+        BucketLine bucket = buckets.lineOfKey(key);
+        insert(bucket.first, new BucketEntry(MESSAGE, key, Long.MAX_VALUE, null, bucket.number, key));
+        buckets.changed(bucket.first);
+        return bucket.first.lineOf(key);
     }
 
-    private void addMessage(KeyLine line) {
-        buckets.insert(line, new BucketEntry(MESSAGE, line.hash, Long.MAX_VALUE, null, line.bucket.number));
-        buckets.changed(line);
+    private void insert(MessageLine line, BucketEntry entry) {
+        buckets.insert(line, entry);
     }
 
     private void removeMessage(KeyLine line) {

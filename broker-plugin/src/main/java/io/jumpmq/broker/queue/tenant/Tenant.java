@@ -1,0 +1,122 @@
+package io.jumpmq.broker.queue.tenant;
+
+import io.jumpmq.broker.queue.limit.Limiter;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.TenantRules;
+import org.jspecify.annotations.Nullable;
+
+/** One tenant of an elastic queue, and the test of whether its messages may leave. The backlog adds the messages. */
+public abstract class Tenant {
+    /** A reason for which a tenant's messages wait although consumers could take them. */
+    public enum Restraint {
+        /** An operator has paused the tenant. */
+        PAUSE,
+        /** The tenant has used up the deliveries that the queue allows during its outage and the recovery from it. */
+        OUTAGE,
+        MAX_UNACKED,
+        RATE
+    }
+
+    private final String name;
+    private final Limiter limiter = new Limiter();
+    private TenantRules rules = TenantRules.DEFAULT;
+    private int number = Tenants.NO_NUMBER;
+    private boolean isStoppedForOutage;
+    private int unsettled;
+    private long delivered;
+
+    protected Tenant(String name) {
+        this.name = name;
+    }
+
+    public final String name() {
+        return name;
+    }
+
+    /** The number by which the log's index knows its messages, or {@link Tenants#NO_NUMBER}. */
+    public final int number() {
+        return number;
+    }
+
+    final void setNumber(int assigned) {
+        number = assigned;
+    }
+
+    public final TenantRules rules() {
+        return rules;
+    }
+
+    final void adopt(TenantRules next) {
+        rules = next;
+        limiter.adopt(next.limits());
+        restraintChanged();
+    }
+
+    /** The number of its messages that wait in the queue, including those of parked keys. */
+    public abstract int ready();
+
+    /** The position of its oldest ready message; {@link Long#MAX_VALUE} if there is none. */
+    public abstract long oldestPosition();
+
+    public final int unsettled() {
+        return unsettled;
+    }
+
+    /** How many deliveries it has had since this leader first saw it. */
+    public final long delivered() {
+        return delivered;
+    }
+
+    /** Whether the queue has no message of this tenant. */
+    public final boolean isIdle() {
+        return unsettled == 0 && ready() == 0;
+    }
+
+    // Whether a message may leave.
+
+    /** Why none of its messages may leave now; null if one may. */
+    public final @Nullable Restraint restraint(long nowMillis) {
+        if (rules.pausedUntilMillis() > nowMillis) {
+            return Restraint.PAUSE;
+        } else if (isStoppedForOutage) {
+            return Restraint.OUTAGE;
+        } else if (limiter.isFull(unsettled)) {
+            return Restraint.MAX_UNACKED;
+        }
+        return limiter.nextMillis() > nowMillis ? Restraint.RATE : null;
+    }
+
+    /** As {@link #restraint}, but also one that has held it back within about the last second. */
+    public abstract @Nullable Restraint recentRestraint(long nowMillis);
+
+    /** The time from which it has no {@link #restraint}; {@link QueueEntry#NEVER} if time alone does not end that. */
+    public final long opensAtMillis() {
+        return isStoppedForOutage || limiter.isFull(unsettled)
+                ? QueueEntry.NEVER
+                : Math.max(rules.pausedUntilMillis(), limiter.nextMillis());
+    }
+
+    /** Called when {@link #opensAtMillis} may have become earlier. */
+    protected abstract void restraintChanged();
+
+    public final void setStoppedForOutage(boolean on) {
+        isStoppedForOutage = on;
+        restraintChanged();
+    }
+
+    /** Counts a delivery against the rate. */
+    public final void handedOut(long nowMillis) {
+        delivered++;
+        limiter.delivered(nowMillis);
+    }
+
+    /** Counts an unsettled delivery. */
+    public final void held() {
+        unsettled++;
+    }
+
+    public final void settled() {
+        unsettled--;
+        restraintChanged();
+    }
+}
