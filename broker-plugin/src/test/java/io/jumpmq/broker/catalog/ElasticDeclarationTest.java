@@ -79,7 +79,8 @@ class ElasticDeclarationTest {
     @CsvSource({"classic", "quorum"})
     void classicAndQuorumQueuesGetTheDefaultElasticSettings(String type) {
         catalog.queue("q", elastic(Map.of("x-queue-type", type, "x-single-active-consumer", false)));
-        assertThat(settings()).isEqualTo(new ElasticSettings(4096, null, null, 1, 0, 3_600_000, Map.of()));
+        assertThat(settings())
+                .isEqualTo(new ElasticSettings(4096, null, null, ElasticSettings.PER_KEY, 0, 3_600_000, Map.of()));
     }
 
     static Stream<Arguments> invalidArguments() {

@@ -25,7 +25,8 @@ class AssignmentHeadersTest {
     private QueueUnderTest test = start();
 
     private QueueUnderTest start() {
-        ElasticSettings settings = new ElasticSettings(16, null, null, 1, 0, 0, Map.of(), Balance.FREE);
+        ElasticSettings settings =
+                new ElasticSettings(16, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), Balance.FREE);
         return new QueueUnderTest(Rules.plain().durable().elastic(settings), log);
     }
 

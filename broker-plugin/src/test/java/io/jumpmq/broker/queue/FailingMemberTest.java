@@ -51,7 +51,7 @@ class FailingMemberTest {
     private void start(Balance balance, long minDelayMillis, long maxDelayMillis) {
         RetrySettings.Incidents incidents = new RetrySettings.Incidents(true, true, true, true);
         test = new QueueUnderTest(Rules.plain()
-                .elastic(new ElasticSettings(BUCKETS, null, null, 1, 0, 0, Map.of(), balance))
+                .elastic(new ElasticSettings(BUCKETS, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), balance))
                 .retry(new RetrySettings(
                         RetrySettings.Type.ALL, minDelayMillis, maxDelayMillis, 2, false, true, 0, incidents))
                 .deliveryLimit(19));

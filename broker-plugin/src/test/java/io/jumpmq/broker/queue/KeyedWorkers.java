@@ -34,7 +34,8 @@ final class KeyedWorkers implements ConsumerEndpoint {
     }
 
     private static Rules rules(Balance balance) {
-        return Rules.plain().elastic(new ElasticSettings(4096, null, null, 1, 0, 0, Map.of(), balance));
+        return Rules.plain()
+                .elastic(new ElasticSettings(4096, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), balance));
     }
 
     void balance(Balance balance) {

@@ -40,7 +40,8 @@ class LagTest {
     private int keys;
 
     private static Rules rules() {
-        return Rules.plain().elastic(new ElasticSettings(256, null, null, 1, 0, 0, Map.of(), Balance.AUTO));
+        return Rules.plain()
+                .elastic(new ElasticSettings(256, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), Balance.AUTO));
     }
 
     private QueueConsumer join(String id, RecordingChannel channel) {

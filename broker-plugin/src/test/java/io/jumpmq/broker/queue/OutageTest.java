@@ -32,7 +32,7 @@ class OutageTest {
     private static Rules rules(boolean probes) {
         RetrySettings.Incidents incidents = new RetrySettings.Incidents(true, true, probes, true);
         return Rules.plain()
-                .elastic(new ElasticSettings(4096, null, null, 1, 0, 0, Map.of(), Balance.KEYS))
+                .elastic(new ElasticSettings(4096, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), Balance.KEYS))
                 .retry(new RetrySettings(RetrySettings.Type.ALL, 1_000, 8_000, 2, false, true, 0, incidents))
                 .deliveryLimit(19);
     }

@@ -68,8 +68,8 @@ class SmallFleetTest {
     private int roundTripMillis;
 
     private void start(Balance balance, int prefetch, int millis) {
-        test = new QueueUnderTest(
-                Rules.plain().elastic(new ElasticSettings(4_096, null, null, 1, 0, 0, Map.of(), balance)));
+        test = new QueueUnderTest(Rules.plain()
+                .elastic(new ElasticSettings(4_096, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), balance)));
         for (String id : IDS) {
             Worker worker = new Worker(id, prefetch, millis);
             workers.add(worker);

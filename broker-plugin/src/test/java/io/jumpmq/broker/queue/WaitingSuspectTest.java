@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /** A suspect waits for its trial, because the only consumer still has another delivery. */
 class WaitingSuspectTest {
-    private final QueueUnderTest test = new QueueUnderTest(
-            Rules.plain().elastic(new ElasticSettings(4096, null, null, 1, 0, 0, Map.of(), Balance.KEYS)));
+    private final QueueUnderTest test = new QueueUnderTest(Rules.plain()
+            .elastic(new ElasticSettings(4096, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), Balance.KEYS)));
     private Delivery other;
 
     @BeforeEach

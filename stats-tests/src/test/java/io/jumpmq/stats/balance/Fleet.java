@@ -150,7 +150,7 @@ final class Fleet {
                 OptionalInt.empty(),
                 false,
                 none,
-                new ElasticSettings(BUCKETS, null, null, 1, 0, 0, Map.of(), balance),
+                new ElasticSettings(BUCKETS, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), balance),
                 RetrySettings.NONE,
                 DeduplicationSettings.NONE,
                 DeliveryLimits.NONE);
