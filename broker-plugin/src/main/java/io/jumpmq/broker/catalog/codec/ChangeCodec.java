@@ -103,7 +103,7 @@ public final class ChangeCodec {
             .add(11, Change.UserDeleted.class)
             .add(12, Change.PermissionSet.class)
             .add(13, Change.PermissionCleared.class)
-            .add(14, Change.PolicySet.class)
+            .add(14, Change.PolicySet.class, Map.of("policy", PolicyCodec.IN_CHANGE))
             .add(15, Change.PolicyDeleted.class)
             .add(16, Change.RingRestored.class)
             .add(20, Change.TopicPermissionSet.class, TOPIC_PERMISSION)

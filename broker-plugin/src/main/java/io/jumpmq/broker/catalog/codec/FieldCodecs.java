@@ -82,7 +82,7 @@ final class FieldCodecs {
         put(LostOrder.Cause.class, TEXT.map(LostOrder.Cause::valueOf, LostOrder.Cause::name));
         put(TenantOverride.Rule.class, TEXT.map(TenantOverride.Rule::valueOf, TenantOverride.Rule::name));
         put(Policy.Target.class, TEXT.map(Policy.Target::valueOf, Policy.Target::name));
-        put(Policy.class, RecordCodec.of(StoredPolicy.class).map(StoredPolicy::policy, StoredPolicy::of));
+        put(Policy.class, StoredPolicy.CODEC);
         put(
                 DestinationKind.class,
                 BOOLEAN.map(
@@ -206,6 +206,9 @@ final class FieldCodecs {
     /** A policy is stored with its definition last, as a field table. */
     record StoredPolicy(
             String name, NamePattern pattern, Policy.Target target, int priority, boolean operator, FieldTable table) {
+        static final Codec<Policy> CODEC =
+                RecordCodec.of(StoredPolicy.class).map(StoredPolicy::policy, StoredPolicy::of);
+
         static StoredPolicy of(Policy policy) {
             policy.definition().values().forEach(value -> requireUnicode(String.valueOf(value)));
             FieldTable table = FieldTable.of(policy.definition());
