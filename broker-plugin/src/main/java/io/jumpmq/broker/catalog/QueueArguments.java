@@ -85,7 +85,8 @@ public final class QueueArguments {
         return settings(declared, policy, memberWeights, List.of());
     }
 
-    static QueueSettings settings(
+    /** The same, with an operator's overrides for single tenants. */
+    public static QueueSettings settings(
             Change.QueueDeclared declared,
             EffectivePolicy policy,
             Map<String, Integer> memberWeights,

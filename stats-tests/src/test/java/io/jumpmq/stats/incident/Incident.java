@@ -1,5 +1,7 @@
 package io.jumpmq.stats.incident;
 
+import io.jumpmq.stats.simulation.Figures;
+
 /** Something that goes wrong in a fleet, with the targets that the queue must meet. */
 interface Incident {
     /** The second at which an incident begins under steady traffic. */

@@ -1,14 +1,16 @@
 package io.jumpmq.stats.incident;
 
-import static io.jumpmq.stats.incident.Figures.FIRST_SEED;
 import static io.jumpmq.stats.incident.Incident.LOAD;
+import static io.jumpmq.stats.simulation.Figures.FIRST_SEED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.stats.simulation.Figures;
 import io.jumpmq.stats.simulation.TimeChart;
 import io.jumpmq.stats.simulation.TimeChart.Axis;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -31,20 +33,20 @@ class IncidentTargetsTest {
     @ParameterizedTest
     @MethodSource("incidents")
     void theQueueMeetsItsTargets(Incident incident) throws IOException {
-        Figures.check(incident, SOME, "");
+        check(incident, SOME, "");
     }
 
     @Tag("slow")
     @ParameterizedTest
     @MethodSource("incidents")
     void theQueueMeetsItsTargetsInEveryFleet(Incident incident) throws IOException {
-        Figures.check(incident, Setup.all(), "-all");
+        check(incident, Setup.all(), "-all");
     }
 
     /** Calls that began before the service failed still succeed, which must not end the outage. */
     @Test
     void aFlappingServiceWithLongCallsDoesNotUseUpAttempts() throws IOException {
-        Figures.check(ServiceIncident.FAST_FLAPPING, List.of(new Setup(12, 100, 0)), "-long-calls");
+        check(ServiceIncident.FAST_FLAPPING, List.of(new Setup(12, 100, 0)), "-long-calls");
     }
 
     @Test
@@ -69,7 +71,15 @@ class IncidentTargetsTest {
         });
         throughput.label("No incident").dashed(second -> control.throughput(second - STEP_SECONDS, second));
         p99.label("No incident").dashed(second -> control.p99(second - STEP_SECONDS, second));
-        Figures.write("incidents.svg", TimeChart.svg(throughput, p99));
+        Figures.write("incidents/incidents.svg", TimeChart.svg(throughput, p99));
+    }
+
+    /** @param suffix follows the incident's name in the name of the file */
+    private static void check(Incident incident, List<Setup> setups, String suffix) throws IOException {
+        Figures.check(
+                "incidents/" + incident.toString().toLowerCase(Locale.ROOT) + suffix + ".txt",
+                setups.stream().filter(incident::appliesTo).toList(),
+                incident::run);
     }
 
     private static Simulation chartRun(Handler handler) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.stats.incident.Handler.Outcome;
 import io.jumpmq.stats.incident.Handler.Result;
+import io.jumpmq.stats.simulation.Figures;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -5,6 +5,7 @@ import static io.jumpmq.stats.incident.Simulation.TIMEOUT_SECONDS;
 
 import io.jumpmq.stats.incident.Handler.Outcome;
 import io.jumpmq.stats.incident.Handler.Result;
+import io.jumpmq.stats.simulation.Figures;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

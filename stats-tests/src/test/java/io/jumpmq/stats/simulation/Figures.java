@@ -1,4 +1,4 @@
-package io.jumpmq.stats.incident;
+package io.jumpmq.stats.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,31 +10,35 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Runs an incident for each setup and seed, and checks its figures against their targets. It writes all figures to
- * {@code target/incidents/}. {@code -Dseed} sets the first seed, and {@code -Dseeds} their number.
+ * Runs a simulation for each setup and seed, and checks its figures against their targets. It writes all figures to a
+ * file in {@code target/}. {@code -Dseed} sets the first seed, and {@code -Dseeds} their number.
  */
-final class Figures {
+public final class Figures {
+    /** Runs one simulation, and reports its figures. */
+    public interface Run<S> {
+        void run(S setup, long seed, Figures figures);
+    }
+
     /** The queue was tuned on seeds below 300. */
-    static final long FIRST_SEED = Long.getLong("seed", 301);
+    public static final long FIRST_SEED = Long.getLong("seed", 301);
 
     private static final int SEEDS = Integer.getInteger("seeds", 1);
-    private static final Path FOLDER = Path.of("target", "incidents");
 
     private final StringBuilder line = new StringBuilder();
     private boolean hasMissed;
 
     private Figures() {}
 
-    /** @param suffix follows the incident's name in the name of the file */
-    static void check(Incident incident, List<Setup> setups, String suffix) throws IOException {
+    /** @param file a path within {@code target/} */
+    public static <S> void check(String file, List<S> setups, Run<S> run) throws IOException {
         List<String> lines = new ArrayList<>();
         List<String> missed = new ArrayList<>();
-        for (Setup setup : setups.stream().filter(incident::appliesTo).toList()) {
+        for (S setup : setups) {
             for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
                 Figures figures = new Figures();
                 figures.line.append("seed " + seed + ", " + setup);
                 try {
-                    incident.run(setup, seed, figures);
+                    run.run(setup, seed, figures);
                 } catch (AssertionError e) {
                     figures.hasMissed = true;
                     figures.line.append("; " + e.toString().replaceAll("\\s+", " "));
@@ -45,25 +49,26 @@ final class Figures {
                 }
             }
         }
-        write(incident.toString().toLowerCase(Locale.ROOT) + suffix + ".txt", String.join("\n", lines) + "\n");
+        write(file, String.join("\n", lines) + "\n");
         assertThat(missed).as("runs that missed a target").isEmpty();
     }
 
-    static void write(String file, String text) throws IOException {
-        Files.createDirectories(FOLDER);
-        Files.writeString(FOLDER.resolve(file), text);
+    public static void write(String file, String text) throws IOException {
+        Path path = Path.of("target", file);
+        Files.createDirectories(path.getParent());
+        Files.writeString(path, text);
     }
 
-    void note(String name, double value) {
+    public void note(String name, double value) {
         line.append(String.format(Locale.ROOT, "; %s %.2f", name, value));
     }
 
-    void atLeast(String name, double value, double target) {
+    public void atLeast(String name, double value, double target) {
         note(name, value);
         require(value >= target, target);
     }
 
-    void atMost(String name, double value, double target) {
+    public void atMost(String name, double value, double target) {
         note(name, value);
         require(value <= target, target);
     }
