@@ -23,6 +23,7 @@ public abstract class Admitted implements Stage {
     private final Catalog catalog;
     private final PublishGate gate;
     private final AckBarrier ackBarrier;
+    private final DeliveryMix deliveryMix = new DeliveryMix();
     private Admission admission;
     private long tokenRefreshes;
 
@@ -82,6 +83,10 @@ public abstract class Admitted implements Stage {
 
     public final AckBarrier ackBarrier() {
         return ackBarrier;
+    }
+
+    public final DeliveryMix deliveryMix() {
+        return deliveryMix;
     }
 
     /** Creates a publisher for one channel or link. */

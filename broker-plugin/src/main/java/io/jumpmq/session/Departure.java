@@ -51,15 +51,19 @@ public final class Departure {
         return exit;
     }
 
-    /** The settlement with which an unsettled delivery returns to its queue. */
+    /**
+     * The settlement with which an unsettled delivery returns to its queue.
+     *
+     * @param kind see {@link DeliveryMix#departure}
+     */
     @SuppressWarnings("ReferenceEquality") // Two queues' deliveries can be equal, so compare identity.
-    public Settlement reason(QueueRecord queue, Delivery delivery) {
+    public Settlement reason(QueueRecord queue, Delivery delivery, Settlement kind) {
         if (isInterrupted) {
             return Settlement.RELEASE;
         } else if (!queue.settings().isolatesFailures()) {
             return Settlement.REQUEUE;
         } else if (overdue == null) {
-            return Settlement.DEPARTURE;
+            return kind;
         }
         return delivery == overdue ? Settlement.TIMEOUT : Settlement.RELEASE;
     }

@@ -38,8 +38,8 @@ public final class HandBack {
     }
 
     /** Adds a delivery that was sent to the client and is unsettled. See {@link Departure#reason}. */
-    public void unsettled(QueueRecord record, QueuePort queue, Delivery delivery) {
-        add(queue, departure.reason(record, delivery), delivery);
+    public void unsettled(QueueRecord record, QueuePort queue, Delivery delivery, Settlement kind) {
+        add(queue, departure.reason(record, delivery, kind), delivery);
     }
 
     /** Adds a delivery that was never sent to the client, so that its return does not count as a failure. */

@@ -95,7 +95,7 @@ final class Intake {
             } else {
                 store(id, entry, ticket, nowMillis);
             }
-            deliveries.deliver(consumer, entry);
+            deliveries.deliver(consumer, entry, nowMillis);
         } else if (id == null
                 && feed.limits().forbidWaiting()
                 && !gate.isClosed()

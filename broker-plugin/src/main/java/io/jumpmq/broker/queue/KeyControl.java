@@ -68,7 +68,7 @@ public final class KeyControl {
     public Outcome retry(byte[] key, long nowMillis) {
         Outcome outcome = Outcome.NOT_PARKED;
         for (long id : idsOf(key)) {
-            Outcome one = retries.retry(id);
+            Outcome one = retries.actions().retry(id);
             outcome = outcome == Outcome.DONE ? outcome : one;
         }
         deliveries.deliverReady(nowMillis);
@@ -80,8 +80,9 @@ public final class KeyControl {
     }
 
     public Outcome pause(byte[] key, long untilMillis, long nowMillis) {
-        Outcome outcome =
-                elastic == null ? Outcome.NOT_ELASTIC : retries.pause(idsOf(key).get(0), key, untilMillis, nowMillis);
+        Outcome outcome = elastic == null
+                ? Outcome.NOT_ELASTIC
+                : retries.actions().pause(idsOf(key).get(0), key, untilMillis, nowMillis);
         deliveries.deliverReady(nowMillis);
         return outcome;
     }
@@ -89,7 +90,7 @@ public final class KeyControl {
     public Outcome resume(byte[] key, long nowMillis) {
         Outcome outcome = elastic == null
                 ? Outcome.NOT_ELASTIC
-                : retries.resume(idsOf(key).get(0));
+                : retries.actions().resume(idsOf(key).get(0));
         deliveries.deliverReady(nowMillis);
         return outcome;
     }
@@ -99,8 +100,8 @@ public final class KeyControl {
         List<Long> ids = affected(action).map(KeyState::id).toList();
         for (long id : ids) {
             switch (action) {
-                case RETRY -> retries.retry(id);
-                case RESUME -> retries.resume(id);
+                case RETRY -> retries.actions().retry(id);
+                case RESUME -> retries.actions().resume(id);
                 case PAUSE, SKIP -> throw new IllegalArgumentException(action + " takes one key");
             }
         }

@@ -140,7 +140,7 @@ public final class MessageQueue {
             this.feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
             this.ready = backlog;
         }
-        this.retries = new Retries(settings, ready, storage, consumers, output);
+        this.retries = new Retries(name, settings, ready, storage, consumers::resume, consumers, output);
         this.overdue = new OverdueDeliveries(ready, unacked, retries);
         this.deliveryMemory = new DeliveryMemory(unacked, consumers, storage);
         this.relays = new Relays(feed, consumers, retries);
@@ -304,7 +304,7 @@ public final class MessageQueue {
         switch (how) {
             case ACK -> settled.forEach(delivery -> deliveries.acknowledge(delivery, nowMillis));
             case REJECT -> deliveries.reject(settled, nowMillis);
-            case REQUEUE, RELEASE, NACK, RETURN, DEPARTURE, TIMEOUT ->
+            case REQUEUE, RELEASE, NACK, RETURN, DEPARTURE, BUSY_DEPARTURE, SHARED_DEPARTURE, TIMEOUT ->
                 deliveries.requeue(settled, how, deliveryLimit(), nowMillis);
             case DEFER -> settled.forEach(delivery -> deliveries.defer(delivery, nowMillis));
         }

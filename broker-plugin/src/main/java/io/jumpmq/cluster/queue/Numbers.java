@@ -35,8 +35,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     static final int OLDEST_PROTOCOL = 4;
 
     /**
-     * The current protocol version. Version 5 adds three codes for the settlement {@code DEPARTURE}. A leader of that
-     * version blames every delivery with the first code, and never one with the second. Version 6 adds {@code TIMEOUT}, the
+     * The current protocol version. Version 5 adds three codes for departures. A leader of that
+     * version blames every delivery with the first code, and never one with the second. Version 6 adds {@code TIMEOUT}, {@code BUSY_DEPARTURE}, the
      * availability version to the publishes of transfers, and {@link Order#RELAY}.
      */
     static final int PROTOCOL = 6;
@@ -102,9 +102,10 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Settlement.NACK,
             Settlement.RETURN,
             Settlement.DEPARTURE,
+            Settlement.SHARED_DEPARTURE,
             Settlement.DEPARTURE,
-            Settlement.DEPARTURE,
-            Settlement.TIMEOUT));
+            Settlement.TIMEOUT,
+            Settlement.BUSY_DEPARTURE));
 
     static final Numbers<PublishOutcome> PUBLISH_OUTCOMES = new Numbers<>(List.of(
             PublishOutcome.ACCEPTED,

@@ -312,7 +312,8 @@ final class OriginLane implements LaneHandler {
     /** Replaces a kind of settlement that the leader's version does not know with the nearest one that it does. */
     private Settlement forPeer(Settlement how) {
         return switch (how) {
-            case DEPARTURE -> peerVersion >= 5 ? how : Settlement.RELEASE;
+            case DEPARTURE, SHARED_DEPARTURE -> peerVersion >= 5 ? how : Settlement.RELEASE;
+            case BUSY_DEPARTURE -> peerVersion >= 6 ? how : forPeer(Settlement.DEPARTURE);
             case TIMEOUT -> peerVersion >= 6 ? how : Settlement.NACK;
             case ACK, REJECT, REQUEUE, RELEASE, DEFER, NACK, RETURN -> how;
         };

@@ -209,7 +209,7 @@ final class ChannelConsuming {
         handBack.leave(consumer.queue(), consumer.number());
         settling.forEach((tag, unacked) -> {
             if (unacked.consumer() == consumer && !unacked.isTakenBack()) {
-                handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery());
+                handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery(), settling.departureOf(unacked));
                 prefetch.settledDelivery();
             }
         });
@@ -387,9 +387,10 @@ final class ChannelConsuming {
         consumers.values().forEach(consumer -> handBack.leave(consumer.queue(), consumer.number()));
         settling.takeAll((tag, unacked) -> {
             connection.ackBarrier().forget(unacked.queue());
+            connection.deliveryMix().ended(unacked.queue(), unacked.delivery());
             unacked.hold().release();
             if (!unacked.isTakenBack()) {
-                handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery());
+                handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery(), settling.departureOf(unacked));
             }
         });
         waiting.forEach(next -> {

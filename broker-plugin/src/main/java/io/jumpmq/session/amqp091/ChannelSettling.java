@@ -72,6 +72,7 @@ final class ChannelSettling {
     long hold(Unacked.Source source, Delivery delivery) {
         long now = loop.nowMillis();
         connection.ackBarrier().delivered(source.queueRecord());
+        connection.deliveryMix().delivered(source.queueRecord(), delivery);
         timeouts.delivered(source, now);
         return unacked.add(new Unacked(
                 source,
@@ -205,12 +206,14 @@ final class ChannelSettling {
     }
 
     /** Settles one delivery of a batch. The caller must call {@link #settled} after the last one. */
-    void settleNow(long tag, Unacked held, Settlement how) {
+    void settleNow(long tag, Unacked held, Settlement said) {
         held.hold().release();
+        connection.deliveryMix().ended(held.queue(), held.delivery());
         if (held.isTakenBack()) {
             connection.ackBarrier().forget(held.queue());
             return;
         }
+        Settlement how = said == Settlement.DEPARTURE ? departureOf(held) : said;
         if (how == Settlement.ACK) {
             counters.acknowledged(held.queue().settings().quorum());
         }
@@ -221,6 +224,13 @@ final class ChannelSettling {
         } else {
             prefetch.settledFetched(tag);
         }
+    }
+
+    /** Records that a delivery is handed back because its consumer goes away, and returns the kind of that departure. */
+    Settlement departureOf(Unacked held) {
+        return connection
+                .deliveryMix()
+                .departure(held.queue(), held.delivery(), held.deliveredMillis(), loop.nowMillis());
     }
 
     void settled() {

@@ -258,13 +258,18 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
     private void returnReleased(boolean isLeaving) {
         if (!released.isEmpty()) {
-            released.forEach(one -> settle(one, isLeaving ? Settlement.DEPARTURE : Settlement.RETURN));
+            released.forEach(one -> settle(one, isLeaving ? departureOf(one) : Settlement.RETURN));
             released.clear();
             session.settled();
         }
     }
 
+    private Settlement departureOf(Unsettled one) {
+        return session.connection().deliveryMix().departure(record, one.delivery, one.sinceMillis, loop.nowMillis());
+    }
+
     private void settle(Unsettled unsettled, Settlement how) {
+        session.connection().deliveryMix().ended(record, unsettled.delivery);
         unsettled.hold.release();
         session.settle(record, queue, unsettled.delivery, how, unsettled.hold, unsettled.parkedBefore);
     }
@@ -403,6 +408,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             }
         } else {
             session.connection().ackBarrier().delivered(record);
+            session.connection().deliveryMix().delivered(record, delivery);
             out.setContext(new Unsettled(
                     nextTag,
                     delivery.withoutBody(),
@@ -492,8 +498,9 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         handBack.leave(queue, number);
         forEachUnsettled(ours -> {
             session.connection().ackBarrier().forget(record);
+            session.connection().deliveryMix().ended(record, ours.delivery);
             ours.hold.release();
-            handBack.unsettled(record, queue, ours.delivery);
+            handBack.unsettled(record, queue, ours.delivery, departureOf(ours));
         });
         for (Waiting waiting : session.takeWaiting(this)) {
             session.connection().machine().memory().keep(-waiting.heldBytes());

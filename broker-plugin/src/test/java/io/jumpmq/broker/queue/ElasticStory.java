@@ -36,6 +36,7 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.simulation.Story;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -52,6 +53,10 @@ import java.util.stream.Stream;
  */
 final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput {
     static final String MEMBERSHIP = "membership events";
+
+    /** The story has one queue, so no departure involves another. */
+    private static final List<Settlement> SETTLEMENTS =
+            List.copyOf(EnumSet.complementOf(EnumSet.of(Settlement.BUSY_DEPARTURE, Settlement.SHARED_DEPARTURE)));
 
     private static final int STEPS = 1_000;
     private static final int MAX_CONSUMERS = 8;
@@ -445,7 +450,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             return;
         }
         Unsettled chosen = oneOf(model.unsettled);
-        Settlement how = percent(70) ? Settlement.ACK : oneOf(List.of(Settlement.values()));
+        Settlement how = percent(70) ? Settlement.ACK : oneOf(SETTLEMENTS);
         settle(
                 how,
                 how != Settlement.ACK && percent(30)

@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An elastic queue whose keys all fail sends only probes, and counts no failure. */
@@ -30,10 +31,14 @@ class OutageTest {
     private final List<String> done = new ArrayList<>();
 
     private static Rules rules(boolean probes) {
+        return rules(probes, 8_000);
+    }
+
+    private static Rules rules(boolean probes, int maxDelayMillis) {
         RetrySettings.Incidents incidents = new RetrySettings.Incidents(true, true, probes, true);
         return Rules.plain()
                 .elastic(new ElasticSettings(4096, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), Balance.KEYS))
-                .retry(new RetrySettings(RetrySettings.Type.ALL, 1_000, 8_000, 2, false, true, 0, incidents))
+                .retry(new RetrySettings(RetrySettings.Type.ALL, 1_000, maxDelayMillis, 2, false, true, 0, incidents))
                 .deliveryLimit(19);
     }
 
@@ -147,6 +152,125 @@ class OutageTest {
 
         IntStream.range(0, 101).forEach(unused -> fetch());
         assertThat(test.queue.ready()).isZero();
+    }
+
+    /** Polls every 10 ms, as a client that works with basic.get does. */
+    private void poll(int millis, Settlement how) {
+        for (int passed = 0; passed < millis; passed += 10) {
+            Delivery delivery = test.queue.get(false, test.now);
+            if (delivery != null) {
+                (how == Settlement.ACK ? done : attempts).add(RecordingChannel.body(delivery));
+                test.queue.settle(how, List.of(delivery), test.now);
+            }
+            test.pass(10);
+        }
+    }
+
+    private long outageSinceMillis() {
+        return test.queue.statistics().elasticFigures().failures().outageSinceMillis();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {6, 200})
+    void aClientThatWorksWithGetsLosesNoMessageAndRecoversWithinTenSeconds(int keys) {
+        test = new QueueUnderTest(rules(true, 5 * MINUTE));
+        publish("key", keys);
+        poll(100 * MINUTE, Settlement.NACK);
+        assertThat(remaining()).isEqualTo(keys);
+
+        poll(10_000, Settlement.ACK);
+        assertThat(done).hasSize(keys);
+    }
+
+    @Test
+    void aMoveDoesNotMakeTheKeysOfAClientThatWorksWithGetsLookBad() {
+        test = new QueueUnderTest(rules(true));
+        publish("key", 20);
+        poll(MINUTE, Settlement.NACK);
+        publish("new", 20);
+        fetch();
+        int left = remaining();
+
+        poll(10 * MINUTE, Settlement.NACK);
+        assertThat(remaining()).isEqualTo(left).isGreaterThan(10);
+    }
+
+    @Test
+    void aClientThatWorksWithGetsGivesUpBadMessagesAmongHealthyOnes() {
+        test = new QueueUnderTest(rules(true));
+        publish("bad", 20);
+        for (int second = 0; second < 200; second++) {
+            poll(1_000, Settlement.NACK);
+            publish("good", 1);
+            for (Delivery next = test.queue.get(false, test.now);
+                    next != null;
+                    next = test.queue.get(false, test.now)) {
+                boolean isGood = RecordingChannel.body(next).startsWith("good");
+                test.queue.settle(isGood ? Settlement.ACK : Settlement.NACK, List.of(next), test.now);
+            }
+        }
+
+        assertThat(remaining()).isZero();
+    }
+
+    @Test
+    void aToolThatFetchesAndRequeuesStartsNoOutage() {
+        test = new QueueUnderTest(rules(true));
+        publish("key", 200);
+        poll(MINUTE, Settlement.NACK);
+        assertThat(outageSinceMillis()).isEqualTo(Long.MAX_VALUE);
+
+        consumer = test.consume("c", 0);
+        publish("new", 300);
+        test.queue.settle(Settlement.NACK, test.channel.taken().subList(0, 1), test.now);
+        assertThat(outageSinceMillis()).isEqualTo(Long.MAX_VALUE);
+        assertThat(test.queue.unacknowledged()).isGreaterThan(250);
+    }
+
+    /** Settles the consumer's deliveries only when it has 50 of them. */
+    private void workInBatches(int millis, List<Delivery> batch, Settlement how) {
+        for (int passed = 0; passed < millis; passed += 10) {
+            for (Delivery delivery : test.channel.taken()) {
+                test.queue.written(consumer, delivery.message().footprint(), test.now);
+                batch.add(delivery);
+                if (batch.size() == 50) {
+                    test.queue.settle(how, List.copyOf(batch), test.now);
+                    batch.clear();
+                }
+            }
+            test.pass(10);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000, 8, false", "1000, 600, false", "100, 600, false", "1000, 600, true"})
+    void aConsumerThatAcknowledgesOnlyFullBatchesRecovers(int keys, int seconds, boolean failsInBatches) {
+        test = new QueueUnderTest(rules(true));
+        consumer = test.consume("c", 100);
+        publish("key", keys);
+        List<Delivery> batch = new ArrayList<>();
+        if (failsInBatches) {
+            workInBatches(seconds * 1_000, batch, Settlement.NACK);
+        } else {
+            work(seconds * 1_000, key -> false);
+        }
+        assertThat(remaining()).isEqualTo(keys);
+
+        workInBatches(12_000, batch, Settlement.ACK);
+        assertThat(remaining()).isZero();
+    }
+
+    @Test
+    void aConsumerThatDiscardsItsProbesGetsOnlyProbes() {
+        start(true);
+        publish("key", 1_000);
+        work(MINUTE, key -> false);
+        for (int passed = 0; passed < MINUTE; passed += 10) {
+            test.queue.settle(Settlement.REJECT, test.channel.taken(), test.now);
+            test.pass(10);
+        }
+
+        assertThat(remaining()).isGreaterThan(980);
     }
 
     @Test

@@ -31,14 +31,18 @@ final class TrialModel {
     private static final long[] LIMIT_MILLIS = {5_000, 20_000, 80_000, 300_000};
 
     private static final int MAX_DEPARTURES = 5;
-    private static final int MAX_REPRIEVES = 2;
 
     /** What is known of a message that was unsettled at a departure. */
     private static final class History {
         int departures;
         long returnedMillis;
         boolean hasFailed;
-        int reprieves;
+        int repeats;
+
+        /** How many messages the consumers of its last two trials had finished before. */
+        int share;
+
+        int earlierShare;
 
         /** Whether its current delivery began as a trial. */
         boolean isTried;
@@ -92,6 +96,8 @@ final class TrialModel {
             require(trial == null, "11: a second trial", item.position);
             require(others == 0, "11: a trial among other deliveries", item.position);
             history.isTried = true;
+            history.earlierShare = history.share;
+            history.share = consumer.delivered() - 1;
             trial = new Trial(item, consumer, nowMillis + history.limitMillis());
             counts.add("trials");
         } else if (isSuspect(item) && !consumer.noAck()) {
@@ -126,7 +132,6 @@ final class TrialModel {
     boolean settled(Unsettled one, Settlement how, boolean isOnly, boolean isLastAttempt, long nowMillis) {
         Item item = one.item();
         boolean wasAlone = trial != null && trial.item == item;
-        boolean mayHaveDoneItsShare = wasAlone && trial.consumer.delivered() > 1;
         trial = wasAlone ? null : trial;
         if (how == Settlement.DEFER) {
             return false;
@@ -148,7 +153,10 @@ final class TrialModel {
             history.hasFailed = true;
             maySearchHaveEnded = true;
             counts.add("failed trials");
-            return !(isLastAttempt && mayHaveDoneItsShare && history.reprieves++ < MAX_REPRIEVES);
+            int allowed = history.share == history.earlierShare ? 16 : isLastAttempt ? 2 : 1;
+            boolean isRepeated = wasAlone && history.share > 0 && history.repeats < allowed;
+            history.repeats += isRepeated ? 1 : 0;
+            return !isRepeated;
         }
         history.departures = Math.min(MAX_DEPARTURES, history.departures + 1);
         maySearchHaveEnded &= !history.isSuspect();

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -162,6 +163,88 @@ class ReturnedDeliveriesTest extends FailoverScenario {
         List<String> done =
                 work(true, worker -> RecordingClient.numbers(0, consumers).forEach(tag -> subscribe(worker, Q, tag)));
         assertThat(done).containsExactlyInAnyOrder("a", "b", "c", "d", "e", "f");
+        assertThat(drain(DEAD)).containsExactly("fatal");
+    }
+
+    private void declareTwo(String kind) {
+        declare(kind);
+        cluster.declare(LEADER, "other", false, strict(ELASTIC));
+    }
+
+    /**
+     * Runs a worker that consumes from two queues, and restarts it whenever it gets the fatal message. It finishes no
+     * message before it has seen all that have arrived. Returns what it has processed.
+     */
+    private List<String> workOnTwoQueues(int seconds, Consumer<RecordingClient> stop, Runnable onStart) {
+        List<String> done = new ArrayList<>();
+        RecordingClient worker = null;
+        for (int step = 0; step < 5 * seconds; step++) {
+            if (worker == null) {
+                onStart.run();
+                worker = connect(THIRD);
+                subscribe(worker, Q, "first");
+                subscribe(worker, "other", "second");
+            }
+            cluster.run(200);
+            if (worker.bodies().contains("fatal")) {
+                stop.accept(worker);
+                worker = null;
+                cluster.run(6_000);
+            } else {
+                done.addAll(worker.bodies());
+                for (Received one : worker.deliveries) {
+                    worker.send(new Method.BasicAck(one.tag(), false));
+                }
+                worker.deliveries.clear();
+            }
+        }
+        return done;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"elastic, false", "retry, false", "elastic, true"})
+    void aMessageThatKillsItsWorkerFailsNoMessageOfAnotherQueue(String kind, boolean stopsInOrder) {
+        declareTwo(kind);
+        publish(Q, "fatal");
+        publish("other", "a");
+        Consumer<RecordingClient> inOrder = worker -> {
+            List.of("first", "second").forEach(tag -> worker.send(new Method.BasicCancel(tag, false)));
+            for (Received one : List.copyOf(worker.deliveries)) {
+                worker.send(new Method.BasicReject(one.tag(), true));
+                cluster.run(100);
+            }
+            worker.peer.hangUp();
+        };
+
+        assertThat(workOnTwoQueues(30, stopsInOrder ? inOrder : worker -> worker.peer.hangUp(), () -> {}))
+                .containsExactly("a");
+        assertThat(drain(DEAD)).containsExactly("fatal");
+    }
+
+    @Test
+    void aNewFatalMessageOfAPlainQueueDoesNotFailTheSuspectOfAnother() {
+        declareTwo("plain");
+        publish("other", "a");
+        AtomicInteger starts = new AtomicInteger();
+        Runnable feed = () -> {
+            if (starts.incrementAndGet() <= 4) {
+                publish(Q, "fatal");
+            }
+        };
+
+        assertThat(workOnTwoQueues(5, worker -> worker.peer.hangUp(), feed)).containsExactly("a");
+        assertThat(drain(DEAD)).containsOnly("fatal");
+    }
+
+    @Test
+    void aFatalMessageIsGivenUpAlthoughItsWorkerAlwaysHasWorkFromAnotherQueue() {
+        declareTwo("elastic");
+        publish(Q, "fatal");
+        AtomicInteger starts = new AtomicInteger();
+        List<String> done = workOnTwoQueues(
+                120, worker -> worker.peer.hangUp(), () -> publish("other", "a" + starts.incrementAndGet()));
+
+        assertThat(done).hasSize(starts.get());
         assertThat(drain(DEAD)).containsExactly("fatal");
     }
 

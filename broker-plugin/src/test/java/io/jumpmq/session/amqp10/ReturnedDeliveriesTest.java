@@ -124,6 +124,23 @@ class ReturnedDeliveriesTest {
         assertThat(talk.queue().ready()).isOne();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"session", "connection"})
+    void aTrialCountsNoFailureIfTheWorkerAlsoHadARedeliveredMessageOfAnotherQueue(String what) {
+        talk.say(FrameClient.publisher(1, "/queues/" + Conversation.QUEUE));
+        talk.publish(1, Conversation.EMPTY_MESSAGE);
+        for (int start = 0; start < 3; start++) {
+            Conversation worker = worker(Map.of());
+            worker.say(FrameClient.consumer(LINK + 1, Conversation.QUEUE, false));
+            worker.grant(LINK + 1, 10);
+            end(worker, what, null);
+        }
+
+        assertThat(talk.queue().ready())
+                .as("the other queue's message, and no dead letter")
+                .isOne();
+    }
+
     private static Modified retryAt(Object time) {
         Modified modified = new Modified();
         modified.setMessageAnnotations(Map.of(Symbol.valueOf("x-opt-delivery-time"), time));

@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue.delivery;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Subscription;
-import io.jumpmq.broker.queue.retry.ConsumerControl;
+import io.jumpmq.broker.queue.retry.OutageGate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -13,7 +13,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A queue's consumers: which may join, and when deliveries pause. Its {@link Dispatcher} chooses among them. */
-public final class Consumers implements ConsumerControl {
+public final class Consumers implements OutageGate {
     /**
      * How long the successor of a cancelled single active consumer waits for that consumer's unsettled deliveries.
      * Clients usually cancel their consumers just before they close the channel, but one that keeps the channel open
@@ -171,7 +171,6 @@ public final class Consumers implements ConsumerControl {
     }
 
     /** See {@link Dispatcher#resume}. */
-    @Override
     public void resume(@Nullable QueueConsumer consumer) {
         dispatcher.resume(consumer);
     }

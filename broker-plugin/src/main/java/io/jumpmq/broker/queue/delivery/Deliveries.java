@@ -11,6 +11,8 @@ import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.retry.Recipient;
+import io.jumpmq.broker.queue.retry.Requeue;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stored.DeathReason;
@@ -71,14 +73,14 @@ public final class Deliveries implements Claimable {
     }
 
     /** Delivers a message that is not in the backlog. */
-    public void deliver(QueueConsumer consumer, QueueEntry entry) {
+    public void deliver(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
         consumer.countDelivery();
         counters.countDelivery(consumer.noAck());
         Delivery delivery = handOut(entry, consumer, consumer.noAck());
         consumer.sent(delivery.message().footprint());
         memory.delivered(consumer);
         consumers.served(consumer);
-        retries.delivered(consumer);
+        retries.delivered(consumer, nowMillis);
         consumer.endpoint().deliver(consumer, delivery);
     }
 
@@ -220,7 +222,7 @@ public final class Deliveries implements Claimable {
         release(delivery, entry);
         if (entry != null) {
             counters.countAcknowledgement();
-            retries.acknowledged(entry, entry.fetched() ? recipientOf(entry) : Retries.Recipient.CONSUMER, nowMillis);
+            retries.acknowledged(entry, entry.fetched() ? recipientOf(entry) : Recipient.CONSUMER, nowMillis);
             consumed(entry);
         }
         deliverAfter(delivery, entry, nowMillis);
@@ -248,6 +250,7 @@ public final class Deliveries implements Claimable {
                 .toList()) {
             QueueEntry entry = take(delivery);
             if (entry != null) {
+                retries.rejected(nowMillis);
                 reject(entry);
             }
             deliverAfter(delivery, entry, nowMillis);
@@ -275,9 +278,9 @@ public final class Deliveries implements Claimable {
             if (held != null && (how == Settlement.NACK || how == Settlement.REQUEUE || how == Settlement.TIMEOUT)) {
                 feed.failed(held, nowMillis);
             }
-            Retries.Recipient recipient = recipientOf(held);
+            Recipient recipient = recipientOf(held);
             QueueEntry entry = take(delivery);
-            Retries.Requeue requeue = new Retries.Requeue(how, recipient, older++, deliveries.size(), deliveryLimit);
+            Requeue requeue = new Requeue(how, recipient, older++, deliveries.size(), deliveryLimit);
             if (entry != null && !passesBack(entry, how) && !retries.restore(entry, requeue, nowMillis)) {
                 deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);
             }
@@ -287,11 +290,11 @@ public final class Deliveries implements Claimable {
     }
 
     /** A queue's consumers are paused while it retires, and it then fetches its messages itself. */
-    private Retries.Recipient recipientOf(@Nullable QueueEntry held) {
+    private Recipient recipientOf(@Nullable QueueEntry held) {
         if (held == null || held.consumer() != null) {
-            return Retries.Recipient.CONSUMER;
+            return Recipient.CONSUMER;
         }
-        return consumers.isPaused(Consumers.Pause.RETIREMENT) ? Retries.Recipient.RELAY : Retries.Recipient.GET;
+        return consumers.isPaused(Consumers.Pause.RETIREMENT) ? Recipient.RELAY : Recipient.GET;
     }
 
     public void annotate(Delivery delivery, MessageHeader header) {

@@ -121,7 +121,7 @@ public final class HeadFeed implements Feed {
             if (consumer == null) {
                 break;
             } else if (deliveries.admit(consumer, next, nowMillis)) {
-                deliveries.deliver(consumer, ready.take());
+                deliveries.deliver(consumer, ready.take(), nowMillis);
                 hasDelivered = true;
             }
         }

@@ -73,7 +73,7 @@ public final class Relays {
             } else if (consumer != null && deliveries.admit(consumer, next.entry, nowMillis)) {
                 each.remove();
                 delivered.put(next.entry.position(), next.answer);
-                deliveries.deliver(consumer, next.entry);
+                deliveries.deliver(consumer, next.entry, nowMillis);
             }
         }
     }

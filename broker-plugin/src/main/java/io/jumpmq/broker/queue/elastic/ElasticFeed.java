@@ -219,7 +219,7 @@ public final class ElasticFeed implements Feed {
                 Objects.requireNonNull(tenants).restraints.setAside(shared, shared.tenant);
             } else if (consumer.takesTurn()
                     && deliveries.admit(consumer, Objects.requireNonNull(line.head()), nowMillis)) {
-                deliveries.deliver(consumer, ready.take(line));
+                deliveries.deliver(consumer, ready.take(line), nowMillis);
                 hasDelivered = true;
             }
         }

@@ -37,11 +37,22 @@ public enum Settlement {
      */
     DEPARTURE,
     /** The delivery has exceeded the consumer timeout. It counts as a {@link #NACK} does. */
-    TIMEOUT;
+    TIMEOUT,
+    /** A {@link #DEPARTURE} of a client that also had another queue's messages, each for the first time. */
+    BUSY_DEPARTURE,
+    /**
+     * A {@link #DEPARTURE} of a client that also had another queue's redelivered message. That one is as likely to be
+     * the cause, so this is never a failure.
+     */
+    SHARED_DEPARTURE;
+
+    public boolean isDeparture() {
+        return this == DEPARTURE || this == BUSY_DEPARTURE || this == SHARED_DEPARTURE;
+    }
 
     /** Whether a message that is requeued in this way counts as failed, unless its queue finds it blameless. */
     public boolean isFailure(RetrySettings retry) {
-        return (this == NACK || this == TIMEOUT) ? retry.countsNacks() : (this == REQUEUE || this == DEPARTURE);
+        return (this == NACK || this == TIMEOUT) ? retry.countsNacks() : (this == REQUEUE || isDeparture());
     }
 
     /** Whether the message leaves its queue. */

@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import java.util.Arrays;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A key that an operator has paused, or that has a failing message, or both. */
@@ -50,7 +51,13 @@ public final class KeyState {
     /** Whether a consumer has chosen {@link #dueMillis}, so that only an operator can bring it forward. */
     boolean isDueByChoice;
 
-    /** For the {@link Outage}: the queue's number of successes at the message's first failure; -1 before that. */
+    /** The {@link Outage} that has counted the message's failures; null if none has. */
+    @Nullable Outage outage;
+
+    /** That outage's withheld keys, while this is one of them. */
+    @Nullable Set<KeyState> withheldIn;
+
+    /** For the {@link OutageEvidence}: the number of successes at the message's first failure; -1 before that. */
     long successesAtFirstFailure = -1;
 
     /** The same at its latest failure. */
@@ -117,6 +124,16 @@ public final class KeyState {
         endedConsumerAtMillis = QueueEntry.NEVER;
     }
 
+    void setOutage(@Nullable Outage next) {
+        if (next != null) {
+            next.countKey(1);
+        }
+        if (outage != null) {
+            outage.countKey(-1);
+        }
+        outage = next;
+    }
+
     boolean isDelayed() {
         return dueMillis != NOT_DELAYED;
     }
@@ -169,7 +186,7 @@ public final class KeyState {
             case NACK -> StuckKey.Outcome.NACKED;
             case RETURN -> StuckKey.Outcome.RETURNED;
             case TIMEOUT -> StuckKey.Outcome.TIMED_OUT;
-            case DEPARTURE -> StuckKey.Outcome.CONSUMER_WENT_AWAY;
+            case DEPARTURE, BUSY_DEPARTURE, SHARED_DEPARTURE -> StuckKey.Outcome.CONSUMER_WENT_AWAY;
             case ACK, REJECT, RELEASE, DEFER -> null;
         };
     }

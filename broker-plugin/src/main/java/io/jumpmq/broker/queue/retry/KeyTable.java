@@ -8,12 +8,13 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of a queue that fail or are paused, and what each waits for. A key is parked in the {@link Backlog} exactly
@@ -28,15 +29,13 @@ final class KeyTable implements Suspects.Turns {
 
     private final Backlog ready;
     private final PauseRecords pauses;
+    private final int keyBytes;
     private final Map<Long, KeyState> stuck = new LinkedHashMap<>();
     private final Map<Long, KeyState> view = Collections.unmodifiableMap(stuck);
     private final TreeSet<KeyState> scheduled = new TreeSet<>(BY_DUE_TIME);
 
     /** The keys that an operator has paused for a duration. */
     private final TreeSet<KeyState> timedPauses = new TreeSet<>(BY_END_OF_PAUSE);
-
-    /** The keys whose retries wait for the end of an outage, in the order in which they serve as probes. */
-    private final Set<KeyState> withheld = new LinkedHashSet<>(0);
 
     /** The keys whose suspects wait for a trial, each with the consumer that would have got it. */
     private final Map<KeyState, QueueConsumer> awaitingTurn = new LinkedHashMap<>(0);
@@ -46,7 +45,9 @@ final class KeyTable implements Suspects.Turns {
     private long oldestSinceMillis = QueueEntry.NEVER;
     private long nextDueMillis = QueueEntry.NEVER;
 
-    KeyTable(Backlog ready, PauseRecords pauses) {
+    /** @param keyBytes the memory that each key takes, without its text */
+    KeyTable(Backlog ready, PauseRecords pauses, int keyBytes) {
+        this.keyBytes = keyBytes;
         this.ready = ready;
         this.pauses = pauses;
     }
@@ -62,15 +63,39 @@ final class KeyTable implements Suspects.Turns {
         if (state == null) {
             state = new KeyState(id, key, nowMillis);
             stuck.put(id, state);
-            footprint += Retries.KEY_BYTES + state.key.length;
+            footprint += keyBytes + state.key.length;
             oldestSinceMillis = Math.min(oldestSinceMillis, nowMillis);
         }
         return state;
     }
 
+    KeyState stateOf(QueueEntry entry, long nowMillis) {
+        return stateOf(idOf(entry), ready.keyOf(entry.message()), nowMillis);
+    }
+
+    /** Finds or adds a message's key, and makes the message its failing one unless an earlier message is. */
+    KeyState failing(QueueEntry entry, long nowMillis) {
+        KeyState state = stateOf(entry, nowMillis);
+        if (state.position == KeyState.NO_MESSAGE || entry.position() < state.position) {
+            state.follow(entry.position());
+        }
+        return state;
+    }
+
+    /** The key whose failing message this is; null if there is none. */
+    @Nullable KeyState failureOf(QueueEntry entry) {
+        KeyState state = stuck.isEmpty() ? null : stuck.get(idOf(entry));
+        return state != null && state.position == entry.position() ? state : null;
+    }
+
+    private long idOf(QueueEntry entry) {
+        return ready.keyId(entry.message(), entry.position());
+    }
+
     /** Ends a key's wait for its failing message. */
     void forgetMessage(KeyState state) {
         state.follow(KeyState.NO_MESSAGE);
+        state.setOutage(null);
         release(state);
     }
 
@@ -80,18 +105,35 @@ final class KeyTable implements Suspects.Turns {
         return timedPauses.isEmpty() ? nextDueMillis : Math.min(nextDueMillis, timedPauses.first().pausedUntilMillis);
     }
 
-    /** Ends the delays that are due. During an outage, those keys wait for its end instead. */
-    void endDelays(long nowMillis, boolean isInOutage) {
+    /** Delays a key for its message. No delay lasts beyond the message's expiry. */
+    void delay(KeyState state, QueueEntry entry, long dueMillis) {
+        setDue(state, Math.min(dueMillis, entry.expiresAtMillis()));
+    }
+
+    /** Ends the delays that are due. A key's outage may withhold it instead. */
+    void endDelays(long nowMillis) {
         while (!scheduled.isEmpty() && nextDueMillis <= nowMillis) {
-            setDue(scheduled.first(), isInOutage ? KeyState.AFTER_OUTAGE : KeyState.NOT_DELAYED);
+            KeyState state = scheduled.first();
+            if (state.outage == null) {
+                release(state);
+            } else {
+                state.outage.retryWhenServed(state);
+            }
         }
     }
 
-    /** Brings later retries forward to this time, unless a consumer has chosen theirs. */
-    void shortenDelays(long latestMillis) {
+    /** Delays a key until an outage releases it. It is in that outage's set for as long as this delay lasts. */
+    void withhold(KeyState state, Set<KeyState> withheld) {
+        setDue(state, KeyState.AFTER_OUTAGE);
+        state.withheldIn = withheld;
+        withheld.add(state);
+    }
+
+    /** Brings the later retries of some keys forward to this time, unless a consumer has chosen theirs. */
+    void shortenDelays(long latestMillis, Predicate<KeyState> applies) {
         scheduled.descendingSet().stream()
                 .takeWhile(state -> state.dueMillis > latestMillis)
-                .filter(state -> !state.isDueByChoice)
+                .filter(state -> !state.isDueByChoice && applies.test(state))
                 .toList()
                 .forEach(state -> setDue(state, latestMillis));
     }
@@ -117,17 +159,6 @@ final class KeyTable implements Suspects.Turns {
         if (untilMillis != QueueEntry.NEVER) {
             timedPauses.add(state);
         }
-    }
-
-    // Outages.
-
-    /** Lets the key be retried that has waited longest for the end of the outage. */
-    void releaseProbe() {
-        releaseFirst(withheld.stream().filter(state -> !state.isPausedByOperator));
-    }
-
-    void releaseWithheld() {
-        List.copyOf(withheld).forEach(this::release);
     }
 
     // Trials.
@@ -156,7 +187,7 @@ final class KeyTable implements Suspects.Turns {
         states.findFirst().ifPresent(this::release);
     }
 
-    private void release(KeyState state) {
+    void release(KeyState state) {
         setDue(state, KeyState.NOT_DELAYED);
     }
 
@@ -177,7 +208,10 @@ final class KeyTable implements Suspects.Turns {
         boolean wasPaused = state.isPaused();
         scheduled.remove(state);
         if (dueMillis != state.dueMillis) {
-            withheld.remove(state);
+            if (state.withheldIn != null) {
+                state.withheldIn.remove(state);
+                state.withheldIn = null;
+            }
             awaitingTurn.remove(state);
             state.isDueByChoice = false;
         }
@@ -188,8 +222,6 @@ final class KeyTable implements Suspects.Turns {
         }
         if (state.isScheduled()) {
             scheduled.add(state);
-        } else if (state.awaitsEndOfOutage()) {
-            withheld.add(state);
         }
         nextDueMillis = scheduled.isEmpty() ? QueueEntry.NEVER : scheduled.first().dueMillis;
         pausedKeys += Boolean.compare(state.isPaused(), wasPaused);
@@ -205,7 +237,7 @@ final class KeyTable implements Suspects.Turns {
         pauses.update(state);
         if (!state.isParked() && state.position == KeyState.NO_MESSAGE) {
             stuck.remove(state.id);
-            footprint -= Retries.KEY_BYTES + state.key.length;
+            footprint -= keyBytes + state.key.length;
             oldestSinceMillis = stuck.isEmpty()
                     ? QueueEntry.NEVER
                     : stuck.values().iterator().next().sinceMillis;
@@ -238,7 +270,6 @@ final class KeyTable implements Suspects.Turns {
         stuck.clear();
         scheduled.clear();
         timedPauses.clear();
-        withheld.clear();
         awaitingTurn.clear();
         footprint = 0;
         pausedKeys = 0;

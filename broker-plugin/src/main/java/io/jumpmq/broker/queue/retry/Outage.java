@@ -1,126 +1,255 @@
 package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.log.QueueEntry;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognises that the service behind an elastic queue's consumers is down: several keys fail, and none succeeds. A key
- * that has kept failing while others succeeded is no evidence of that, however many such keys there are.
+ * Handles the outages of the service behind one group of an elastic queue's keys. It learns of their deliveries and
+ * outcomes, tells which failures an outage explains, withholds their retries, and limits their deliveries through an
+ * {@link OutageGate}. It touches no other key, so a queue can have several.
+ *
+ * <p>If only gets fail, that may be a tool which inspects the queue. Their failures are then excused, but nothing is
+ * withheld, limited or reported.
  */
 final class Outage {
-    /** The number of different keys that must fail in a row. */
-    private static final int MIN_KEYS = 5;
+    /** What an outage means for a failed attempt. */
+    enum Excuse {
+        NONE,
+        /** An outage could explain the failure, so it does not count. The retry has its usual delay. */
+        RETRY,
+        /** The failure does not count, and the retry waits for the end of the outage. */
+        WAIT
+    }
 
-    /** This many failures in a row are an outage at once. Fewer may be a burst of bad messages. */
-    static final int CERTAIN_FAILURES = 150;
+    /** The bounds of the time for which probes may stay unanswered; see {@link #tick}. */
+    private static final long MIN_SILENCE_MILLIS = 2_000;
 
-    /** Fewer failures are an outage once nothing has succeeded for this time. */
-    private static final long CERTAIN_MILLIS = 5_000;
+    private static final long MAX_SILENCE_MILLIS = 60_000;
 
-    /** After this many successes of other keys, a key's failures are known to be its own. */
-    private static final int SUCCESSES_OF_OTHERS = 5;
+    private final KeyTable keys;
+    private final OutageEvidence evidence = new OutageEvidence();
+    private final OutageThrottle throttle;
 
-    private long successes;
+    /** The keys whose retries wait for the end of the outage, in the order in which they serve as probes. */
+    private final Set<KeyState> withheld = new LinkedHashSet<>(0);
 
-    /** The number of successes before the latest outage; -1 if there has been none. */
-    private long successesAtOutage = -1;
+    /** Whether the queue acts on outages. If not, it only reports them. */
+    private boolean isEnabled;
 
-    /**
-     * The number of successes when a key last recovered from an outage. Keys that have not been tried since then may be
-     * healthy too, so earlier successes prove nothing about them.
-     */
-    private long successesAtRecovery;
+    /** Whether it has begun to act on an outage, and no success has ended that. */
+    private volatile boolean isOn;
 
-    // The failures since the last success: the first few keys, the number of attempts, and the time of the first.
-    private final Set<Long> keys = new HashSet<>(0);
-    private int failures;
-    private long firstFailureMillis;
+    /** The number of keys whose {@link KeyState#outage} this is. */
+    private int failingKeys;
 
     /** When the most recently delivered of the failed messages was delivered. */
     private long failedDeliveryMillis = Long.MIN_VALUE;
 
-    private volatile long sinceMillis = QueueEntry.NEVER;
+    /** How long a probe may stay unanswered: twice as long as the latest failure took. */
+    private long silenceMillis = MIN_SILENCE_MILLIS;
+
+    /** When that time ends for the first probe since the latest failure; {@link QueueEntry#NEVER} if there is none. */
+    private long silenceEndMillis = QueueEntry.NEVER;
+
+    /** When the retry that serves as a probe for gets is due; see {@link #dueMillis}. */
+    private long getProbeMillis = Long.MIN_VALUE;
+
+    Outage(OutageGate gate, KeyTable keys) {
+        this.keys = keys;
+        this.throttle = new OutageThrottle(gate);
+    }
+
+    void setEnabled(boolean enabled) {
+        isEnabled = enabled;
+        if (!enabled) {
+            stop();
+        }
+    }
+
+    private void stop() {
+        isOn = false;
+        throttle.stop();
+        releaseWithheld();
+    }
+
+    // Deliveries and their outcomes.
+
+    /** Counts a delivery to a consumer against the limit. Without an acknowledgement it is a success. */
+    void delivered(boolean noAck, long nowMillis) {
+        if (noAck) {
+            evidence.succeeded(null);
+            if (isOn || throttle.isRecovering()) {
+                stop();
+            }
+        } else if (throttle.isProbing()) {
+            silenceEndMillis = Math.min(silenceEndMillis, nowMillis + silenceMillis);
+        }
+        throttle.delivered();
+    }
 
     /**
-     * Counts a failed attempt, which may begin an outage.
+     * Counts a failed attempt as evidence, and returns whether an outage excuses it.
      *
-     * @param isUrgent whether there is no time to gather more evidence, for example because the message would otherwise
-     *     be dead-lettered
+     * @param isLast whether the message is given up unless the attempt is excused
      */
-    void failed(KeyState key, long deliveredMillis, boolean isUrgent, long nowMillis) {
-        failedDeliveryMillis = Math.max(failedDeliveryMillis, deliveredMillis);
-        key.successesAtLastFailure = successes;
-        if (key.successesAtFirstFailure < successesAtRecovery) {
-            key.successesAtFirstFailure = successes;
+    Excuse failed(KeyState key, QueueEntry entry, boolean isGet, boolean isLast, long nowMillis) {
+        key.setOutage(this);
+        boolean isEarly = evidence.isEarly(key, isLast && entry.deliveryCount() > 0);
+        boolean isUrgent = isEnabled && (isLast || throttle.isRecovering());
+        evidence.failed(isGet ? evidence.ofGets : evidence.ofConsumers, key, isUrgent, nowMillis);
+        if (!isEnabled) {
+            return Excuse.NONE;
+        } else if (isGet) {
+            return isEarly || isOn || evidence.ofGets.isOutage() ? Excuse.RETRY : Excuse.NONE;
         }
-        if (keys.size() < MIN_KEYS && successes - key.successesAtFirstFailure < SUCCESSES_OF_OTHERS) {
-            firstFailureMillis = keys.isEmpty() ? nowMillis : firstFailureMillis;
-            keys.add(key.id);
+        long tookMillis = entry.unsettledMillis(nowMillis);
+        failedDeliveryMillis = Math.max(failedDeliveryMillis, nowMillis - tookMillis);
+        silenceMillis = Math.max(MIN_SILENCE_MILLIS, Math.min(MAX_SILENCE_MILLIS, 2 * tookMillis));
+        if (!isOn && evidence.ofConsumers.isOutage()) {
+            isOn = true;
+            throttle.beginProbes(evidence.ofConsumers.missingFailures(), nowMillis);
         }
-        if (!keys.isEmpty() && !isOn()) {
-            failures++;
-            boolean isCertain = failures >= CERTAIN_FAILURES || nowMillis - firstFailureMillis >= CERTAIN_MILLIS;
-            if (keys.size() == MIN_KEYS && (isCertain || isUrgent)) {
-                sinceMillis = firstFailureMillis;
-                successesAtOutage = successes;
-            }
+        unsuccessful(nowMillis);
+        return isOn ? Excuse.WAIT : isEarly ? Excuse.RETRY : Excuse.NONE;
+    }
+
+    /** Notes that a consumer has answered a delivery with something other than a success. */
+    void unsuccessful(long nowMillis) {
+        silenceEndMillis = QueueEntry.NEVER;
+        if (isOn && !throttle.isProbing()) {
+            throttle.resumeProbes(nowMillis);
         }
     }
 
     /**
-     * Counts an acknowledgement, which ends any outage.
+     * Notes a consumer's acknowledgement. It ends an outage, and makes all retries due, unless a later delivery has
+     * failed. Failures are often quick, so calls that began before the service went down still succeed for a while.
      *
      * @param key null unless the message has failed before
      */
-    void succeeded(@Nullable KeyState key) {
-        successes++;
-        if (key != null && key.successesAtFirstFailure >= 0 && key.successesAtFirstFailure <= successesAtOutage) {
-            successesAtRecovery = successes;
+    void succeeded(@Nullable KeyState key, QueueEntry entry, long nowMillis) {
+        if (isOn && nowMillis - entry.unsettledMillis(nowMillis) < failedDeliveryMillis) {
+            return;
         }
-        if (failures > 0) {
-            end();
+        boolean endsOutage = isOn || (isEnabled && evidence.ofGets.isOutage());
+        evidence.succeeded(key);
+        if (endsOutage) {
+            isOn = false;
+            recover(nowMillis);
+            shortenDelays(nowMillis);
         }
+    }
+
+    /** Notes the acknowledgement of a get. In the consumers' outage it frees one key, so that gets can empty the queue. */
+    void fetched(@Nullable KeyState key, long nowMillis) {
+        if (isOn) {
+            releaseProbe();
+        } else if (isEnabled && evidence.ofGets.isOutage()) {
+            shortenDelays(nowMillis);
+        }
+        evidence.fetched(key);
+    }
+
+    /** Whether other keys should go before this one, to show whether its failures are part of an outage. */
+    boolean needsOtherKeys(KeyState key) {
+        return isEnabled && evidence.isUndecided(key);
+    }
+
+    // Retries.
+
+    /** Lets a key be retried whose delay has ended, or withholds it. */
+    void retryWhenServed(KeyState key) {
+        if (throttle.isProbing()) {
+            keys.withhold(key, withheld);
+        } else {
+            keys.release(key);
+        }
+    }
+
+    /** The time of an excused retry. While all gets fail, one retry at a time comes early, to serve as a probe. */
+    long dueMillis(long usualMillis, long nowMillis) {
+        if (!evidence.ofGets.isOutage() || nowMillis < getProbeMillis) {
+            return usualMillis;
+        }
+        getProbeMillis = Math.min(usualMillis, nowMillis + OutageThrottle.MAX_PROBE_INTERVAL_MILLIS);
+        return getProbeMillis;
+    }
+
+    /** Allows one more delivery, because an operator has asked for a retry. */
+    void allowOne() {
+        throttle.allowOne();
+    }
+
+    private void releaseProbe() {
+        withheld.stream().filter(key -> !key.isPausedByOperator).findFirst().ifPresent(keys::release);
+    }
+
+    private void releaseWithheld() {
+        List.copyOf(withheld).forEach(keys::release);
+    }
+
+    private void shortenDelays(long nowMillis) {
+        keys.shortenDelays(nowMillis, key -> equals(key.outage));
+    }
+
+    private void recover(long nowMillis) {
+        if (throttle.isProbing()) {
+            throttle.beginRecovery(nowMillis);
+            releaseWithheld();
+        }
+    }
+
+    /** Counts a key whose message has begun to fail, or has left the queue. */
+    void countKey(int sign) {
+        failingKeys += sign;
+        if (failingKeys == 0 && evidence.ofGets.isOutage()) {
+            evidence.ofGets.end();
+        }
+    }
+
+    // Timers.
+
+    long nextDueMillis() {
+        return throttle.isProbing() ? Math.min(throttle.nextStepMillis(), silenceEndMillis) : throttle.nextStepMillis();
     }
 
     /**
-     * Whether a success is no sign that the outage is over, because a later delivery has failed. Failures are often
-     * quick, so calls that began before the service went down still succeed for a while.
+     * Lets a probe through from time to time. If probes stay unanswered, the consumer may be waiting for a full batch.
+     * The limit then rises as in a recovery, but the outage stays on, and the next failure brings the probes back.
      */
-    boolean isOutdated(long deliveredMillis) {
-        return isOn() && deliveredMillis < failedDeliveryMillis;
+    void tick(long nowMillis) {
+        if (nowMillis >= silenceEndMillis) {
+            silenceEndMillis = QueueEntry.NEVER;
+            recover(nowMillis);
+        }
+        if (throttle.step(nowMillis)) {
+            releaseProbe();
+        }
+        if (isOn && failingKeys == 0) { // The failing messages have been removed.
+            evidence.ofConsumers.end();
+            stop();
+        }
     }
 
-    /** Whether an outage that is not yet recognised could explain a key's failures, because nothing has succeeded since. */
-    boolean mayExplain(KeyState key) {
-        return !isOn() && key.successesAtFirstFailure == successes;
+    /** Called when the queue stops. Its keys are not released. */
+    void close() {
+        withheld.clear();
+        evidence.ofConsumers.end();
+        stop();
     }
 
-    /** Whether a success has ended an outage since a key's latest failure, and so has made its retry due early. */
-    boolean hasEndedSince(KeyState key) {
-        return key.successesAtLastFailure >= 0
-                && key.successesAtLastFailure <= successesAtOutage
-                && successesAtOutage < successes;
-    }
+    // Statistics. Any thread may call these.
 
-    void end() {
-        keys.clear();
-        failures = 0;
-        sinceMillis = QueueEntry.NEVER;
-    }
-
-    boolean isOn() {
-        return sinceMillis != QueueEntry.NEVER;
-    }
-
-    /** The number of failed attempts that it took to recognise the outage. */
-    int failures() {
-        return failures;
-    }
-
-    /** The time of the outage's first failure; {@link QueueEntry#NEVER} if there is none. Any thread may call it. */
+    /** The time of the outage's first failure; {@link QueueEntry#NEVER} if there is none. */
     long sinceMillis() {
-        return sinceMillis;
+        return evidence.ofConsumers.sinceMillis();
+    }
+
+    /** Whether an outage has ended, and deliveries are still limited. */
+    boolean isRecovering() {
+        return throttle.isRecovering() && !isOn;
     }
 }

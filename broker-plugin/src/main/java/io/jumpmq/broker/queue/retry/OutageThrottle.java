@@ -9,7 +9,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
  */
 final class OutageThrottle {
     private static final long STEP_MILLIS = 250;
-    private static final long MAX_PROBE_INTERVAL_MILLIS = 5_000;
+    static final long MAX_PROBE_INTERVAL_MILLIS = 5_000;
 
     /** The outage's duration so far, divided by this, is the time until the next probe. */
     private static final int PROBE_INTERVAL_DIVISOR = 6;
@@ -30,7 +30,7 @@ final class OutageThrottle {
         RECOVERING
     }
 
-    private final ConsumerControl consumers;
+    private final OutageGate gate;
     private volatile Phase phase = Phase.OFF;
 
     /** The number of further deliveries that are allowed. */
@@ -42,8 +42,8 @@ final class OutageThrottle {
     private long recoveryStepMillis;
     private long nextStepMillis = QueueEntry.NEVER;
 
-    OutageThrottle(ConsumerControl consumers) {
-        this.consumers = consumers;
+    OutageThrottle(OutageGate gate) {
+        this.gate = gate;
     }
 
     boolean isProbing() {
@@ -61,6 +61,11 @@ final class OutageThrottle {
         recoveryStepMillis = isRecovering() ? recoveryStepMillis : 1;
         probeIntervalMillis = STEP_MILLIS;
         enter(Phase.AWAITING_PROBE, untried, nowMillis + STEP_MILLIS);
+    }
+
+    /** Returns to probes after a recovery that no success has confirmed. */
+    void resumeProbes(long nowMillis) {
+        enter(Phase.AWAITING_PROBE, 0, nowMillis + probeIntervalMillis);
     }
 
     /** Begins to raise the limit. If the outage has interrupted a recovery, this one is no faster. */
@@ -122,7 +127,7 @@ final class OutageThrottle {
         permits = Math.max(0, allowed);
         nextStepMillis = stepMillis;
         // If the oldest messages are all bad, they alone would end the recovery at once.
-        consumers.setPrefersNewest(next == Phase.OFFERING_PROBE || (next == Phase.RECOVERING && permits % 2 == 1));
-        consumers.setPausedForOutage(next != Phase.OFF && permits == 0);
+        gate.setPrefersNewest(next == Phase.OFFERING_PROBE || (next == Phase.RECOVERING && permits % 2 == 1));
+        gate.setPausedForOutage(next != Phase.OFF && permits == 0);
     }
 }

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Settlement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,13 +15,14 @@ import org.jspecify.annotations.Nullable;
  * Finds the message that makes consumers go away. A message that was unsettled at two departures is a <i>suspect</i>.
  * The queue gives one suspect at a time a <i>trial</i>: it waits until a consumer has settled everything else, and then
  * sends it only that message. A departure during the trial is the message's failure; no other departure is.
+ * If the departure has another likely cause, the queue repeats the trial instead.
  *
  * <p>Trials cost throughput, and the departures may have had another cause. So a trial, and the search through all
  * suspects, have a time limit. It grows with each further departure.
  */
 public final class Suspects {
     /** Clients process deliveries roughly in order, so a departure counts only for this many, the oldest. */
-    public static final int MAX_PER_DEPARTURE = 256;
+    private static final int MAX_PER_DEPARTURE = 256;
 
     private static final int DEPARTURES_OF_SUSPECT = 2;
 
@@ -29,10 +31,12 @@ public final class Suspects {
 
     private static final int MAX_DEPARTURES = DEPARTURES_OF_SUSPECT + LIMIT_MILLIS.length - 1;
 
-    /** How often a message is spared the delivery limit; see {@link #departed}. */
-    private static final int MAX_REPRIEVES = 2;
+    // How often a message's trial is repeated; see allowedRepeats.
+    private static final int REPEATS = 1;
+    private static final int REPEATS_AT_LIMIT = 2;
+    private static final int REPEATS_AFTER_EQUAL_SHARES = 16;
 
-    private static final int SUSPECT_BYTES = 88;
+    private static final int SUSPECT_BYTES = 104;
 
     /** Whether a consumer may get a message now. */
     enum Admission {
@@ -60,10 +64,18 @@ public final class Suspects {
         /** Whether it gets a trial even after the search has ended. */
         boolean isAlwaysTried;
 
-        /** Whether the consumer of its latest trial had received other messages before. */
-        boolean followedOthers;
+        /** How many messages the consumer of its latest trial had finished before; and the same for the trial before. */
+        int share;
 
-        byte reprieves;
+        int earlierShare;
+
+        byte repeats;
+
+        /** How many of its trials have ended in a {@link Settlement#SHARED_DEPARTURE}, up to the number of limits. */
+        byte sharedTrials;
+
+        /** The earliest time of its next trial; {@link QueueEntry#NEVER} if a wait begins when it is next offered. */
+        long notBeforeMillis = Long.MIN_VALUE;
 
         long limitMillis() {
             return LIMIT_MILLIS[departures - DEPARTURES_OF_SUSPECT];
@@ -81,6 +93,7 @@ public final class Suspects {
 
     private final Consumer<QueueConsumer> resume;
     private final Turns turns;
+    private final Chance chance;
 
     /** The messages that were unsettled at one departure or more. */
     private final Map<Long, Suspect> byPosition = new HashMap<>();
@@ -102,9 +115,34 @@ public final class Suspects {
     private long searchEndMillis = QueueEntry.NEVER;
 
     /** @param resume receives each consumer that is no longer held back */
-    Suspects(Consumer<QueueConsumer> resume, Turns turns) {
+    Suspects(Consumer<QueueConsumer> resume, Turns turns, Chance chance) {
         this.resume = resume;
         this.turns = turns;
+        this.chance = chance;
+    }
+
+    /**
+     * The earliest time at which a message may be delivered. After a trial that it shared with another queue's message,
+     * each waits for a random time, so that they meet a worker separately. The wait begins when a consumer could take
+     * the message, because it would otherwise pass during the worker's restart.
+     */
+    long earliestTrialMillis(QueueEntry entry, long nowMillis) {
+        Suspect suspect = find(entry);
+        if (suspect == null) {
+            return nowMillis;
+        } else if (suspect.notBeforeMillis == QueueEntry.NEVER) {
+            double part = chance.of(entry.position() + nowMillis, suspect.sharedTrials);
+            suspect.notBeforeMillis = nowMillis + (long) (part * LIMIT_MILLIS[suspect.sharedTrials - 1]);
+        }
+        return suspect.notBeforeMillis;
+    }
+
+    /** Ends that wait, because an operator has asked for a retry. */
+    void endWait(long position) {
+        Suspect suspect = byPosition.get(position);
+        if (suspect != null) {
+            suspect.notBeforeMillis = Long.MIN_VALUE;
+        }
     }
 
     /** Decides whether a consumer may get this message now. If so, the caller must deliver it. */
@@ -120,7 +158,8 @@ public final class Suspects {
         if (isIdle) {
             letAllGo();
             suspect.trial = Trial.ALONE;
-            suspect.followedOthers = consumer.delivered() != 0;
+            suspect.earlierShare = suspect.share;
+            suspect.share = consumer.delivered();
             searchEndMillis = Math.min(searchEndMillis, nowMillis + suspect.limitMillis());
         }
         current = suspect;
@@ -173,35 +212,50 @@ public final class Suspects {
         resume.accept(consumer);
     }
 
-    /**
-     * Notes that a message was unsettled at a departure, and returns whether that is its failure.
-     *
-     * @param isOnly whether the client had no other unsettled delivery of this queue
-     * @param wasFetched whether the message went to a {@code basic.get} or was relayed, so that this queue could not
-     *     give it a trial
-     * @param isLastAttempt whether a failure would exceed the delivery limit. A consumer that has finished other
-     *     messages may just have done its share, as one that stops after a number of jobs has, so the trial is then
-     *     repeated
-     */
-    boolean departed(QueueEntry entry, boolean isOnly, boolean wasFetched, boolean isLastAttempt) {
+    /** Notes that a message was unsettled at a departure, and returns whether that is its failure. */
+    boolean departed(QueueEntry entry, Requeue requeue) {
+        if (requeue.older() >= MAX_PER_DEPARTURE) {
+            released(entry);
+            return false;
+        }
+        // This queue cannot give a trial to a message that a get has fetched, or that it has relayed.
+        boolean wasFetched = requeue.recipient() != Recipient.CONSUMER;
         Suspect suspect = byPosition.computeIfAbsent(entry.position(), unused -> new Suspect());
         Trial trial = wasFetched && suspect.departures >= DEPARTURES_OF_SUSPECT ? Trial.TIMED_OUT : suspect.trial;
         boolean hasFailed = trial == Trial.ALONE
-                || (trial == Trial.TIMED_OUT && isOnly)
+                || (trial == Trial.TIMED_OUT && requeue.count() == 1)
                 || (trial != Trial.NONE && suspect.departures == MAX_DEPARTURES);
         released(entry);
         if (!hasFailed) {
             suspect.departures = Math.min(MAX_DEPARTURES, suspect.departures + 1);
             searchEndMillis = suspect.departures < DEPARTURES_OF_SUSPECT ? searchEndMillis : QueueEntry.NEVER;
+            return false;
         } else if (!suspect.isAlwaysTried) {
             suspect.isAlwaysTried = true;
             searchEndMillis = Long.MIN_VALUE;
         }
-        if (isLastAttempt && trial == Trial.ALONE && suspect.followedOthers && suspect.reprieves < MAX_REPRIEVES) {
-            suspect.reprieves++;
+        boolean isShared = requeue.how() == Settlement.SHARED_DEPARTURE;
+        if (isShared) {
+            suspect.sharedTrials = (byte) Math.min(LIMIT_MILLIS.length, suspect.sharedTrials + 1);
+            suspect.notBeforeMillis = QueueEntry.NEVER;
+        }
+        boolean hadOtherWork = requeue.how() != Settlement.DEPARTURE || (trial == Trial.ALONE && suspect.share != 0);
+        if (hadOtherWork && suspect.repeats < allowedRepeats(suspect, requeue.isLastAttempt(entry))) {
+            suspect.repeats++;
             return false;
         }
-        return hasFailed;
+        return !isShared;
+    }
+
+    /**
+     * How often a trial is repeated if its worker had other work. Another queue's message may have ended that worker, or
+     * it may stop after a number of jobs. If two workers have stopped after the same number, that is the likely cause.
+     */
+    private static int allowedRepeats(Suspect suspect, boolean isLastAttempt) {
+        if (suspect.share != 0 && suspect.share == suspect.earlierShare) {
+            return REPEATS_AFTER_EQUAL_SHARES;
+        }
+        return isLastAttempt ? REPEATS_AT_LIMIT : REPEATS;
     }
 
     /** Ends a message's trial, or the wait for it, without a result: the message is ready again, or was fetched. */
@@ -218,6 +272,12 @@ public final class Suspects {
     public boolean isSuspect(long position) {
         Suspect suspect = byPosition.get(position);
         return suspect != null && suspect.departures >= DEPARTURES_OF_SUSPECT;
+    }
+
+    /** Whether a message is a suspect, and its latest delivery was no trial. */
+    boolean isUntried(QueueEntry entry) {
+        Suspect suspect = find(entry);
+        return suspect != null && suspect.departures >= DEPARTURES_OF_SUSPECT && suspect.trial == Trial.NONE;
     }
 
     /** Adds a retiring queue's suspect, which this queue relays. It gets one trial, with the longest time limit. */

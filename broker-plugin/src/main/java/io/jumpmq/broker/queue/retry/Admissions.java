@@ -1,0 +1,106 @@
+package io.jumpmq.broker.queue.retry;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.stats.StuckKey.Exemption;
+
+/** Decides whether a message that may end or hang its consumer goes out now, or lets other keys go first. */
+final class Admissions {
+    /** A suspect that waits for its trial is offered again after this time, if its turn has not come. */
+    private static final long SET_ASIDE_MILLIS = 1_000;
+
+    private static final long YIELD_MILLIS = 100;
+
+    private final KeyTable keys;
+    private final Suspects suspects;
+    private final Attempts attempts;
+    private final Chance chance;
+
+    /** When the queue last got a consumer after having none. */
+    private long consumedSinceMillis;
+
+    Admissions(KeyTable keys, Suspects suspects, Attempts attempts, Chance chance) {
+        this.keys = keys;
+        this.suspects = suspects;
+        this.attempts = attempts;
+        this.chance = chance;
+    }
+
+    void firstConsumerAdded(long nowMillis) {
+        consumedSinceMillis = nowMillis;
+    }
+
+    /** See {@code Deliveries.admit}. */
+    boolean admit(QueueConsumer consumer, QueueEntry entry, RetrySettings retry, long nowMillis) {
+        KeyState failing = entry.redelivered() ? keys.failureOf(entry) : null;
+        if (failing != null
+                && (yieldsAfterRestart(failing, entry, retry, nowMillis)
+                        || yieldsAfterTimeout(failing, entry, nowMillis))) {
+            return false;
+        }
+        long trialMillis = suspects.earliestTrialMillis(entry, nowMillis);
+        if (trialMillis > nowMillis) {
+            setAside(entry, trialMillis, nowMillis);
+            return false;
+        }
+        Suspects.Admission admission = suspects.admit(consumer, entry, nowMillis);
+        if (admission == Suspects.Admission.SET_ASIDE && !entry.relayed()) {
+            keys.awaitTurn(setAside(entry, nowMillis + SET_ASIDE_MILLIS, nowMillis), consumer);
+        } else if (admission == Suspects.Admission.DELIVER
+                && failing != null
+                && failing.exemption == Exemption.SUSPECT) {
+            keys.forgetMessage(failing); // The key was stuck only because its message waited for a trial.
+        }
+        return admission == Suspects.Admission.DELIVER;
+    }
+
+    private KeyState setAside(QueueEntry entry, long dueMillis, long nowMillis) {
+        KeyState state = keys.stateOf(entry, nowMillis);
+        if (state.position != entry.position()) {
+            state.follow(entry.position());
+            state.lastOutcome = Settlement.DEPARTURE;
+            state.exemption = Exemption.SUSPECT;
+        }
+        keys.delay(state, entry, dueMillis);
+        return state;
+    }
+
+    /**
+     * Delays a message that has ended a consumer for as long as it then took the queue to get its first consumer back.
+     * Otherwise the retry delay would pass during each restart, and the message would end each new worker before it has
+     * done anything else. A message yields once after each failure. The jitter separates it from a message that the
+     * same worker had from another connection.
+     */
+    private boolean yieldsAfterRestart(KeyState state, QueueEntry entry, RetrySettings retry, long nowMillis) {
+        if (state.endedConsumerAtMillis >= consumedSinceMillis) {
+            return false;
+        }
+        long restartMillis = Math.min(consumedSinceMillis - state.endedConsumerAtMillis, retry.maxMillis());
+        long dueMillis = consumedSinceMillis + retry.withJitter(restartMillis, chance.of(state.position, state.delays));
+        state.endedConsumerAtMillis = QueueEntry.NEVER;
+        if (dueMillis <= nowMillis || !retry.isEnabled()) {
+            return false;
+        }
+        keys.delay(state, entry, dueMillis);
+        return true;
+    }
+
+    /**
+     * Briefly delays a message whose next timeout would be its last, so that other keys show first whether there is an
+     * outage. Otherwise the oldest messages would occupy a small fleet until they reach the limit. A message yields once
+     * after each timeout in the queue.
+     */
+    private boolean yieldsAfterTimeout(KeyState state, QueueEntry entry, long nowMillis) {
+        if (state.timeouts == 0
+                || state.timeoutsAtYield == attempts.timeouts()
+                || state.outage == null
+                || !state.outage.needsOtherKeys(state)) {
+            return false;
+        }
+        state.timeoutsAtYield = attempts.timeouts();
+        keys.delay(state, entry, nowMillis + YIELD_MILLIS);
+        return true;
+    }
+}

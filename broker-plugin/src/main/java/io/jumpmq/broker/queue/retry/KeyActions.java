@@ -1,0 +1,54 @@
+package io.jumpmq.broker.queue.retry;
+
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+
+/** What operators do to a key's delay and pause; see {@link KeyOperations.Action}. */
+public final class KeyActions {
+    private final KeyTable keys;
+    private final Suspects suspects;
+
+    KeyActions(KeyTable keys, Suspects suspects) {
+        this.keys = keys;
+        this.suspects = suspects;
+    }
+
+    public Outcome retry(long id) {
+        KeyState state = keys.all().get(id);
+        if (state == null || !state.isParked()) {
+            return Outcome.NOT_PARKED;
+        } else if (state.isPausedByOperator) {
+            return Outcome.PAUSED;
+        }
+        if (state.outage != null) {
+            state.outage.allowOne();
+        }
+        endWaits(state);
+        return Outcome.DONE;
+    }
+
+    public Outcome pause(long id, byte[] key, long untilMillis, long nowMillis) {
+        KeyState known = keys.all().get(id);
+        if ((known == null || !known.isParked()) && keys.figures().parkedKeys() >= KeyOperations.MAX_PARKED_KEYS) {
+            return Outcome.TOO_MANY_KEYS;
+        }
+        keys.pause(keys.stateOf(id, key, nowMillis), untilMillis);
+        return Outcome.DONE;
+    }
+
+    public Outcome resume(long id) {
+        KeyState state = keys.all().get(id);
+        if (state == null || !state.isPaused()) {
+            return Outcome.NOT_PARKED;
+        }
+        endWaits(state);
+        return Outcome.DONE;
+    }
+
+    private void endWaits(KeyState state) {
+        state.endedConsumerAtMillis = QueueEntry.NEVER;
+        suspects.endWait(state.position);
+        keys.set(state, KeyState.NOT_DELAYED, false);
+    }
+}

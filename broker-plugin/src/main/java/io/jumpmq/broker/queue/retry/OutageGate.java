@@ -1,0 +1,10 @@
+package io.jumpmq.broker.queue.retry;
+
+/** Stops and steers the deliveries that one {@link Outage} concerns. */
+public interface OutageGate {
+    /** Stops or resumes those deliveries, to limit them during and after the outage. */
+    void setPausedForOutage(boolean on);
+
+    /** Makes the next of them come from the buckets with the newest messages, or ends that. */
+    void setPrefersNewest(boolean on);
+}
