@@ -1377,6 +1377,41 @@ const scenarios = {
     await window.close();
   },
 
+  async tenants(browser) {
+    const window = await Window.open(browser);
+    const {page} = window;
+    const card = page.getByRole('region', {name: 'Tenants'});
+    const row = name => card.getByRole('row').filter({hasText: name});
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await window.visit('queues', '/', 'orders');
+    await row('<img src=x>\\u202e').waitFor();
+
+    await press(row('__proto__'), 'Manage…');
+    await card.getByLabel('Tenant weight').fill('0.5');
+    await card.getByLabel('Tenant rate').fill('600/m');
+    await press(card, 'Save the overrides');
+    await row('__proto__').getByText('weight 0.5, rate 600/m').waitFor();
+    await press(row('acme'), 'Manage…');
+    await card.getByRole('heading', {name: 'Tenant acme'}).waitFor();
+    await card.getByLabel('Pause the tenant for').selectOption('1 h');
+    await press(card, 'Pause the tenant');
+    await page.locator('.banner', {hasText: 'Tenant \'acme\' is paused'}).waitFor();
+    for (const width of [390, 1280]) {
+      await page.setViewportSize({width, height: 900});
+      assert.deepStrictEqual(await page.evaluate(inaccessible), []);
+      await card.screenshot({path: path.join(shots, `tenants-${width}.png`)});
+      assert.deepStrictEqual(await page.evaluate(clipped), []);
+    }
+
+    await press(card, 'Purge the tenant…');
+    await press(page.locator('dialog[open]'), 'Purge');
+    await card.getByText(/Dropped \d+ messages/).waitFor();
+    await press(row('acme'), 'Resume');
+    await card.locator('.badge', {hasText: 'paused'}).waitFor({state: 'detached'});
+    await window.close();
+  },
+
   async types(browser) {
     const window = await Window.open(browser);
     const {page} = window;

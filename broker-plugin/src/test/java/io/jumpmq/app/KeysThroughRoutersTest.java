@@ -124,6 +124,52 @@ class KeysThroughRoutersTest extends RouterScenario {
     }
 
     @Test
+    void aTenantIsPausedThroughARouterAndPurgedOnTheNextLeader() throws Exception {
+        Channel channel = channel(nodes.get(1));
+        channel.queueDeclare("shared", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-header", "t"));
+        Api api = Api.of(router);
+        String queue = "queues/%2F/shared";
+        await().until(() -> get(node, queue).path("in_sync").size() == 3);
+        api.post(queue + "/tenants/pause", "{\"tenant\":\"\"}").expect(204);
+        for (int i = 0; i < 2_500; i++) {
+            AMQP.BasicProperties.Builder properties = new AMQP.BasicProperties.Builder().deliveryMode(2);
+            channel.basicPublish(
+                    "",
+                    "shared",
+                    properties.headers(i == 2_000 ? Map.of("t", "a") : null).build(),
+                    new byte[1]);
+        }
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+        String leader = get(node, queue).path("leader").asText();
+        String next = get(node, queue)
+                .path("in_sync")
+                .valueStream()
+                .map(JsonNode::asText)
+                .filter(name -> !name.equals(leader))
+                .findFirst()
+                .orElseThrow();
+        Api.of(node).put("queues/quorum/%2F/shared/leader", "{\"node\":\"" + next + "\"}");
+        await().until(() -> get(node, queue).path("leader").asText().equals(next));
+
+        await().untilAsserted(
+                        () -> assertThat(api.get(queue + "/tenants").json().findValuesAsText("held_by"))
+                                .containsExactly("pause", "null"));
+        assertThat(CommandLineRun.of(
+                                "queues",
+                                "purge",
+                                "shared",
+                                "--tenant",
+                                "",
+                                "--yes",
+                                "--uri",
+                                "http://127.0.0.1:" + router.managementPort())
+                        .out())
+                .endsWith("Messages purged: 2,499\n");
+        assertThat(api.get(queue + "/tenants").json().findValuesAsText("messages_ready"))
+                .containsExactly("1", "0");
+    }
+
+    @Test
     void aRedriveContinuesAcrossALeaderTransferAndRepeatsNothing() throws Exception {
         Channel channel = channel(node);
         channel.queueDeclare("work", true, false, false, null);

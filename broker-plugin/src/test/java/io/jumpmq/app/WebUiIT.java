@@ -285,6 +285,18 @@ class WebUiIT {
     }
 
     @Test
+    void listsOverridesPausesAndPurgesTenants() throws Exception {
+        try (JumpMq broker =
+                        JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+                ElasticScene scene = new ElasticScene(broker, "orders", Map.of("x-tenant-word", 1))) {
+            scene.publish(300, "acme.import");
+            scene.publish(2, "<img src=x>\u202e.a", "__proto__.a", "long".repeat(50) + ".a", null);
+            scene.join("worker", 1);
+            play("tenants", broker);
+        }
+    }
+
+    @Test
     void declaresQueuesByTypeAndSetsLimits() throws Exception {
         play("types");
     }

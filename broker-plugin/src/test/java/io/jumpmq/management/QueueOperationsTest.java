@@ -132,7 +132,7 @@ class QueueOperationsTest extends KeyScenario {
                 "peek work --all | add --key",
                 "peek work --key k --limit 5 | --limit needs --all",
                 "peek work --key k --all --limit 0 | from 1 to 10000",
-                "purge work | not enough arguments"
+                "purge work | give a key"
             })
     void aBadCommandLineIsRefusedWithItsCause(String line, String cause) {
         assertThat(queues(64, line)).contains(cause);

@@ -64,7 +64,7 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer
     @Override
     public void browse(Loop from, KeyRange range, Receiver<QueueReply<KeyPage>> answer) {
         Receiver<KeyPage> reply = page -> loop.send(from, answer, new QueueReply.Answered<>(page));
-        requests.ask(from, answer, () -> keys.backlog(range).read(afterRead(from, answer, reply)));
+        requests.ask(from, answer, () -> keys.backlog(range).preview(afterRead(from, answer, reply)));
     }
 
     @Override

@@ -36,12 +36,14 @@ import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
+import io.jumpmq.broker.queue.stats.TenantListing;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.broker.runtime.QueueActivity;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.RunningQueue;
 import io.jumpmq.metrics.DropReason;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -545,6 +547,11 @@ public final class LocalQueue implements RunningQueue {
     @Override
     public void snapshot(Loop from, Receiver<QueueReply<ElasticSnapshot>> answer) {
         requests.describe(from, answer, () -> core.statistics().snapshot(loop.nowMillis()));
+    }
+
+    @Override
+    public void tenants(Loop from, int count, Collection<String> named, Receiver<QueueReply<TenantListing>> answer) {
+        requests.describe(from, answer, () -> core.statistics().tenants(count, named, loop.nowMillis()));
     }
 
     @Override

@@ -38,10 +38,10 @@ final class Browsing {
         this.next = end;
     }
 
-    /** Adds a message that is in memory to the page, if its position is in the page's range. */
-    void offer(QueueEntry entry) {
+    /** Adds a message that is in memory to the page, if its position is in the page's range. Returns whether later messages still may be. */
+    boolean offer(QueueEntry entry) {
         if (entry.position() < from || entry.position() >= next) {
-            return;
+            return entry.position() < from;
         } else if (!entry.hasBody()) {
             hasReleased = true;
         } else {
@@ -50,6 +50,7 @@ final class Browsing {
                 next = page.pollLastEntry().getKey();
             }
         }
+        return true;
     }
 
     /** Adds the messages that must be read from the log, and passes the page to the receiver. */

@@ -19,7 +19,9 @@ import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
+import io.jumpmq.broker.queue.stats.TenantListing;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -132,6 +134,13 @@ public final class QueueStatistics {
                 : null;
     }
 
+    /** See {@code TenantSurvey.list}. Null unless the queue has tenants. On the queue's loop. */
+    public @Nullable TenantListing tenants(int count, Collection<String> named, long nowMillis) {
+        return ready instanceof BucketBacklog buckets && buckets.survey != null
+                ? buckets.survey.list(count, named, nowMillis)
+                : null;
+    }
+
     private boolean hasStuckKeys() {
         return overdue.addTo(retries.figures()).stuckKeys() > 0;
     }
@@ -144,12 +153,17 @@ public final class QueueStatistics {
         if (ready instanceof BucketBacklog buckets) {
             buckets.review.sample(nowMillis);
             buckets.lag.review(unacked, nowMillis);
+            if (buckets.survey != null) {
+                buckets.survey.refresh(nowMillis);
+            }
         }
     }
 
     /** Whether {@link #reviewConsumers} has yet to report the end of a state. Any thread may call it. */
     public boolean awaitsReview() {
-        return ready instanceof BucketBacklog buckets && buckets.lag.awaitsReview();
+        return ready instanceof BucketBacklog buckets
+                && (buckets.lag.awaitsReview()
+                        || (buckets.survey != null && buckets.survey.figures().total() > 0));
     }
 
     /**

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** {@code jumpmq queues peek --all} and {@code purge}: they follow a key's backlog from one request to the next. */
-record KeyBacklogVerbs(QueuesCommand command, String queue, String key) {
+/** {@code jumpmq queues peek --all} and {@code purge}: they follow a key's or a tenant's backlog from one request to the next. */
+record KeyBacklogVerbs(QueuesCommand command, String queue) {
     private static final int DEFAULT_LIMIT = 100;
     private static final int MAX_LIMIT = 10_000;
     private static final int MAX_PER_REQUEST = 1_000;
@@ -23,7 +23,7 @@ record KeyBacklogVerbs(QueuesCommand command, String queue, String key) {
             List.of("sequence", "routing_key", "payload_bytes", "payload_encoding", "payload");
     private static final List<String> COUNTS = List.of("purged", "unacknowledged", "unreadable");
 
-    void peek() {
+    void peek(String key) {
         int limit = Objects.requireNonNullElse(command.limit, DEFAULT_LIMIT);
         if (limit < 1 || limit > MAX_LIMIT) {
             throw CtlException.usage("--limit must be from 1 to " + MAX_LIMIT + ", not " + limit);
@@ -76,19 +76,23 @@ record KeyBacklogVerbs(QueuesCommand command, String queue, String key) {
         requireReadable(unreadable);
     }
 
-    /** Counts the key's messages, asks, and drops them. It leaves those that are published after the count began. */
-    void purge() {
+    /**
+     * Counts the messages, asks, and drops them. It leaves those that are published after the count began.
+     *
+     * @param noun what the {@code selection} names
+     */
+    void purge(String noun, String path, ObjectNode selection) {
         ObjectNode preview = KeyVerbs.ok().put("dry_run", true);
-        JsonNode before = run(command.keyField(key).put("dry_run", true), preview);
+        JsonNode before = run(path, selection.deepCopy().put("dry_run", true), preview);
         long ready = preview.path("purged").asLong();
         if (command.dryRun || ready == 0) {
             report(preview.put("dry_run", command.dryRun));
         } else {
-            command.banner(command.line("Ready messages of the key: %,d", ready));
+            command.banner(command.line("Ready messages of the %s: %,d", noun, ready));
             command.confirm(command.line("Drop these %,d messages? They are not dead-lettered.", ready));
             ObjectNode result = KeyVerbs.ok().put("dry_run", false);
             try {
-                run(command.keyField(key).set("before", before), result);
+                run(path, selection.set("before", before), result);
             } catch (ManagementException e) {
                 command.console()
                         .complain(command.line(
@@ -100,11 +104,11 @@ record KeyBacklogVerbs(QueuesCommand command, String queue, String key) {
         }
     }
 
-    /** Sends requests until the key's backlog is covered, adds up their counts, and returns the end of the range. */
-    private JsonNode run(ObjectNode body, ObjectNode totals) {
+    /** Sends requests until the backlog is covered, adds up their counts, and returns the end of the range. */
+    private JsonNode run(String path, ObjectNode body, ObjectNode totals) {
         try {
             do {
-                JsonNode batch = command.client().post(command.keysPath(queue, "purge"), body);
+                JsonNode batch = command.client().post(path, body);
                 COUNTS.forEach(name -> totals.put(
                         name, totals.path(name).asLong() + batch.path(name).asLong()));
                 body.set("from", batch.get("next"));
@@ -138,7 +142,7 @@ record KeyBacklogVerbs(QueuesCommand command, String queue, String key) {
             throw new CtlException(
                     CtlException.UNAVAILABLE,
                     command.line(
-                            "Error:\n%,d damaged messages were left out, and may belong to the key; see the node's log",
+                            "Error:\n%,d damaged messages were left out, and may be among them; see the node's log",
                             unreadable));
         }
     }

@@ -19,30 +19,30 @@ final class KeyVerbs {
                     KeyVerbs::stuck,
                     "Lists the keys that make no progress, the oldest first. Without a queue, lists the queues that have such keys."),
             new Entry(
-                    "peek <queue> [<position>] [--key <key> [--all [--limit <n>]]]",
+                    "peek <queue> [<position>] [--key <key> [--tenant <tenant>] [--all [--limit <n>]]]",
                     KeyVerbs::peek,
                     "Shows a message without delivering it: a key's first, or the one at a position."
                             + " Position 1, the default, is the oldest that is not yet acknowledged."
                             + " With --all, lists the key's messages."),
             new Entry(
-                    "purge <queue> <key> [--dry-run]",
-                    (command, arguments) -> new KeyBacklogVerbs(command, arguments.get(0), arguments.get(1)).purge(),
-                    "Counts a key's ready messages, asks, and drops them without dead-lettering."),
+                    "purge <queue> [<key>] [--tenant <tenant>] [--dry-run]",
+                    KeyVerbs::purge,
+                    "Counts a key's or a tenant's ready messages, asks, and drops them without dead-lettering."),
             new Entry(
-                    "retry <queue> [<key>] [--stuck-keys [--dry-run]]",
+                    "retry <queue> [<key>] [--tenant <tenant>] [--stuck-keys [--dry-run]]",
                     KeyVerbs::retry,
                     "Ends the delay of a key, or of all retrying keys, so that their messages are delivered now."),
             new Entry(
-                    "pause <queue> [<key>] [--all] [--for <duration>]",
+                    "pause <queue> [<key>] [--tenant <tenant>] [--all] [--for <duration>]",
                     KeyVerbs::pause,
-                    "Stops the deliveries of a key in an elastic queue, or with --all those of any whole queue."
+                    "Stops the deliveries of a key or a tenant in an elastic queue, or with --all those of any whole queue."
                             + " Publishing continues."),
             new Entry(
-                    "resume <queue> [<key>] [--all] [--stuck-keys [--dry-run]]",
+                    "resume <queue> [<key>] [--tenant <tenant>] [--all] [--stuck-keys [--dry-run]]",
                     KeyVerbs::resume,
-                    "Ends the pause of a key, with --all that of the queue, or with --stuck-keys those of all its keys."),
+                    "Ends the pause of a key or a tenant, with --all that of the queue, or with --stuck-keys those of all its keys."),
             new Entry(
-                    "skip <queue> [<key>] [--stuck-keys [--dry-run]]",
+                    "skip <queue> [<key>] [--tenant <tenant>] [--stuck-keys [--dry-run]]",
                     KeyVerbs::skip,
                     "Dead-letters the first message of a key, or of all stuck keys."
                             + " Without a dead-letter target, asks before it drops a message."),
@@ -56,8 +56,22 @@ final class KeyVerbs {
 
     private KeyVerbs() {}
 
+    private static void purge(QueuesCommand command, List<String> arguments) {
+        KeyBacklogVerbs verbs = new KeyBacklogVerbs(command, arguments.get(0));
+        if (arguments.size() > 1) {
+            verbs.purge("key", command.keysPath(arguments.get(0), "purge"), command.keyField(arguments.get(1)));
+        } else if (command.tenant != null) {
+            verbs.purge(
+                    "tenant",
+                    new TenantVerbs(command, arguments.get(0)).path() + "/purge",
+                    command.tenantField(command.tenant));
+        } else {
+            throw CtlException.usage("give a key, or --tenant for all messages of a tenant");
+        }
+    }
+
     private static void retry(QueuesCommand command, List<String> arguments) {
-        requireOneTarget(command, arguments, "a key or --stuck-keys");
+        requireKeyOrStuckKeys(command, arguments);
         if (command.stuckKeys) {
             new StuckKeysVerbs(command, arguments.get(0)).retry();
         } else {
@@ -66,28 +80,42 @@ final class KeyVerbs {
     }
 
     private static void pause(QueuesCommand command, List<String> arguments) {
-        requireOneTarget(command, arguments, "a key, or --all for the whole queue");
+        requireOneTarget(command, arguments, "--tenant, a key, or --all for the whole queue");
         PauseVerbs verbs = new PauseVerbs(command, arguments.get(0));
         if (command.all) {
             verbs.pauseQueue();
+        } else if (command.tenant != null && arguments.size() == 1) {
+            new TenantVerbs(command, arguments.get(0)).pause(command.tenant);
         } else {
             verbs.pauseKey(arguments.get(1));
         }
     }
 
     private static void resume(QueuesCommand command, List<String> arguments) {
-        requireOneTarget(command, arguments, "a key, --all for a paused queue, or --stuck-keys for all paused keys");
+        requireOneTarget(
+                command, arguments, "--tenant, a key, --all for a paused queue, or --stuck-keys for all paused keys");
         if (command.all) {
             new PauseVerbs(command, arguments.get(0)).resumeQueue();
         } else if (command.stuckKeys) {
             new StuckKeysVerbs(command, arguments.get(0)).resume();
+        } else if (command.tenant != null && arguments.size() == 1) {
+            new TenantVerbs(command, arguments.get(0)).resume(command.tenant);
         } else {
             act(command, arguments, "resume", "The key is resumed.");
         }
     }
 
+    private static void requireKeyOrStuckKeys(QueuesCommand command, List<String> arguments) {
+        requireOneTarget(command, arguments, "a key or --stuck-keys");
+        if (command.tenant != null && arguments.size() == 1) {
+            throw CtlException.usage("this verb takes --tenant only with a key");
+        }
+    }
+
+    /** A key with its tenant is one target. */
     private static void requireOneTarget(QueuesCommand command, List<String> arguments, String choices) {
-        if (arguments.size() - 1 + (command.all ? 1 : 0) + (command.stuckKeys ? 1 : 0) != 1) {
+        boolean isNamed = arguments.size() > 1 || command.tenant != null;
+        if ((isNamed ? 1 : 0) + (command.all ? 1 : 0) + (command.stuckKeys ? 1 : 0) != 1) {
             throw CtlException.usage("give exactly one of these: " + choices);
         } else if (command.dryRun && !command.stuckKeys) {
             throw CtlException.usage("this verb takes --dry-run only with --stuck-keys");
@@ -151,7 +179,7 @@ final class KeyVerbs {
                 .put("next_attempt", seconds(key.path("next_attempt_milliseconds")));
     }
 
-    private static String seconds(JsonNode millis) {
+    static String seconds(JsonNode millis) {
         return millis.isNumber() ? millis.asLong() / 1000 + " s" : "";
     }
 
@@ -159,13 +187,15 @@ final class KeyVerbs {
         String key = command.key;
         if (key != null && arguments.size() > 1) {
             throw CtlException.usage("give a position or --key, not both");
+        } else if (command.tenant != null && key == null) {
+            throw CtlException.usage("--tenant needs --key");
         } else if (command.limit != null && !command.all) {
             throw CtlException.usage("--limit needs --all");
         } else if (command.all) {
             if (key == null) {
                 throw CtlException.usage("--all lists the messages of one key: add --key");
             }
-            new KeyBacklogVerbs(command, arguments.get(0), key).peek();
+            new KeyBacklogVerbs(command, arguments.get(0)).peek(key);
             return;
         }
         JsonNode message = key == null ? atPosition(command, arguments) : first(command, arguments, key);
@@ -195,7 +225,7 @@ final class KeyVerbs {
     }
 
     private static void skip(QueuesCommand command, List<String> arguments) {
-        requireOneTarget(command, arguments, "a key or --stuck-keys");
+        requireKeyOrStuckKeys(command, arguments);
         if (command.stuckKeys) {
             new StuckKeysVerbs(command, arguments.get(0)).skip();
         } else {

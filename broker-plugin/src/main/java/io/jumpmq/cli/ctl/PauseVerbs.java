@@ -50,11 +50,11 @@ record PauseVerbs(QueuesCommand command, String queue) {
         return ManagementClient.path("queues", command.vhost, queue);
     }
 
-    private String period() {
+    String period() {
         return command.duration == null ? "" : " for " + command.duration;
     }
 
-    private ObjectNode withDuration(ObjectNode body) {
+    ObjectNode withDuration(ObjectNode body) {
         String text = command.duration;
         if (text == null) {
             return body;

@@ -1,7 +1,10 @@
 package io.jumpmq.cli.ctl;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.jumpmq.broker.queue.tenant.TenantNames;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.OutputOptions.Style;
 import io.jumpmq.cli.http.ManagementClient;
@@ -25,13 +28,14 @@ import picocli.CommandLine.Option;
 @Command(
         name = "queues",
         description = {
-            "Manages the replicas of quorum queues, the members of elastic queues, stuck keys and dead letters.",
+            "Manages the replicas of quorum queues, the members and tenants of elastic queues, stuck keys and dead letters.",
             "The verbs, which 'jumpmq queues help' lists, follow rabbitmq-queues; see docs/replication.md and docs/stuck-keys.md.",
             "The commands for elastic queues take the same format options, but have the exit codes of 'jumpmq'; see docs/elastic-queues.md."
         })
 public final class QueuesCommand extends VerbCommand {
     private static final Map<String, Entry> VERBS =
-            new TreeMap<>(Stream.concat(ReplicaVerbs.ALL.stream(), KeyVerbs.ALL.stream())
+            new TreeMap<>(Stream.of(ReplicaVerbs.ALL, KeyVerbs.ALL, TenantVerbs.ALL)
+                    .flatMap(List::stream)
                     .collect(Collectors.toMap(Entry::name, entry -> entry)));
 
     @Option(
@@ -67,7 +71,36 @@ public final class QueuesCommand extends VerbCommand {
             description = "For peek and redrive: only messages with this key.")
     @Nullable String key;
 
-    @Option(names = "--hex", description = "Read a key as hexadecimal bytes.")
+    @Option(
+            names = "--tenant",
+            paramLabel = "TENANT",
+            preprocessor = ListedKey.class,
+            description =
+                    "For pause, resume, purge and tenants: this tenant; '' for the messages without one. With a key: the key's tenant.")
+    @Nullable String tenant;
+
+    @Option(
+            names = "--weight",
+            paramLabel = "WEIGHT",
+            description = "For set-tenant: its share of the consumers' time.")
+    private @Nullable String weight;
+
+    @Option(
+            names = "--rate",
+            paramLabel = "RATE",
+            description = "For set-tenant: its deliveries, such as 50/s, 600/m or 1000/h.")
+    private @Nullable String rate;
+
+    @Option(names = "--max-unacked", paramLabel = "N", description = "For set-tenant: its unacknowledged deliveries.")
+    private @Nullable String maxUnacked;
+
+    @Option(
+            names = "--max-length",
+            paramLabel = "N",
+            description = "For set-tenant: its ready messages, above which its publishes are nacked.")
+    private @Nullable String maxLength;
+
+    @Option(names = "--hex", description = "Read a key, or else a tenant, as hexadecimal bytes.")
     private boolean hex;
 
     @Option(
@@ -93,7 +126,8 @@ public final class QueuesCommand extends VerbCommand {
     @Option(
             names = "--limit",
             paramLabel = "N",
-            description = "For peek with --all: the most messages to show, up to 10000. Default: 100.")
+            description =
+                    "For peek with --all: the most messages to show, up to 10000. Default: 100. For tenants: the most backlogs, up to 1000. Default: 20.")
     @Nullable Integer limit;
 
     /**
@@ -170,6 +204,8 @@ public final class QueuesCommand extends VerbCommand {
         requireSupport(known, "--stuck-keys", stuckKeys);
         requireSupport(known, "--for", duration != null);
         requireSupport(known, "--limit", limit != null);
+        requireSupport(known, "--tenant", tenant != null);
+        tenantRules().keySet().forEach(option -> requireSupport(known, option, true));
         return () -> known.action().run(this, arguments);
     }
 
@@ -195,16 +231,46 @@ public final class QueuesCommand extends VerbCommand {
         return ManagementClient.path("queues", vhost, queue, "keys") + "/" + operation;
     }
 
-    /** Converts a key from the command line to a query parameter. */
+    /** The given options that override a tenant's rules, with their values. */
+    Map<String, String> tenantRules() {
+        Map<String, String> given = new TreeMap<>();
+        given.compute("--weight", (option, none) -> weight);
+        given.compute("--rate", (option, none) -> rate);
+        given.compute("--max-unacked", (option, none) -> maxUnacked);
+        given.compute("--max-length", (option, none) -> maxLength);
+        return given;
+    }
+
+    /** Converts a tenant from the command line to its name. */
+    String tenantName(String text) {
+        requireHex(text, "a tenant");
+        return TenantNames.of(hex ? HexFormat.of().parseHex(text) : text.getBytes(UTF_8));
+    }
+
+    /** Converts a tenant from the command line to the API's form. */
+    ObjectNode tenantField(String text) {
+        return JsonNodeFactory.instance.objectNode().put("tenant", tenantName(text));
+    }
+
+    private void requireHex(String text, String what) {
+        if (hex && (text.length() % 2 != 0 || !text.chars().allMatch(HexFormat::isHexDigit))) {
+            throw CtlException.usage("with --hex, " + what + " is pairs of hexadecimal digits, not '" + text + "'");
+        }
+    }
+
+    /** Converts a key from the command line to query parameters. */
     String keyQuery(String text) {
-        return keyField(text).fieldNames().next() + "=" + ManagementClient.encoded(text);
+        return keyField(text)
+                .propertyStream()
+                .map(field -> field.getKey() + "="
+                        + ManagementClient.encoded(field.getValue().asText()))
+                .collect(Collectors.joining("&"));
     }
 
     /** Converts a key from the command line to the API's form. */
     ObjectNode keyField(String text) {
-        if (hex && (text.length() % 2 != 0 || !text.chars().allMatch(HexFormat::isHexDigit))) {
-            throw CtlException.usage("with --hex, a key is pairs of hexadecimal digits, not '" + text + "'");
-        }
-        return JsonNodeFactory.instance.objectNode().put(hex ? "hex" : "key", text);
+        requireHex(text, "a key");
+        ObjectNode fields = JsonNodeFactory.instance.objectNode().put(hex ? "hex" : "key", text);
+        return tenant == null ? fields : fields.put("tenant", tenant);
     }
 }

@@ -1,6 +1,7 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.KeyPage;
 import io.jumpmq.broker.queue.port.KeyRange;
@@ -14,11 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /queues/VHOST/NAME/keys/messages} and {@code /purge}: show or drop all messages of a key. One request works for
+ * {@code /queues/VHOST/NAME/keys/messages} and {@code /purge}: show or drop all messages of a key. {@code
+ * /tenants/purge} drops those of a tenant. One request works for
  * about a second. Its response has the {@code next} and {@code before} with which the client continues, so the broker
  * keeps no state, and messages that are published meanwhile are left out.
  */
@@ -42,7 +45,11 @@ final class KeyBacklogResources {
                 .post(
                         KeyResources.KEYS + "purge",
                         QueueSelection::requireReadable,
-                        leaders.recentRoute("keys/purge", FEATURE, this::purge));
+                        leaders.recentRoute("keys/purge", FEATURE, this::purgeKey))
+                .post(
+                        TenantResources.TENANTS + "/purge",
+                        QueueSelection::requireReadable,
+                        leaders.recentRoute("tenants/purge", "purging a tenant", this::purgeTenant));
     }
 
     private Answer messages(Call call, QueueRecord queue) {
@@ -51,7 +58,7 @@ final class KeyBacklogResources {
         KeyRange range = range(
                 call,
                 queue,
-                RingResources.key(call),
+                TenantKeys.known(leaders, queue, RingResources.key(call), call.query("tenant")),
                 position(queue, "from", call.number("from", ABSENT, 0, Long.MAX_VALUE), 0),
                 position(queue, "before", call.number("before", ABSENT, 0, Long.MAX_VALUE), Long.MAX_VALUE));
         List<Object> messages = new ArrayList<>();
@@ -74,12 +81,24 @@ final class KeyBacklogResources {
         return answer(queue, Map.of("messages", messages), unreadable, range.from(), range.before());
     }
 
-    private Answer purge(Call call, QueueRecord queue) {
-        Fields body = KeyFields.body(call, "dry_run", "from", "before");
+    private Answer purgeKey(Call call, QueueRecord queue) {
+        Fields body = KeyFields.body(call, "tenant", "dry_run", "from", "before");
+        byte[] key = TenantKeys.known(leaders, queue, KeyFields.required(body), body.text("tenant"));
+        return purge(queue, body, (from, before) -> range(call, queue, key, from, before));
+    }
+
+    private Answer purgeTenant(Call call, QueueRecord queue) {
+        TenantOverride.requireTenants(queue);
+        Fields body = call.json().only("tenant", "dry_run", "from", "before");
+        String tenant = TenantFields.required(body);
+        return purge(queue, body, (from, before) -> KeyRange.ofTenant(tenant, from, before));
+    }
+
+    private Answer purge(QueueRecord queue, Fields body, BiFunction<Long, Long, KeyRange> between) {
         boolean drops = !body.truth("dry_run", false);
         long from = position(queue, "from", sequence(body, "from"), 0);
         long before = position(queue, "before", sequence(body, "before"), Long.MAX_VALUE);
-        KeyRange range = range(call, queue, KeyFields.required(body), from, before);
+        KeyRange range = between.apply(from, before);
         int purged = 0;
         int unsettled = 0;
         int unreadable = 0;

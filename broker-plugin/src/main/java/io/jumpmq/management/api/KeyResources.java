@@ -115,11 +115,13 @@ final class KeyResources {
 
     private Answer act(Call call, QueueRecord queue, Action action) {
         Fields body = switch (action) {
-            case SKIP -> KeyFields.body(call, "if_sequence", "drop");
-            case PAUSE -> KeyFields.body(call, PauseResources.DURATION);
-            case RETRY, RESUME -> KeyFields.body(call);
+            case SKIP -> KeyFields.body(call, "tenant", "if_sequence", "drop");
+            case PAUSE -> KeyFields.body(call, "tenant", PauseResources.DURATION);
+            case RETRY, RESUME -> KeyFields.body(call, "tenant");
         };
-        byte[] key = KeyFields.required(body);
+        byte[] key = action == Action.PAUSE
+                ? TenantKeys.known(leaders, queue, KeyFields.required(body), body.text("tenant"))
+                : TenantKeys.full(queue, KeyFields.required(body), body.text("tenant"));
         if (action == Action.SKIP) {
             return skip(call, queue, key, body);
         } else if (body.has(PauseResources.DURATION)) {

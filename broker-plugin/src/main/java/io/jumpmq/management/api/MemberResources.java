@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.TenantFigures;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
@@ -47,12 +48,13 @@ public final class MemberResources {
     }
 
     void addTo(Routes routes) {
-        routes.get(MEMBERS, onLeader("members", (call, queue, now) -> members(queue, now)))
+        routes.get(MEMBERS, onLeader("members", (call, queue, now) -> members(call, queue, now)))
                 .get(
                         MEMBERS + "/locate",
                         onLeader(
                                 "members/locate",
-                                (call, queue, now) -> MemberDocuments.location(RingResources.key(call), now)))
+                                (call, queue, now) -> MemberDocuments.location(
+                                        TenantKeys.full(queue, RingResources.key(call), call.query("tenant")), now)))
                 .ask(MEMBERS + "/preview", Call::visibleVhost, onLeader("members/preview", MemberResources::preview))
                 .put(MEMBERS + "/weights", MemberResources::requireChangeable, MemberResources::setWeights);
     }
@@ -66,16 +68,25 @@ public final class MemberResources {
         };
     }
 
-    private Object members(QueueRecord queue, ElasticSnapshot now) {
+    private Object members(Call call, QueueRecord queue, ElasticSnapshot now) {
         Map<String, @Nullable Object> document = MemberDocuments.members(node.name(), queue, now);
-        document.put("verdict", VerdictDocument.of(now));
+        Map<String, @Nullable Object> verdict = VerdictDocument.of(now);
+        TenantFigures tenants = now.figures().tenants();
+        if (tenants != null) {
+            TenantDocuments.addToVerdict(verdict, now.figures().verdict(), tenants, mayRead(call, queue));
+        }
+        document.put("verdict", verdict);
         ReportedWait.addRings(document, node.broker(), queue);
         return document;
     }
 
     private ElasticSnapshot snapshot(Call call, QueueRecord queue) {
         ElasticSnapshot now = leaders.ask(queue, QueueLeader::snapshot);
-        return call.authorization(call.visibleVhost()).allows(Operation.READ, queue.name()) ? now : now.withoutKeys();
+        return mayRead(call, queue) ? now : now.withoutKeys();
+    }
+
+    private static boolean mayRead(Call call, QueueRecord queue) {
+        return call.authorization(call.visibleVhost()).allows(Operation.READ, queue.name());
     }
 
     private static QueueRecord elasticQueue(Call call) {

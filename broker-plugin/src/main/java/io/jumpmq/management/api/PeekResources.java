@@ -95,7 +95,7 @@ final class PeekResources {
      */
     private Answer first(Call call, QueueRecord queue) {
         requireRead(call);
-        byte[] key = RingResources.key(call);
+        byte[] key = TenantKeys.full(queue, RingResources.key(call), call.query("tenant"));
         KeyOperations.Peeked peeked = leaders.peek(queue, key);
         if (!queue.isElastic() && peeked.outcome() == KeyOperations.Outcome.NO_MESSAGE) {
             return messages(queue)

@@ -154,6 +154,9 @@ final class QueueDocuments {
         map.put("type", queue.settings().quorum() ? "quorum" : "classic");
         if (queue.isElastic()) {
             map.put("elastic", true);
+            if (queue.hasTenants()) {
+                map.put("has_tenants", true);
+            }
             map.put(
                     "effective_settings",
                     EffectiveSetting.of(queue, node.broker().queues().defaultDeliveryLimit()).stream()

@@ -137,6 +137,13 @@ final class RedriveBatch {
         long position = stored.position();
         ReturnRoute route = ReturnRoute.of(call.vhost(), source.name(), stored.message());
         if (onlyKey.isPresent() && (route == null || !route.key().equals(onlyKey.get()))) {
+            if (route != null
+                    && TenantKeys.lacksTenant(
+                            onlyKey.get().array(),
+                            route.key().array(),
+                            call.vhost().queue(route.queue()))) {
+                leave(position, "its queue has tenants: give the key as TENANT/KEY");
+            }
             return;
         } else if (route == null) {
             leave(position, "no x-death header names another queue");

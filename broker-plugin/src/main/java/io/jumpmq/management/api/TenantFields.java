@@ -1,9 +1,12 @@
 package io.jumpmq.management.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.TenantOverride.Rule;
+import io.jumpmq.broker.queue.tenant.TenantNames;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import java.math.BigDecimal;
@@ -29,7 +32,8 @@ public final class TenantFields {
                     byTenant.object(tenant).only(RULES.stream().map(Rule::field).toArray(String[]::new));
             for (Rule rule : RULES) {
                 if (entry.getValue().isNull() || given.node().has(rule.field())) {
-                    all.add(new TenantOverride(tenant, rule, text(given.node().get(rule.field()))));
+                    all.add(new TenantOverride(
+                            name(tenant), rule, text(given.node().get(rule.field()))));
                 }
             }
         }
@@ -63,6 +67,12 @@ public final class TenantFields {
         if (tenant == null) {
             throw HttpError.badRequest("missing tenant: send its name as tenant, or \"\" for the messages without one");
         }
-        return tenant;
+        return name(tenant);
+    }
+
+    /** The name by which a queue knows a tenant: a long one is shortened. */
+    static String name(String given) {
+        byte[] bytes = given.getBytes(UTF_8);
+        return bytes.length > TenantNames.MAX_BYTES ? TenantNames.of(bytes) : given;
     }
 }

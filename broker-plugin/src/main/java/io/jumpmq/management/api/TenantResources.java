@@ -4,18 +4,23 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.queue.settings.TenantSettings;
+import io.jumpmq.broker.queue.stats.TenantFigures.Backlog;
+import io.jumpmq.broker.queue.stats.TenantListing;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** {@code /queues/VHOST/NAME/tenants}: overrides, pauses and resumes the tenants of an elastic queue. */
+/** {@code /queues/VHOST/NAME/tenants}: lists, overrides, pauses and resumes the tenants of an elastic queue. */
 final class TenantResources {
     static final String TENANTS = "/queues/{vhost}/{name}/tenants";
+    private static final int DEFAULT_COUNT = 20;
+    private static final int MAX_COUNT = 1_000;
 
     private final Node node;
     private final LeaderRequests leaders;
@@ -26,9 +31,45 @@ final class TenantResources {
     }
 
     void addTo(Routes routes) {
-        routes.put(TENANTS + "/overrides", QueueSelection::requireChangeable, this::override)
+        routes.get(TENANTS, leaders.recentRoute("tenants", "listing tenants", this::list))
+                .put(TENANTS + "/overrides", QueueSelection::requireChangeable, this::override)
                 .post(TENANTS + "/pause", QueueSelection::requireChangeable, this::pause)
                 .post(TENANTS + "/resume", QueueSelection::requireChangeable, this::resume);
+    }
+
+    /** Lists one tenant, or else the largest backlogs and all tenants with an override or a pause. */
+    private Answer list(Call call, QueueRecord queue) {
+        QueueSelection.requireReadable(call);
+        TenantSettings settings = TenantOverride.requireTenants(queue);
+        Map<String, Map<String, Object>> overrides = TenantFields.overridesOf(queue);
+        long now = node.clock().nowMillis();
+        String only = call.query("tenant");
+        int count = only != null ? 0 : (int) call.number("count", DEFAULT_COUNT, 1, MAX_COUNT);
+        List<String> named = only != null
+                ? List.of(TenantFields.name(only))
+                : settings.overridden().keySet().stream()
+                        .filter(name -> overrides.containsKey(name)
+                                || settings.rulesOf(name).pausedUntilMillis() > now)
+                        .sorted()
+                        .toList();
+        TenantListing listing = leaders.ask(queue, (leader, loop, reply) -> leader.tenants(loop, count, named, reply));
+        Map<String, Backlog> rows = new LinkedHashMap<>();
+        listing.backlogs().forEach(backlog -> rows.put(backlog.tenant(), backlog));
+        named.forEach(name -> rows.putIfAbsent(name, new Backlog(name, 0, 0, 0, 0, null)));
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("total", listing.figures().total());
+        map.put("held_back", listing.figures().heldBack());
+        map.put("defaults", TenantDocuments.defaults(settings.defaults()));
+        map.put(
+                "tenants",
+                rows.values().stream()
+                        .map(row -> TenantDocuments.tenant(
+                                row,
+                                settings.rulesOf(row.tenant()),
+                                overrides.getOrDefault(row.tenant(), Map.of()),
+                                now))
+                        .toList());
+        return Answer.of(map);
     }
 
     private Answer override(Call call) {

@@ -3,6 +3,7 @@ package io.jumpmq.management.metrics;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.OutageFigures;
+import io.jumpmq.broker.queue.stats.TenantFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.node.Node;
 import java.util.Comparator;
@@ -71,6 +72,20 @@ final class ElasticMetrics {
                 "1 while at least a quarter of the messages fail at their first attempt",
                 kind == Verdict.Kind.FREQUENT_FAILURES ? 1 : 0,
                 labels);
+        TenantFigures tenants = figures.tenants();
+        if (tenants != null) {
+            families.gauge("elastic_tenants", "Tenants with messages", tenants.total(), labels);
+            families.gauge(
+                    "elastic_tenants_held_back",
+                    "Tenants whose ready messages wait for a pause, an outage or a limit",
+                    tenants.heldBack(),
+                    labels);
+            families.gauge(
+                    "elastic_tenant_flood_messages",
+                    "Ready messages of a tenant whose backlog is far above that of most others",
+                    tenants.flooding() == null ? 0 : tenants.flooding().ready(),
+                    labels);
+        }
         OutageFigures outage = figures.outage();
         families.gauge("elastic_outage", "1 while all keys fail", outage == null ? 0 : 1, labels);
         families.gauge(

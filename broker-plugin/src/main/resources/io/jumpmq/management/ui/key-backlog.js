@@ -1,4 +1,4 @@
-// The forms that list and purge all messages of one key.
+// The forms that list and purge all messages of one key, and the purge of a tenant.
 
 import { h, patch } from "./dom.js";
 import { count, counted } from "./format.js";
@@ -7,7 +7,7 @@ import { confirm, folded, form } from "./parts.js";
 
 const MOST_SHOWN = 20;
 
-const damageNote = unreadable => (unreadable > 0 ? ` Left out, and possibly of this key: ${counted(unreadable, "damaged message")}.` : "");
+const damageNote = unreadable => (unreadable > 0 ? ` Left out, and possibly among them: ${counted(unreadable, "damaged message")}.` : "");
 
 /** The key's oldest messages. The broker searches for a second at a time. */
 async function list(view, path, key) {
@@ -45,21 +45,23 @@ function purgeReport(verb, { purged, unacknowledged, unreadable }) {
     return h("p", null, `${verb} ${counted(purged, "message")}.`, held, damageNote(unreadable));
 }
 
+/** Counts the messages of the key or tenant that `selection` names, asks, drops them, and reports in `result`. */
+export async function purgeAfterPreview(view, path, selection, noun, result) {
+    const plan = await purge(view, path, { ...selection, dry_run: true });
+    patch(result, purgeReport("Would drop", plan));
+    if (plan.purged > 0 && (await confirm({ title: `Purge this ${noun}?`, told: purgeReport("Would drop", plan), button: "Purge" }))) {
+        patch(result, purgeReport("Dropped", await purge(view, path, { ...selection, before: plan.before })));
+        await view.refresh();
+    }
+}
+
 export function keyBacklogForms(view, vhost, name) {
     const path = ["queues", vhost, name, "keys"];
     const result = h("div", { "aria-live": "polite" });
     const listed = keyFields("Key to list", "The messages are not delivered.", { required: true });
     const purged = keyFields("Key to purge", "Its ready messages are dropped, not dead-lettered.", { required: true });
     const show = async () => patch(result, await list(view, path, listed.value()));
-    const drop = async () => {
-        const key = purged.value();
-        const plan = await purge(view, path, { ...key, dry_run: true });
-        patch(result, purgeReport("Would drop", plan));
-        if (plan.purged > 0 && (await confirm({ title: "Purge this key?", told: purgeReport("Would drop", plan), button: "Purge" }))) {
-            patch(result, purgeReport("Dropped", await purge(view, path, { ...key, before: plan.before })));
-            await view.refresh();
-        }
-    };
+    const drop = () => purgeAfterPreview(view, path, purged.value(), "key", result);
     return folded(
         "List or drop a key’s messages",
         form({ button: "List", fields: listed.elements, submit: show }),

@@ -21,6 +21,7 @@ import { replicaBanners, replicaCount, replicasCard } from "./replicas.js";
 import { waitNotes } from "./ring-order.js";
 import { href } from "./routes.js";
 import { stuckBadge, StuckKeys } from "./stuck.js";
+import { Tenants } from "./tenants.js";
 import { chartsCard, messageRates, QUEUED_MESSAGES } from "./traffic.js";
 import { vhostChoice } from "./vhosts.js";
 
@@ -167,6 +168,7 @@ export function queuePage(view) {
     const settings = h("div");
     const members = new ElasticMembers(view, vhost, name);
     const stuck = new StuckKeys(view, vhost, name);
+    const tenants = new Tenants(view, vhost, name);
     const consumers = h("div");
     const bindings = h("div");
     const charts = chartsCard(view, QUEUED_MESSAGES, messageRates("publish", "deliver_get", "ack", "redeliver"));
@@ -177,6 +179,7 @@ export function queuePage(view) {
         stuck.element,
         charts.element,
         card("Queue", what),
+        tenants.element,
         members.element,
         replicas,
         settings,
@@ -232,7 +235,7 @@ export function queuePage(view) {
             }),
         );
         patch(bindings, bindingsTable(view, { caption: "Bindings", side: "source", bindings: bound }));
-        await members.update(queue.elastic && !isDown(queue), queue.consumer_details);
+        await Promise.all([members.update(queue.elastic && !isDown(queue), queue.consumer_details), tenants.update(queue)]);
     });
 }
 

@@ -20,7 +20,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Collects an elastic queue's statistics and snapshots for operators. Each call costs O(buckets + members). */
+/** Collects an elastic queue's statistics and snapshots for operators. Each call costs O(buckets + members + tenants). */
 public final class ElasticStatistics {
     private ElasticStatistics() {}
 
@@ -46,12 +46,16 @@ public final class ElasticStatistics {
                 hasStuckKeys ? ready.lag.verdict().withStuckKeys() : ready.lag.verdict(),
                 ready.lag.interruptions.failures(),
                 ready.lag.interruptions.pause(),
-                ready.lag.interruptions.outage());
+                ready.lag.interruptions.outage(),
+                ready.survey == null ? null : ready.survey.figures());
     }
 
     public static ElasticSnapshot snapshot(
             BucketBacklog ready, UnackedMessages unacked, boolean hasStuckKeys, long nowMillis) {
         ready.lag.refresh(unacked, nowMillis);
+        if (ready.survey != null) {
+            ready.survey.refresh(nowMillis);
+        }
         Assignment assignment = ready.members.roster.assignment();
         IntFunction<@Nullable String> ownerOf = ready.buckets.isFree() ? bucket -> null : assignment::ownerOf;
         List<ElasticSnapshot.Bucket> buckets = new ArrayList<>(ready.buckets.size());

@@ -115,6 +115,12 @@ final class EntrySource {
         return linesOf(hash, name == null ? null : tenants.find(name));
     }
 
+    /** The lines that may have messages of a tenant. */
+    Stream<MessageLine> linesOf(String name) {
+        TenantBacklog tenant = Objects.requireNonNull(tenants).find(name);
+        return tenant == null ? Stream.of(commonLine()) : tenant.allLines();
+    }
+
     /** The tenant is null if the queue knows of none with that name. */
     private Stream<MessageLine> linesOf(long hash, @Nullable TenantBacklog tenant) {
         return tenant == null

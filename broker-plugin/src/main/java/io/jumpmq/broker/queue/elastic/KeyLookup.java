@@ -2,15 +2,19 @@ package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.tenant.Tenant;
+import io.jumpmq.broker.queue.tenant.Tenants;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Finds the messages of an elastic queue's keys, for operators. */
+/** Finds the messages of an elastic queue's keys and tenants, for operators. */
 public final class KeyLookup {
     private final BucketBacklog ready;
 
@@ -18,7 +22,24 @@ public final class KeyLookup {
         this.ready = ready;
     }
 
+    public MessageSelection ofTenant(String name) {
+        return new MessageSelection(
+                () -> ready.entries.linesOf(name),
+                message -> ready.messageKeys.tenantOf(message).equals(name));
+    }
+
+    /** A tenant whose counts include all its messages; null if some of them may not have been read yet. */
+    public @Nullable Tenant countedTenant(String name) {
+        Tenant tenant = Objects.requireNonNull(ready.tenants).find(name);
+        return tenant == null || tenant.number() == Tenants.NO_NUMBER ? null : tenant;
+    }
+
     // In the next methods, a key is given by its hash and by its text, which names its tenant.
+
+    public MessageSelection ofKey(long hash, byte[] key) {
+        return new MessageSelection(
+                () -> ready.entries.linesOf(hash, key), message -> ready.messageKeys.hashOf(message) == hash);
+    }
 
     /** Visits the ready messages in memory that may belong to a key. */
     public void forEachHeld(long hash, byte[] key, Consumer<QueueEntry> visitor) {
@@ -27,11 +48,7 @@ public final class KeyLookup {
 
     /** The position of the next paged-out message that may belong to a key; {@link Long#MAX_VALUE} if there is none. */
     public long nextPagedOut(long hash, byte[] key, long position) {
-        return ready.entries
-                .linesOf(hash, key)
-                .mapToLong(line -> line.pagedOut.after(position))
-                .min()
-                .orElseThrow();
+        return ofKey(hash, key).nextPagedOut(position);
     }
 
     /** Counts the paged-out messages that {@link #countReady} leaves out, and that may belong to a key. */

@@ -74,11 +74,17 @@ public final class MessageKeys {
 
     /** The full key of a tenant's message. */
     Object qualified(Object key, String tenant) {
-        if (tenantHeader == null) {
-            return key;
-        }
+        return qualifies() ? join(textOf(key), tenant) : key;
+    }
+
+    /** Whether its keys have the form {@code TENANT/KEY}. */
+    public boolean qualifies() {
+        return tenantHeader != null;
+    }
+
+    /** Joins a key and its tenant to {@code TENANT/KEY}. */
+    public static byte[] join(byte[] text, String tenant) {
         byte[] prefix = (tenant.replace("%", "%25").replace("/", "%2F") + "/").getBytes(UTF_8);
-        byte[] text = textOf(key);
         byte[] full = Arrays.copyOf(prefix, prefix.length + text.length);
         System.arraycopy(text, 0, full, prefix.length, text.length);
         return full;

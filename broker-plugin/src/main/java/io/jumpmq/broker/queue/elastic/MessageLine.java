@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.elastic;
 
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Ready messages in the order of their positions, each in memory or paged out. */
@@ -110,6 +111,14 @@ abstract sealed class MessageLine permits SharedLine, KeyLine, UnsortedLine {
     void forEachInMemory(Consumer<? super BucketEntry> visitor) {
         for (BucketEntry entry = first; entry != null; entry = entry.next) {
             visitor.accept(entry);
+        }
+    }
+
+    /** Visits the messages in memory, the oldest first, until the visitor returns false. */
+    void visitInMemory(Predicate<? super BucketEntry> visitor) {
+        BucketEntry entry = first;
+        while (entry != null && visitor.test(entry)) {
+            entry = entry.next;
         }
     }
 

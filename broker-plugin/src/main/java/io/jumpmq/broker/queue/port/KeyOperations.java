@@ -93,7 +93,7 @@ public interface KeyOperations {
      */
     void peek(Loop from, byte[] key, long ifPosition, Receiver<QueueReply<Peeked>> answer);
 
-    /** Reads the first page of a range of a key's ready and unsettled messages, and changes nothing. */
+    /** Reads the first page of a range of a key's ready and unsettled messages, and changes nothing. For a tenant, the page may have only the counts. */
     void browse(Loop from, KeyRange range, Receiver<QueueReply<KeyPage>> answer);
 
     /** Drops the ready messages of the page that {@link #browse} would return, and answers once that is safe. */

@@ -4,8 +4,10 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
+import io.jumpmq.broker.queue.stats.TenantListing;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
+import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -141,4 +143,7 @@ public interface QueueLeader extends LeaderPort, LogListener {
      * It may be called in any state.
      */
     void abandon();
+
+    /** Lists the {@code count} largest backlogs of a queue with tenants, and the tenants that are named. */
+    void tenants(Loop from, int count, Collection<String> named, Receiver<QueueReply<TenantListing>> answer);
 }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param crowdedBucket the bucket that received nearly all recent messages; -1 if there is none
  * @param pause null unless an operator has paused the whole queue
  * @param outage null unless all keys fail
+ * @param tenants null unless the queue has tenants
  */
 public record ElasticFigures(
         int members,
@@ -29,7 +30,8 @@ public record ElasticFigures(
         Verdict verdict,
         Failures failures,
         @Nullable PausePeriod pause,
-        @Nullable OutageFigures outage) {
+        @Nullable OutageFigures outage,
+        @Nullable TenantFigures tenants) {
 
     public long longestWaitMillis(long nowMillis) {
         return Math.max(0, nowMillis - waitingSinceMillis);

@@ -17,13 +17,20 @@ public abstract class Tenant {
         RATE
     }
 
+    /** The length of the periods in which deliveries are counted. */
+    private static final long PERIOD_MILLIS = 5_000;
+
     private final String name;
     private final Limiter limiter = new Limiter();
     private TenantRules rules = TenantRules.DEFAULT;
     private int number = Tenants.NO_NUMBER;
     private boolean isStoppedForOutage;
     private int unsettled;
-    private long delivered;
+
+    // Its deliveries in the period of the latest one, and in the period before that.
+    private long period;
+    private int deliveredInPeriod;
+    private int deliveredBefore;
 
     protected Tenant(String name) {
         this.name = name;
@@ -62,9 +69,19 @@ public abstract class Tenant {
         return unsettled;
     }
 
-    /** How many deliveries it has had since this leader first saw it. */
-    public final long delivered() {
-        return delivered;
+    /** Its rate of deliveries in the current period and the one before. */
+    public final double deliveriesPerSecond(long nowMillis) {
+        advancePeriod(nowMillis);
+        return (deliveredBefore + deliveredInPeriod) * 1000.0 / (PERIOD_MILLIS + nowMillis % PERIOD_MILLIS);
+    }
+
+    private void advancePeriod(long nowMillis) {
+        long current = nowMillis / PERIOD_MILLIS;
+        if (current > period) {
+            deliveredBefore = current == period + 1 ? deliveredInPeriod : 0;
+            deliveredInPeriod = 0;
+            period = current;
+        }
     }
 
     /** Whether the queue has no message of this tenant. */
@@ -106,7 +123,8 @@ public abstract class Tenant {
 
     /** Counts a delivery against the rate. */
     public final void handedOut(long nowMillis) {
-        delivered++;
+        advancePeriod(nowMillis);
+        deliveredInPeriod++;
         limiter.delivered(nowMillis);
     }
 

@@ -1,0 +1,105 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.stats.TenantFigures;
+import io.jumpmq.broker.queue.stats.TenantFigures.Backlog;
+import io.jumpmq.broker.queue.stats.TenantListing;
+import io.jumpmq.broker.queue.tenant.Tenant;
+import io.jumpmq.broker.queue.tenant.Tenants;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Counts and lists an elastic queue's tenants for operators. Each call on the queue's loop visits all tenants. */
+public final class TenantSurvey {
+    // A flood is a backlog of at least so many messages, and so many times that of half of the tenants.
+    private static final int FLOOD_MESSAGES = 100;
+    private static final int FLOOD_FACTOR = 10;
+
+    private static final Comparator<Tenant> BY_BACKLOG = Comparator.comparingInt(Tenant::ready)
+            .thenComparingInt(Tenant::unsettled)
+            .thenComparing(Tenant::name, Comparator.reverseOrder());
+
+    private final Tenants<? extends Tenant> tenants;
+    private final ArrivalTimes arrivals;
+    private volatile TenantFigures figures = TenantFigures.NONE;
+
+    TenantSurvey(Tenants<? extends Tenant> tenants, ArrivalTimes arrivals) {
+        this.tenants = tenants;
+        this.arrivals = arrivals;
+    }
+
+    /** The result of the last {@link #refresh}. Any thread may call it. */
+    public TenantFigures figures() {
+        return figures;
+    }
+
+    public void refresh(long nowMillis) {
+        int total = 0;
+        int heldBack = 0;
+        Tenant limited = null;
+        Tenant largest = null;
+        for (Tenant tenant : tenants.all()) {
+            total += tenant.isIdle() ? 0 : 1;
+            if (holdOf(tenant, nowMillis) == null) {
+                largest = larger(largest, tenant);
+            } else {
+                heldBack++;
+                limited = larger(limited, tenant);
+            }
+        }
+        figures = new TenantFigures(
+                total,
+                heldBack,
+                limited == null ? null : describe(limited, nowMillis),
+                largest != null && floods(largest.ready()) ? describe(largest, nowMillis) : null);
+    }
+
+    private static Tenant larger(@Nullable Tenant best, Tenant other) {
+        return best == null || other.ready() > best.ready() ? other : best;
+    }
+
+    /** Idle tenants count, because the small tenants beside a flood are served at once. */
+    private boolean floods(int backlog) {
+        return backlog >= FLOOD_MESSAGES
+                && 2
+                                * tenants.all().stream()
+                                        .filter(one -> one.ready() <= backlog / FLOOD_FACTOR)
+                                        .count()
+                        >= tenants.all().size();
+    }
+
+    /** Lists up to {@code count} tenants with messages, and those that are named. */
+    public TenantListing list(int count, Collection<String> named, long nowMillis) {
+        refresh(nowMillis);
+        PriorityQueue<Tenant> largest = new PriorityQueue<>(BY_BACKLOG);
+        for (Tenant tenant : tenants.all()) {
+            if (!tenant.isIdle() && largest.add(tenant) && largest.size() > count) {
+                largest.remove();
+            }
+        }
+        Set<Tenant> listed = new LinkedHashSet<>(
+                largest.stream().sorted(BY_BACKLOG.reversed()).toList());
+        named.stream().map(tenants::find).filter(Objects::nonNull).forEach(listed::add);
+        return new TenantListing(
+                figures, listed.stream().map(one -> describe(one, nowMillis)).toList());
+    }
+
+    private Backlog describe(Tenant tenant, long nowMillis) {
+        return new Backlog(
+                tenant.name(),
+                tenant.ready(),
+                tenant.unsettled(),
+                arrivals.ageMillis(tenant.oldestPosition(), nowMillis),
+                tenant.deliveriesPerSecond(nowMillis),
+                holdOf(tenant, nowMillis));
+    }
+
+    private static TenantFigures.@Nullable Hold holdOf(Tenant tenant, long nowMillis) {
+        Tenant.Restraint restraint = tenant.ready() == 0 ? null : tenant.recentRestraint(nowMillis);
+        return restraint == null ? null : TenantFigures.Hold.valueOf(restraint.name());
+    }
+}

@@ -1,0 +1,41 @@
+package io.jumpmq.broker.queue.stats;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The statistics of an elastic queue's tenants. Only users who may read the queue may see the names.
+ *
+ * @param total the number of tenants with messages
+ * @param heldBack how many of them have ready messages that a pause, an outage or a limit keeps from the consumers
+ * @param limited the one of those with the largest backlog; null if there is none
+ * @param flooding a tenant that is not held back, and whose backlog is far above that of most tenants; else null
+ */
+public record TenantFigures(
+        int total,
+        int heldBack,
+        @Nullable Backlog limited,
+        @Nullable Backlog flooding) {
+    public static final TenantFigures NONE = new TenantFigures(0, 0, null, null);
+
+    /** Why a tenant's messages wait although consumers could take them. */
+    public enum Hold {
+        PAUSE,
+        OUTAGE,
+        MAX_UNACKED,
+        RATE
+    }
+
+    /**
+     * One tenant's messages.
+     *
+     * @param oldestMillis the age of its oldest ready message
+     * @param hold null if nothing holds it back
+     */
+    public record Backlog(
+            String tenant,
+            int ready,
+            int unsettled,
+            long oldestMillis,
+            double deliveriesPerSecond,
+            @Nullable Hold hold) {}
+}

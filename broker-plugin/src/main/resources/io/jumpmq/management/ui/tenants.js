@@ -1,0 +1,119 @@
+// The tenants of an elastic queue: their backlogs and overrides, and the actions on one of them.
+
+import { ApiError } from "./api.js";
+import { h, patch } from "./dom.js";
+import { count, counted, duration, rate } from "./format.js";
+import { purgeAfterPreview } from "./key-backlog.js";
+import { attempt, badge, card, field, folded, form, notice, table, textInput } from "./parts.js";
+import { durationField } from "./pause.js";
+
+const MOST_ROWS = 100;
+const HOLDS = { pause: ["paused", "change"], outage: ["outage", "bad"], rate: ["rate", "plain"], max_unacked: ["max unacked", "plain"] };
+const RULES = {
+    weight: ["Tenant weight", "A whole number, or a fraction below 1."],
+    rate: ["Tenant rate", "Such as 50/s, 600/m or 1000/h, or unlimited."],
+    max_unacked: ["Tenant max unacked", "A whole number, or unlimited."],
+    max_length: ["Tenant max length", "A whole number, or unlimited."],
+};
+
+/** A name as text. Characters that cannot be seen, or that would reorder the line, are shown as escapes. */
+const visible = name => name.replace(/[\p{Cc}\p{Bidi_Control}]|^\s|\s$/gu, found => `\\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`);
+const shown = name => (name === "" ? h("i", null, "no tenant") : h("code", null, h("bdi", null, visible(name))));
+const rules = values => Object.entries(values).map(([name, value]) => `${name.replace("_", " ")} ${value}`).join(", ");
+const button = (text, run) => h("button", { type: "button", "data-key": text, onclick: () => attempt(run) }, text);
+
+function hold(row) {
+    const [text, kind] = HOLDS[row.held_by] ?? [];
+    return [
+        text ? badge(text, kind) : !row.full && "–",
+        row.resumes_in_milliseconds !== null && h("div", { class: "muted" }, h("small", null, `resumes in ${duration(row.resumes_in_milliseconds)}`)),
+        row.full && [" ", badge("full", "bad")],
+    ];
+}
+
+/** The part of a queue's page that only a queue with tenants has. */
+export class Tenants {
+    #view;
+    #path;
+    #list = h("div", { class: "tenants" });
+    #result = h("div", { "aria-live": "polite" });
+    #chosen = h("div", { class: "chosen-tenant" });
+    element;
+
+    constructor(view, vhost, name) {
+        this.#view = view;
+        this.#path = ["queues", vhost, name, "tenants"];
+        const tenant = textInput({});
+        const fields = field("Tenant", tenant, "Leave empty for the messages without a tenant.");
+        const other = folded("Manage a tenant that is not listed", form({ button: "Manage…", fields, submit: () => this.#manage(tenant.value) }));
+        this.element = card("Tenants", this.#list, this.#chosen, this.#result, other);
+        this.element.hidden = true;
+    }
+
+    /** Shows the tenants as they are now. That needs read permission and a leader. */
+    async update(queue) {
+        this.element.hidden = !queue.has_tenants;
+        try {
+            patch(this.#list, !this.element.hidden && this.#table(await this.#view.get(this.#path)));
+        } catch (error) {
+            if (!(error instanceof ApiError)) {
+                throw error;
+            }
+            patch(this.#list, h("p", { class: "empty" }, error.message));
+        }
+    }
+
+    #table({ total, held_back, defaults, tenants }) {
+        const actions = ({ tenant, held_by }) => [
+            held_by === "pause" && button("Resume", () => this.#send("POST", "resume", { tenant }, "Tenant resumed.")),
+            button("Manage…", () => this.#manage(tenant)),
+        ];
+        const columns = [
+            { title: "Tenant", cell: row => shown(row.tenant) },
+            { title: "Ready", numeric: true, cell: row => count(row.messages_ready) },
+            { title: "Unacked", numeric: true, minor: true, cell: row => count(row.messages_unacknowledged) },
+            { title: "Oldest", numeric: true, cell: row => duration(row.oldest_milliseconds) },
+            { title: "Deliveries", numeric: true, cell: row => rate(row.deliveries_per_second) },
+            { title: "Held by", cell: hold },
+            { title: "Overrides", cell: row => rules(row.overrides) || "–" },
+            { title: "Actions", cell: row => h("div", { class: "actions" }, actions(row)) },
+        ];
+        return [
+            h("p", { class: "muted" }, `${counted(total, "tenant")} with messages, ${count(held_back)} held back. Defaults: ${rules(defaults)}.`),
+            table({ caption: "Tenants", columns, rows: tenants.slice(0, MOST_ROWS), key: row => row.tenant, empty: "No tenant has messages." }),
+            (total > tenants.length || tenants.length > MOST_ROWS) && h("p", { class: "muted" }, "These have the largest backlogs, or overrides; “jumpmq queues tenants” lists more."),
+        ];
+    }
+
+    /** Shows the forms for one tenant, filled in with its overrides. */
+    async #manage(tenant) {
+        const [{ overrides }] = (await this.#view.get(this.#path, new URLSearchParams({ tenant }))).tenants;
+        const inputs = Object.keys(RULES).map(name => [name, textInput({ value: String(overrides[name] ?? ""), placeholder: "default" })]);
+        const values = () => Object.fromEntries(inputs.map(([name, input]) => [name, input.value.trim() || null]));
+        const time = durationField("Pause the tenant for");
+        patch(this.#result);
+        this.#chosen.replaceChildren(
+            h("h3", null, "Tenant ", shown(tenant)),
+            form({
+                button: "Save the overrides",
+                fields: inputs.map(([name, input]) => field(RULES[name][0], input, RULES[name][1])),
+                submit: () => this.#send("PUT", "overrides", { overrides: { [tenant]: values() } }, "Overrides saved."),
+            }),
+            form({ button: "Pause the tenant", fields: time.element, submit: () => this.#send("POST", "pause", { tenant, ...time.value() }, "Tenant paused.") }),
+            h(
+                "div",
+                { class: "actions" },
+                button("Resume the tenant", () => this.#send("POST", "resume", { tenant }, "Tenant resumed.")),
+                button("Purge the tenant…", () => purgeAfterPreview(this.#view, this.#path, { tenant }, "tenant", this.#result)),
+                button("Close", () => this.#chosen.replaceChildren()),
+            ),
+        );
+        inputs[0][1].focus();
+    }
+
+    async #send(method, verb, body, done) {
+        await this.#view.send(method, [...this.#path, verb], { body });
+        notice(done);
+        await this.#view.refresh();
+    }
+}
