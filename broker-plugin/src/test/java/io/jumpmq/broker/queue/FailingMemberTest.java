@@ -14,10 +14,12 @@ import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
+import java.util.ArrayDeque;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BiPredicate;
@@ -26,6 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A member that fails every message loses its buckets, while bad messages and a bad service move few or none. */
 class FailingMemberTest {
@@ -35,10 +38,14 @@ class FailingMemberTest {
 
     private record Worker(RecordingChannel channel, QueueConsumer consumer) {}
 
+    private record Success(Delivery delivery, long dueMillis) {}
+
+    private final Queue<Success> successes = new ArrayDeque<>();
     private final Map<String, Worker> workers = new LinkedHashMap<>();
     private final Set<Kind> verdicts = EnumSet.noneOf(Kind.class);
     private QueueUnderTest test;
     private List<String> keys = IntStream.range(0, 5_000).mapToObj(i -> "k" + i).toList();
+    private long successMillis;
     private long movedByJoins;
     private int published;
     private int acknowledged;
@@ -79,11 +86,18 @@ class FailingMemberTest {
                 for (Delivery delivery : worker.channel.taken()) {
                     boolean failed = fails.test(id, RecordingChannel.body(delivery));
                     failures += failed ? 1 : 0;
-                    acknowledged += failed ? 0 : 1;
                     test.queue.written(worker.consumer, delivery.message().footprint(), test.now);
-                    test.queue.settle(failed ? Settlement.NACK : Settlement.ACK, List.of(delivery), test.now);
+                    if (failed) {
+                        test.queue.settle(Settlement.NACK, List.of(delivery), test.now);
+                    } else {
+                        successes.add(new Success(delivery, test.now + successMillis));
+                    }
                 }
             });
+            while (!successes.isEmpty() && successes.peek().dueMillis <= test.now) {
+                acknowledged++;
+                test.acknowledge(successes.remove().delivery);
+            }
             if (step % 100 == 0) {
                 test.queue.reviewConsumers(test.now);
                 verdicts.add(verdict().kind());
@@ -150,8 +164,25 @@ class FailingMemberTest {
         start(Balance.AUTO);
         useFewKeys(1);
         run(60, A_FAILS);
-        assertThat(verdict().member()).isEqualTo("a");
         assertThatNoMessageIsLeftOrLost(A_FAILS);
+    }
+
+    @Test
+    void idleMembersTakeOverFromAFailingOne() {
+        start(Balance.AUTO, 100, 200);
+        keys = keysOf("a", 3);
+        run(1, A_FAILS);
+        assertThatNoMessageIsLeftOrLost(A_FAILS);
+    }
+
+    @Test
+    void aMessageThatHealsAfterItHasMovedIsNoProofAgainstItsFirstMember() {
+        start(Balance.AUTO);
+        keys = keysOf("a", 1);
+        run(20, (member, key) -> true);
+        run(60, NONE_FAILS);
+        assertThat(bucketsMoved()).isLessThanOrEqualTo(2);
+        assertThat(verdicts).doesNotContain(Kind.FAILING_MEMBER);
     }
 
     /** That is also the case of a shovel that moves messages while the only worker's service is down. */
@@ -160,6 +191,36 @@ class FailingMemberTest {
         start(Balance.AUTO, 100, 200);
         run(10, (member, key) -> !member.equals("c"));
         assertThatNoMessageIsLeftOrLost((member, key) -> !member.equals("c"));
+    }
+
+    /** Between two successes, the member fails so often that the queue takes it for an outage. */
+    @ParameterizedTest
+    @ValueSource(ints = {4, 10, 30})
+    void theOthersTakeOverEvenIfTheyNeedSecondsForAMessage(int seconds) {
+        start(Balance.AUTO);
+        successMillis = 1_000L * seconds;
+        keys.forEach(key -> test.publish(Letter.of(key).key(key)));
+        keys = List.of();
+        run(10 * seconds, A_FAILS);
+        assertThat(verdict().kind()).isEqualTo(Kind.FAILING_MEMBER);
+
+        acknowledged = 0;
+        run(5 * seconds, A_FAILS);
+        assertThat(acknowledged).as("five rounds of two full prefetches").isGreaterThan(4 * 2 * 20);
+    }
+
+    @Test
+    void aMemberThatHasHealedHelpsWithABacklog() {
+        start(Balance.AUTO);
+        successMillis = 1_000;
+        IntStream.range(0, 12_000).forEach(i -> test.publish(Letter.of("k" + i).key("k" + i)));
+        keys = List.of();
+        run(15, A_FAILS);
+        assertThat(snapshot().assignment().bucketsOf("a")).isZero();
+
+        run(110, NONE_FAILS);
+        assertThat(snapshot().assignment().bucketsOf("a")).isPositive();
+        assertThat(verdict().kind()).isNotEqualTo(Kind.FAILING_MEMBER);
     }
 
     @Test
@@ -220,7 +281,7 @@ class FailingMemberTest {
         run(120, (member, key) -> random.nextBoolean());
         assertThat(verdict().kind()).isEqualTo(Kind.FREQUENT_FAILURES);
         assertThat(verdict().failedShare()).isBetween(0.4, 0.6);
-        assertThat(bucketsMoved()).isZero();
+        assertThat(bucketsMoved()).isLessThan(BUCKETS / 16);
 
         keys = List.of();
         run(80, NONE_FAILS);

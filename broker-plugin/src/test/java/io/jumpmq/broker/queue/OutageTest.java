@@ -109,6 +109,22 @@ class OutageTest {
     }
 
     @Test
+    void aSlowProbeEndsTheOutageEvenIfLaterProbesHaveFailed() {
+        start(true);
+        publish("key", 1_000);
+        work(1_000, key -> false);
+        test.channel.taken().forEach(probe -> test.queue.settle(Settlement.NACK, List.of(probe), test.now));
+        test.pass(500);
+        test.pass(500);
+        Delivery slow = test.channel.taken().get(0);
+        work(1_000, key -> false);
+
+        test.acknowledge(slow);
+        assertThat(test.queue.statistics().snapshot(test.now).figures().outage())
+                .isNull();
+    }
+
+    @Test
     void withoutUntriedKeysTheFailedOnesTakeTurnsAsProbes() {
         start(true);
         publish("key", 8);

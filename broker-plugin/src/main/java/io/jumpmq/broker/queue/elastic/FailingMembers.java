@@ -12,17 +12,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the members of an elastic queue that fail every message while others succeed, and takes their buckets away.
+ * Finds the members of an elastic queue that fail every message while others do not, and takes their buckets away.
  *
  * <ol>
  * <li>Such a member is a <i>suspect</i>, because its messages may be bad. It gives away only the buckets in which it
  *     has failed, so that other members retry those messages.
- * <li>If one of those retries succeeds, the member is <i>failing</i>, and gives away all its buckets.
+ * <li>If one of those retries succeeds, and the member still fails afterwards or has no bucket left, it is <i>failing</i>, and gives away all its buckets.
  * <li>Once it has failed nothing for a while, the balance returns a few buckets to it. An acknowledgement clears it,
  *     and a failure takes them away again.
  * </ol>
  *
- * <p>In an outage no member succeeds, so none is a suspect. Reasons: {@code docs/decisions/0019-balancing.md}.
+ * <p>In and after an outage, a member is a suspect only if another succeeds during its failures. Reasons: {@code docs/decisions/0019-balancing.md}.
  */
 final class FailingMembers {
     // A shorter streak of failures may be chance.
@@ -45,9 +45,10 @@ final class FailingMembers {
     /** The members that were suspects or failing at the end of the last round. */
     private List<ElasticMember> suspects = List.of();
 
-    /** Those of them that have failed in the last round while another member succeeded. */
+    /** Those of them that have failed in the last round while another member was healthy. */
     private List<ElasticMember> givers = List.of();
 
+    private @Nullable ElasticMember failing;
     private boolean hasLongStreak;
     private long roundStartMillis = Long.MIN_VALUE;
 
@@ -67,8 +68,9 @@ final class FailingMembers {
         member.failures.acknowledged(nowMillis);
         if (entry.redelivered()) {
             for (ElasticMember suspect : suspects) {
-                if (suspect.failures.judgement == Judgement.SUSPECT && suspect.failures.buckets.get(entry.bucket())) {
-                    suspect.failures.judgement = Judgement.FAILING;
+                FailureStreak streak = suspect.failures;
+                if (streak.buckets.get(entry.bucket())) {
+                    streak.contradictedMillis = Math.min(streak.contradictedMillis, nowMillis);
                 }
             }
         }
@@ -88,23 +90,24 @@ final class FailingMembers {
 
     /** Whether the last round has found something that must be checked again, even if the queue stays idle. */
     boolean isReporting() {
-        return !suspects.isEmpty() || highShare() > 0;
+        return highShare() > 0 || failing != null;
     }
 
     /** Judges the members at the end of one of the {@link LagMeter}'s rounds. */
     void endRound(List<MemberLag> lags, Phase phase, long millis, long toleranceMillis, long nowMillis) {
         List<ElasticMember> all = lags.stream().map(lag -> lag.member).toList();
-        givers = all.stream().filter(member -> failsAlone(member.failures, all)).toList();
-        for (ElasticMember giver : givers) {
-            FailureStreak streak = giver.failures;
-            giver.behindAtMillis = nowMillis;
-            if (members.roster.balance() == Balance.KEYS && streak.buckets.cardinality() >= PROVING_BUCKETS) {
-                streak.judgement = Judgement.FAILING;
-            } else if (streak.judgement == Judgement.NONE) {
-                streak.judgement = Judgement.SUSPECT;
-            }
+        givers = all.stream()
+                .filter(member -> failsAlone(member.failures, all, phase))
+                .toList();
+        givers.forEach(giver -> giver.behindAtMillis = nowMillis);
+        suspects = all.stream()
+                .filter(member -> member.isSuspect() || givers.contains(member))
+                .toList();
+        for (ElasticMember suspect : suspects) {
+            suspect.failures.judgement =
+                    suspect.isFailing() || isProven(suspect, all) ? Judgement.FAILING : Judgement.SUSPECT;
         }
-        suspects = all.stream().filter(ElasticMember::isSuspect).toList();
+        failing = suspects.stream().filter(ElasticMember::isFailing).findFirst().orElse(null);
         hasLongStreak = false;
         roundStartMillis = nowMillis;
 
@@ -114,16 +117,30 @@ final class FailingMembers {
         share.decay(phase == Phase.OUTAGE || !givers.isEmpty() ? 0 : decay);
     }
 
-    private boolean failsAlone(FailureStreak streak, List<ElasticMember> all) {
+    private boolean failsAlone(FailureStreak streak, List<ElasticMember> all, Phase phase) {
         return streak.length >= MIN_FAILURES
                 && streak.lastMillis >= roundStartMillis
                 && streak.lastMillis - streak.firstMillis >= MIN_STREAK_MILLIS
-                && all.stream().anyMatch(other -> other.failures.hasSucceededDuring(streak));
+                && all.stream()
+                        .map(member -> member.failures)
+                        .anyMatch(other ->
+                                other.isHealthy() && (phase == Phase.NONE || other.hasSucceededDuring(streak)));
+    }
+
+    private boolean isProven(ElasticMember suspect, List<ElasticMember> all) {
+        FailureStreak streak = suspect.failures;
+        if (members.roster.balance() == Balance.KEYS) {
+            return streak.buckets.cardinality() >= PROVING_BUCKETS
+                    && all.stream().anyMatch(other -> other.failures.hasSucceededDuring(streak));
+        }
+        return streak.lastMillis > streak.contradictedMillis
+                || (streak.contradictedMillis != Long.MAX_VALUE
+                        && members.roster.assignment().bucketsOf(suspect.id) == 0);
     }
 
     /** A member that is known to fail; null if there is none. */
     @Nullable ElasticMember failing() {
-        return suspects.stream().filter(ElasticMember::isFailing).findFirst().orElse(null);
+        return failing;
     }
 
     /** The share of the queue's recent messages that failed at their first attempt, if it is high; otherwise 0. */
@@ -145,16 +162,13 @@ final class FailingMembers {
                 .toList();
         Assignment assignment = members.roster.assignment();
         Map<Integer, String> moves = new HashMap<>();
-        for (ElasticMember member : takers.isEmpty() ? List.<ElasticMember>of() : suspects) {
-            // A member that has just been proven to fail need not fail once more.
-            boolean gives = givers.contains(member) || (member.isFailing() && !member.failures.hasGivenAll);
-            for (int bucket = 0; gives && bucket < assignment.bucketCount(); bucket++) {
+        for (ElasticMember member : takers.isEmpty() ? List.<ElasticMember>of() : givers) {
+            for (int bucket = 0; bucket < assignment.bucketCount(); bucket++) {
                 if (member.id.equals(assignment.ownerOf(bucket))
                         && (member.isFailing() || pinForRetry(bucket, member, round, nowMillis))) {
                     moves.put(bucket, takers.get(moves.size() % takers.size()));
                 }
             }
-            member.failures.hasGivenAll = member.isFailing();
         }
         return moves;
     }

@@ -7,7 +7,7 @@ final class FailureStreak {
     /** What the streak says about the member. */
     enum Judgement {
         NONE,
-        /** Other members succeed meanwhile, but the messages may be to blame. */
+        /** Other members do not fail, but the messages may be to blame. */
         SUSPECT,
         /** The member itself is to blame. */
         FAILING
@@ -21,8 +21,8 @@ final class FailureStreak {
 
     Judgement judgement = Judgement.NONE;
 
-    /** Whether the member has given away all its buckets since it was judged to be failing. */
-    boolean hasGivenAll;
+    /** When another member first succeeded with a message that this one had failed. */
+    long contradictedMillis = Long.MAX_VALUE;
 
     int length;
 
@@ -47,14 +47,19 @@ final class FailureStreak {
             length = 0;
             buckets.clear();
             judgement = Judgement.NONE;
-            hasGivenAll = false;
+            contradictedMillis = Long.MAX_VALUE;
         }
         firstSuccessMillis = Math.min(firstSuccessMillis, nowMillis);
         lastSuccessMillis = nowMillis;
     }
 
-    /** Whether this member has succeeded during another's streak, has not failed since, and seldom fails at all. */
+    /** Whether this member has not failed since its last success, and seldom fails at all. */
+    boolean isHealthy() {
+        return length == 0 && !share.isHigh();
+    }
+
+    /** Whether this member's latest successes overlap with another's streak. */
     boolean hasSucceededDuring(FailureStreak other) {
-        return firstSuccessMillis <= other.lastMillis && lastSuccessMillis >= other.firstMillis && !share.isHigh();
+        return firstSuccessMillis <= other.lastMillis && lastSuccessMillis >= other.firstMillis;
     }
 }

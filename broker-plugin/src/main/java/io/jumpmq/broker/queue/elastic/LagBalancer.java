@@ -116,8 +116,9 @@ final class LagBalancer {
             return (heavyLoad + change) / lag.capacity;
         }
 
+        /** Whether it may get buckets. A member that has failed gets them again after a while, as a test. */
         boolean works() {
-            return lag.member.pace.silentMillis() == 0 && !lag.member.isSuspect();
+            return lag.member.pace.silentMillis() == 0 && (!lag.member.isSuspect() || hasKeptUp(CALM_TO_RECLAIM));
         }
 
         boolean hasKeptUp(int tolerances) {

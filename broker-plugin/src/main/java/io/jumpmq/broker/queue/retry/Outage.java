@@ -125,13 +125,14 @@ final class Outage {
     }
 
     /**
-     * Notes a consumer's acknowledgement. It ends an outage, and makes all retries due, unless a later delivery has
-     * failed. Failures are often quick, so calls that began before the service went down still succeed for a while.
+     * Notes a consumer's acknowledgement. It ends an outage, and makes all retries due, unless the delivery is older
+     * than the outage and a later one has failed. Failures are often quick, so calls that began before the service went
+     * down still succeed for a while.
      *
      * @param key null unless the message has failed before
      */
     void succeeded(@Nullable KeyState key, QueueEntry entry, long nowMillis) {
-        if (isOn && nowMillis - entry.unsettledMillis(nowMillis) < failedDeliveryMillis) {
+        if (isOn && nowMillis - entry.unsettledMillis(nowMillis) < Math.min(sinceMillis(), failedDeliveryMillis)) {
             return;
         }
         boolean endsOutage = isOn || (isEnabled && evidence.ofGets.isOutage());
