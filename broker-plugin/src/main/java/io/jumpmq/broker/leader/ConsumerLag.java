@@ -48,7 +48,7 @@ final class ConsumerLag {
 
     boolean isBehind(MessageQueue queue, long nowMillis) {
         return nowMillis < fastUntilMillis
-                && !queue.isPaused()
+                && !queue.isRestricted()
                 && queue.statistics().lagBytes() > MAX_LAG_BYTES;
     }
 }

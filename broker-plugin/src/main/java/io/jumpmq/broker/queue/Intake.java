@@ -87,7 +87,7 @@ final class Intake {
             entry.markPossiblyAcquired();
             ready.markSeen(entry);
         }
-        QueueConsumer consumer = feed.passThrough(entry);
+        QueueConsumer consumer = deliveries.passThrough(entry, nowMillis);
         if (consumer != null) {
             assert !gate.isClosed() : "a new message passes the gate at " + gate.position();
             if (consumer.noAck() && id == null) {

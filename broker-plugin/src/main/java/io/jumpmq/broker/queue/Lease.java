@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.delivery.Consumers;
+import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 
@@ -27,7 +28,7 @@ final class Lease {
      */
     void renew(long nowMillis) {
         hasExpired = false;
-        boolean isUnused = consumers.count() == 0 && !consumers.isPaused(Consumers.Pause.OPERATOR);
+        boolean isUnused = consumers.count() == 0 && !consumers.control().isPaused(DeliveryControl.Pause.OPERATOR);
         endMillis = isUnused ? QueueLimits.later(nowMillis, durationMillis) : QueueEntry.NEVER;
     }
 

@@ -20,6 +20,7 @@ import io.jumpmq.broker.queue.delay.DelayFeed;
 import io.jumpmq.broker.queue.delivery.Claimable;
 import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.Deliveries;
+import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.delivery.DeliveryMemory;
 import io.jumpmq.broker.queue.delivery.Feed;
 import io.jumpmq.broker.queue.delivery.HeadFeed;
@@ -64,8 +65,8 @@ import org.jspecify.annotations.Nullable;
  * through {@link ConsumerEndpoint}, {@link QueueOutput}, {@link MessageLog} and {@link PublishTicket}, which must not
  * call back into the queue while it is calling them.
  *
- * <p>Between two calls, either no message is ready or no consumer can take one. So a message that arrives at an idle
- * consumer passes straight through.
+ * <p>Between two calls, either no message is ready, no consumer can take one, or the {@link DeliveryControl} allows none.
+ * So a message that arrives at an idle consumer passes straight through.
  *
  * <p>The rules are those of RabbitMQ 3.10's classic queues, and a quorum queue's priorities are those of RabbitMQ 4.2.
  * It differs on purpose in three ways: an expired message is never delivered; a single active consumer's successor gets
@@ -86,6 +87,7 @@ public final class MessageQueue {
     private final Backlog ready;
     private final Gate gate;
     private final Feed feed;
+    private final DeliveryControl control;
     private final Consumers consumers;
     private final Retries retries;
     private final Relays relays;
@@ -117,10 +119,11 @@ public final class MessageQueue {
         Sum forwarded = delays == null ? dead : new Sum();
         this.forwarding = new Forwarding(delays == null ? output : delays, storage, forwarded, this::forward);
         this.deadLetters = new DeadLettering(output, storage, counters, forwarding, dead, this::died);
+        this.control = new DeliveryControl(settings.limits(), unacked);
         ElasticSettings elastic = settings.elastic();
         if (delays != null) {
             DelayBacklog backlog = new DelayBacklog(storage, delays, forwarded);
-            this.consumers = new Consumers(false, new RoundRobinDispatcher());
+            this.consumers = new Consumers(false, new RoundRobinDispatcher(control), control);
             this.gate = new Gate(settings, backlog, storage);
             this.feed = new DelayFeed(settings, backlog, forwarding, delays, output);
             this.ready = backlog;
@@ -128,14 +131,16 @@ public final class MessageQueue {
             PriorityBacklog backlog = new PriorityBacklog(settings, storage);
             boolean single = settings.singleActiveConsumer();
             this.consumers = new Consumers(
-                    single, single ? new SingleActiveDispatcher(settings.quorum()) : new RoundRobinDispatcher());
+                    single,
+                    single ? new SingleActiveDispatcher(settings.quorum()) : new RoundRobinDispatcher(control),
+                    control);
             this.gate = new Gate(settings, backlog, storage);
             this.feed = new HeadFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage, output);
             this.ready = backlog;
         } else {
-            BucketBacklog backlog =
-                    new BucketBacklog(elastic, storage, output, new Interruptions(this::pausePeriod, this::failures));
-            this.consumers = new Consumers(false, backlog.members);
+            BucketBacklog backlog = new BucketBacklog(
+                    elastic, storage, output, new Interruptions(this::pausePeriod, this::failures, control::isAtLimit));
+            this.consumers = new Consumers(false, backlog.members, control);
             this.gate = new Gate(settings, backlog, storage);
             this.feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
             this.ready = backlog;
@@ -149,7 +154,7 @@ public final class MessageQueue {
         this.window = new Deduplication(settings.deduplication(), storage, output, counters);
         this.intake = new Intake(ready, gate, feed, deliveries, deadLetters, storage, output, counters, window);
         this.lease = new Lease(consumers);
-        this.pause = new QueuePause(storage.states(), consumers, lease, output::report);
+        this.pause = new QueuePause(storage.states(), control, lease, output::report);
         this.statistics = new QueueStatistics(
                 ready, unacked, consumers, deadLetters, forwarding, retries, overdue, storage, counters);
         deadLetters.adopt(settings);
@@ -235,7 +240,8 @@ public final class MessageQueue {
      * Fetches one message, regardless of any consumers.
      *
      * @param noAck whether the message counts as acknowledged at once; otherwise it stays until it is settled
-     * @return null if the queue is paused, or if none is ready; {@link #awaitsLoad} tells whether one will be
+     * @return null if the queue is paused or at a limit on deliveries, or if none is ready; {@link #awaitsLoad}
+     *     tells whether one will be
      */
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
         if (isPaused()) {
@@ -416,13 +422,13 @@ public final class MessageQueue {
      */
     public void pauseConsumers(boolean on, long nowMillis) {
         if (on != areConsumersPaused()) {
-            consumers.setPaused(Consumers.Pause.RETIREMENT, on);
+            control.setPaused(DeliveryControl.Pause.RETIREMENT, on);
             deliveries.deliverReady(nowMillis);
         }
     }
 
     public boolean areConsumersPaused() {
-        return consumers.isPaused(Consumers.Pause.RETIREMENT);
+        return control.isPaused(DeliveryControl.Pause.RETIREMENT);
     }
 
     private void consumersLeft(long nowMillis) {
@@ -528,6 +534,11 @@ public final class MessageQueue {
         return pause.period() != null;
     }
 
+    /** Whether the queue has a pause or a limit on deliveries, so that its backlog may not be lag. */
+    public boolean isRestricted() {
+        return control.isRestricted();
+    }
+
     /**
      * Applies new settings after a policy has changed. Messages that are in the queue keep their time to live.
      *
@@ -547,8 +558,10 @@ public final class MessageQueue {
             deadLetters.adopt(next);
             forwarding.retry(nowMillis + Forwarding.RETRY_MILLIS); // Retry now: the new settings may let it succeed.
             lease.adopt(next, nowMillis);
+            control.adopt(next.limits());
             feed.dropOverflow();
             feed.dropExpired(nowMillis);
+            deliveries.deliverReady(nowMillis);
             feed.followUp(deliveries, nowMillis);
         }
     }
@@ -618,6 +631,7 @@ public final class MessageQueue {
         forwarding.retry(nowMillis);
         deadLetters.send();
         consumers.tick(nowMillis);
+        control.tick(nowMillis);
         window.tick(nowMillis);
         deliveries.deliverReady(nowMillis);
     }
@@ -627,7 +641,7 @@ public final class MessageQueue {
         return Math.min(
                 Math.min(Math.min(lease.endMillis(), window.nextDeadline()), consumers.awaitedUntilMillis()),
                 Math.min(
-                        Math.min(forwarding.retryAtMillis(), pause.untilMillis()),
+                        Math.min(forwarding.retryAtMillis(), Math.min(pause.untilMillis(), control.nextDeadline())),
                         Math.min(retries.nextDueMillis(), Math.min(feed.nextDeadline(), relays.nextDeadline()))));
     }
 

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.queue.delivery.Consumers;
+import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.log.StateSlot;
@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class QueuePause {
     private final StateRecords records;
-    private final Consumers consumers;
+    private final DeliveryControl control;
     private final Lease lease;
     private final Consumer<QueueEvent> events;
     private volatile @Nullable PausePeriod period;
 
-    QueuePause(StateRecords records, Consumers consumers, Lease lease, Consumer<QueueEvent> events) {
+    QueuePause(StateRecords records, DeliveryControl control, Lease lease, Consumer<QueueEvent> events) {
         this.events = events;
         this.records = records;
-        this.consumers = consumers;
+        this.control = control;
         this.lease = lease;
     }
 
@@ -66,7 +66,7 @@ final class QueuePause {
             events.accept(new QueueEvent.Paused(next == null));
         }
         period = next;
-        consumers.setPaused(Consumers.Pause.OPERATOR, next != null);
+        control.setPaused(DeliveryControl.Pause.OPERATOR, next != null);
         lease.renew(nowMillis);
     }
 

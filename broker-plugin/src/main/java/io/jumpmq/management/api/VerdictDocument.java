@@ -63,6 +63,7 @@ final class VerdictDocument {
                 Math.round(100 * verdict.failedShare()) + " % of the recent messages failed at their first attempt.";
             case PAUSED -> paused(Objects.requireNonNull(now.figures().pause()));
             case OUTAGE -> outage(Objects.requireNonNull(now.figures().outage()));
+            case LIMITED -> "The queue is at its limit on deliveries.";
             case RECOVERING -> "The queue is recovering from an outage.";
         };
     }
@@ -135,6 +136,7 @@ final class VerdictDocument {
             case OUTAGE ->
                 lag + "Check the service behind the consumers; more consumers would not help."
                         + " 'jumpmq queues stuck' shows how the keys fail.";
+            case LIMITED -> lag + "To deliver faster, raise its delivery-rate or max-unacked.";
             case RECOVERING -> lag + "Wait for the consumers to clear the backlog.";
         };
     }

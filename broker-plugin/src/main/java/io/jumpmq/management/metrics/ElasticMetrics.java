@@ -94,6 +94,11 @@ final class ElasticMetrics {
                 outage == null ? 0 : outage.durationMillis() / 1000.0,
                 labels);
         families.gauge(
+                "elastic_limited",
+                "1 while messages wait for the queue's delivery-rate or max-unacked",
+                figures.verdict().kind() == Verdict.Kind.LIMITED ? 1 : 0,
+                labels);
+        families.gauge(
                 "elastic_recovering",
                 "1 while the consumers clear the backlog of an outage",
                 kind == Verdict.Kind.RECOVERING ? 1 : 0,

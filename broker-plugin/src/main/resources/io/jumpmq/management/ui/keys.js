@@ -16,6 +16,8 @@ const CONSUMERS = {
     "delayed-retry-min": ["number", "The first delay before a retry, in milliseconds."],
     "delayed-retry-max": ["number", "The longest delay before a retry, in milliseconds."],
     "delayed-retry-multiplier": ["number", "Each delay is this many times the one before."],
+    "delivery-rate": ["text", "The most deliveries to all consumers together, evenly spaced: 50/s, 600/m or 1000/h."],
+    "max-unacked": ["number", "The most unacknowledged deliveries of all consumers together."],
     "consumer-timeout": ["number", "How long a consumer may take to acknowledge a message, in milliseconds; 0 disables the timeout."],
 };
 
@@ -25,6 +27,9 @@ const ELASTIC = {
     "bucket-prefetch": ["number", "Elastic queues only: unacknowledged deliveries per bucket; 0 means no limit. Any value but 1 can cost the order of a key. Default: 1."],
     "member-grace": ["number", "Elastic queues only: how long an absent named member keeps its keys, in milliseconds. Default: 0."],
     "member-ttl": ["number", "Elastic queues only: how long an absent named member is remembered, in milliseconds. Default: one hour."],
+    "tenant-rate": ["text", "Queues with tenants only: the most deliveries of each tenant, such as 50/s."],
+    "tenant-max-unacked": ["number", "Queues with tenants only: the most unacknowledged deliveries of each tenant."],
+    "tenant-max-length": ["number", "Queues with tenants only: the most ready messages of each tenant; further publishes are nacked."],
 };
 
 const DEAD_LETTERS = {
@@ -53,6 +58,8 @@ export const QUEUE_ARGUMENTS = {
     "x-elastic-buckets": ["number", "Elastic queues only: the number of buckets, from 16 to 65,536. Default: 4,096."],
     "x-hash-header": ["text", "Elastic queues only: the header that is the key. Default: the routing key."],
     "x-hash-property": ["text", "Elastic queues only: the property that is the key: message_id, correlation_id, timestamp or group_id."],
+    "x-tenant-header": ["text", "Elastic queues only: the header that names a message's tenant. Tenants take turns."],
+    "x-tenant-word": ["number", "Elastic queues only: which dot-separated word of the key names the tenant, counted from 1."],
     "x-single-active-consumer": ["boolean", "Delivers to only one consumer at a time."],
     "x-max-priority": ["number", "The highest message priority, at most 255."],
 };

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Three limits can block it: its prefetch limit; its <i>output window</i>, which bounds the delivered bytes that its
  * connection has not yet written to the socket; and its credit ({@link #needsCredit}). The queue can also {@linkplain
- * #setThrottled throttle} it, {@linkplain #setPaused pause} it or {@linkplain #setHeldBack hold it back}. A blocked
+ * #setThrottled throttle} it or {@linkplain #setHeldBack hold it back}. A blocked
  * consumer leaves the round-robin order, and rejoins at the end when it is unblocked.
  */
 public final class QueueConsumer {
@@ -40,7 +40,6 @@ public final class QueueConsumer {
     private int unwrittenBytes;
 
     private boolean isThrottled;
-    private boolean isPaused;
 
     private int prefetch;
     private int deliveryWindow = Integer.MAX_VALUE;
@@ -277,13 +276,6 @@ public final class QueueConsumer {
     }
 
     /**
-     * Stops or resumes deliveries to this consumer, because its queue delivers to none.
-     */
-    public void setPaused(boolean on) {
-        isPaused = on;
-    }
-
-    /**
      * Whether it has capacity for a message. A consumer that lacks only credit counts, because it asks for credit when
      * its turn comes.
      */
@@ -292,7 +284,6 @@ public final class QueueConsumer {
                 && !wantsCredit
                 && !isHeldBack
                 && !isThrottled
-                && !isPaused
                 && (noAck || ((prefetch == 0 || unacknowledged < prefetch) && unacknowledged < deliveryWindow));
     }
 

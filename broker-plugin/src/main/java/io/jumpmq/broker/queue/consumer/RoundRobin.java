@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
  * consumers as with two thousand.
  */
 public final class RoundRobin {
+    /** The most consumers that are compared to find the least busy one for a delivery. */
+    public static final int MAX_COMPARED = 64;
+
     /** The consumers of one priority. */
     public static final class Rank {
         private final int priority;
@@ -36,6 +39,20 @@ public final class RoundRobin {
             }
         }
         return null;
+    }
+
+    /**
+     * Returns the consumer with capacity that has the fewest unsettled deliveries, among this one and the next few of
+     * its priority. Among equals, the earliest in the rotation wins.
+     */
+    public static QueueConsumer leastBusyFrom(QueueConsumer first) {
+        QueueConsumer best = first;
+        QueueConsumer other = first.next;
+        for (int compared = 1; other != null && best.unacknowledged() > 0 && compared < MAX_COMPARED; compared++) {
+            best = other.hasRoom() && other.unacknowledged() < best.unacknowledged() ? other : best;
+            other = other.next;
+        }
+        return best;
     }
 
     /** Registers a consumer. It is not chosen until it {@linkplain #join joins} the rotation. */

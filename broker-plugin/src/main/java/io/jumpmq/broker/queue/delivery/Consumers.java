@@ -5,14 +5,12 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.retry.OutageGate;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A queue's consumers: which may join, and when deliveries pause. Its {@link Dispatcher} chooses among them. */
+/** A queue's consumers: which may join, and which of them wait. Its {@link Dispatcher} chooses among them. */
 public final class Consumers implements OutageGate {
     /**
      * How long the successor of a cancelled single active consumer waits for that consumer's unsettled deliveries.
@@ -21,19 +19,10 @@ public final class Consumers implements OutageGate {
      */
     public static final long CANCELLED_WAIT_MILLIS = 1000;
 
-    /** A reason for which no consumer gets a message. */
-    public enum Pause {
-        /** An operator has paused the queue. */
-        OPERATOR,
-        /** The queue retires, and fetches its messages itself. */
-        RETIREMENT,
-        /** The queue has used up the deliveries that it allows during an outage and the recovery from it. */
-        OUTAGE
-    }
-
     private final boolean singleActive;
 
     private final Dispatcher dispatcher;
+    private final DeliveryControl control;
 
     /** All consumers, in the order in which they subscribed. */
     private final Set<QueueConsumer> all = new LinkedHashSet<>(0);
@@ -52,16 +41,14 @@ public final class Consumers implements OutageGate {
      */
     private final List<QueueConsumer> draining = new ArrayList<>();
 
-    private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
-
-    private int resumptions;
     private boolean prefersNewest;
 
     private record Awaited(QueueConsumer consumer, long untilMillis) {}
 
-    public Consumers(boolean singleActive, Dispatcher dispatcher) {
+    public Consumers(boolean singleActive, Dispatcher dispatcher, DeliveryControl control) {
         this.singleActive = singleActive;
         this.dispatcher = dispatcher;
+        this.control = control;
     }
 
     /**
@@ -86,7 +73,6 @@ public final class Consumers implements OutageGate {
 
     /** Adds a consumer that {@linkplain #mayJoin may join}. */
     public void add(QueueConsumer consumer) {
-        consumer.setPaused(!pauses.isEmpty());
         all.add(consumer);
         dispatcher.add(consumer);
     }
@@ -142,6 +128,7 @@ public final class Consumers implements OutageGate {
                 draining.remove(i);
             } else if (!feed.isLoadingFor(consumer)
                     || !consumer.hasRoom()
+                    || control.holdsBack()
                     || (active() != null && active() != consumer)) {
                 draining.remove(i);
                 consumer.returnCredit();
@@ -177,7 +164,7 @@ public final class Consumers implements OutageGate {
 
     @Override
     public void setPausedForOutage(boolean on) {
-        setPaused(Pause.OUTAGE, on);
+        control.setPaused(DeliveryControl.Pause.OUTAGE, on);
     }
 
     @Override
@@ -190,21 +177,8 @@ public final class Consumers implements OutageGate {
         return prefersNewest;
     }
 
-    /** Adds or removes a reason to stop all deliveries. They resume when no reason is left. */
-    public void setPaused(Pause reason, boolean on) {
-        if (on ? pauses.add(reason) : pauses.remove(reason)) {
-            all.forEach(consumer -> consumer.setPaused(!pauses.isEmpty()));
-            if (pauses.isEmpty()) {
-                // Each time, another consumer comes first, so that a broken one cannot take all probes of an outage.
-                List<QueueConsumer> order = new ArrayList<>(all);
-                Collections.rotate(order, resumptions++);
-                order.forEach(dispatcher::resume);
-            }
-        }
-    }
-
-    public boolean isPaused(Pause reason) {
-        return pauses.contains(reason);
+    public DeliveryControl control() {
+        return control;
     }
 
     public int count() {

@@ -64,6 +64,11 @@ public final class Deliveries implements Claimable {
         feed.deliver(this, nowMillis);
     }
 
+    /** The consumer to which a new message passes straight through; null if it has to wait. */
+    public @Nullable QueueConsumer passThrough(QueueEntry entry, long nowMillis) {
+        return consumers.control().mayPassThrough(nowMillis) ? feed.passThrough(entry) : null;
+    }
+
     /**
      * Whether a consumer may get this ready message now. If so, the caller must deliver it. If not, the message is
      * suspected of making consumers go away or hang, and either it is parked or the consumer is held back.
@@ -75,6 +80,7 @@ public final class Deliveries implements Claimable {
     /** Delivers a message that is not in the backlog. */
     public void deliver(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
         consumer.countDelivery();
+        consumers.control().delivered(nowMillis);
         counters.countDelivery(consumer.noAck());
         Delivery delivery = handOut(entry, consumer, consumer.noAck());
         consumer.sent(delivery.message().footprint());
@@ -85,12 +91,13 @@ public final class Deliveries implements Claimable {
     }
 
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
-        QueueEntry entry = feed.fetch(nowMillis);
+        QueueEntry entry = consumers.control().mayFetch(nowMillis) ? feed.fetch(nowMillis) : null;
         if (entry == null) {
             counters.countEmptyGet();
             return null;
         }
         counters.countGet(noAck);
+        consumers.control().delivered(nowMillis);
         return handOut(entry, null, noAck);
     }
 
@@ -294,7 +301,7 @@ public final class Deliveries implements Claimable {
         if (held == null || held.consumer() != null) {
             return Recipient.CONSUMER;
         }
-        return consumers.isPaused(Consumers.Pause.RETIREMENT) ? Recipient.RELAY : Recipient.GET;
+        return consumers.control().isPaused(DeliveryControl.Pause.RETIREMENT) ? Recipient.RELAY : Recipient.GET;
     }
 
     public void annotate(Delivery delivery, MessageHeader header) {

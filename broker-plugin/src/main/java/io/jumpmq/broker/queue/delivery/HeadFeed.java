@@ -117,7 +117,7 @@ public final class HeadFeed implements Feed {
     public void deliver(Deliveries deliveries, long nowMillis) {
         boolean hasDelivered = false;
         for (QueueEntry next = next(nowMillis); next != null; next = next(nowMillis)) {
-            QueueConsumer consumer = consumers.next(next);
+            QueueConsumer consumer = consumers.control().mayDeliver(nowMillis) ? consumers.next(next) : null;
             if (consumer == null) {
                 break;
             } else if (deliveries.admit(consumer, next, nowMillis)) {

@@ -45,8 +45,8 @@ public final class Relays {
 
     private boolean isServed() {
         return consumers.count() > 0
-                && !consumers.isPaused(Consumers.Pause.RETIREMENT)
-                && !consumers.isPaused(Consumers.Pause.OPERATOR);
+                && !consumers.control().isPaused(DeliveryControl.Pause.RETIREMENT)
+                && !consumers.control().isPaused(DeliveryControl.Pause.OPERATOR);
     }
 
     public void add(QueueEntry entry, boolean isSuspect, Receiver<Optional<Settlement>> answer, long nowMillis) {
@@ -65,7 +65,9 @@ public final class Relays {
         for (Iterator<Waiting> each = waiting.iterator(); each.hasNext(); ) {
             Waiting next = each.next();
             boolean isDeclined = !isServed() || next.untilMillis <= nowMillis;
-            QueueConsumer consumer = isDeclined ? null : feed.receiverOfRelayed(next.entry, nowMillis);
+            QueueConsumer consumer = isDeclined || !consumers.control().mayDeliver(nowMillis)
+                    ? null
+                    : feed.receiverOfRelayed(next.entry, nowMillis);
             if (isDeclined) {
                 each.remove();
                 retries.forget(next.entry);

@@ -14,7 +14,13 @@ public final class RoundRobinDispatcher implements Dispatcher {
      */
     private final RoundRobin turns = new RoundRobin();
 
+    private final DeliveryControl control;
+
     private @Nullable QueueConsumer exclusive;
+
+    public RoundRobinDispatcher(DeliveryControl control) {
+        this.control = control;
+    }
 
     @Override
     public void add(QueueConsumer consumer) {
@@ -31,12 +37,17 @@ public final class RoundRobinDispatcher implements Dispatcher {
 
     @Override
     public @Nullable QueueConsumer next(QueueEntry entry) {
-        QueueConsumer consumer = turns.first();
+        QueueConsumer consumer = candidate();
         while (consumer != null && !consumer.takesTurn()) {
             turns.leave(consumer);
-            consumer = turns.first();
+            consumer = candidate();
         }
         return consumer;
+    }
+
+    private @Nullable QueueConsumer candidate() {
+        QueueConsumer first = turns.first();
+        return first != null && control.limitsUnsettled() ? RoundRobin.leastBusyFrom(first) : first;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.elastic.Interruptions.Phase;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.metrics.QueueEvent.ConsumerWarning;
 import io.jumpmq.metrics.QueueEvent.ConsumerWarning.Kind;
@@ -95,7 +96,8 @@ public final class ConsumerReview {
             }
         }
         deliveredBefore = delivered;
-        if (!batching.isEmpty() && interruptions.outage() == null) { // In an outage, no consumer acknowledges.
+        // In an outage no consumer acknowledges, and in a pause or at a limit the queue itself withholds the batch.
+        if (!batching.isEmpty() && (interruptions.phase() == Phase.NONE || interruptions.phase() == Phase.RECOVERY)) {
             buckets.forEach(line -> {
                 String member = line.count() > 0 ? batching.remove(line.holder()) : null;
                 if (member != null) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Diagnosis {
     /** The number of needed consumers assumes that they are busy for this share of their time. */
-    private static final double UTILISATION = 0.85;
+    static final double UTILISATION = 0.85;
 
     /**
      * The estimate of needed consumers allows this long to clear the backlog, as a multiple of the tolerated lag (one

@@ -181,11 +181,15 @@ public final class ElasticFeed implements Feed {
     }
 
     private void serveAwake(Deliveries deliveries, long nowMillis) {
-        for (ElasticMember member = buckets.nextAwake(); member != null; member = buckets.nextAwake()) {
-            serve(member, deliveries, nowMillis);
-            buckets.served();
+        for (ElasticMember member = nextMember();
+                member != null && serve(member, deliveries, nowMillis);
+                member = nextMember()) {
             dropExpired(nowMillis);
         }
+    }
+
+    private @Nullable ElasticMember nextMember() {
+        return consumers.control().limitsUnsettled() ? buckets.leastBusyAwake() : buckets.nextAwake();
     }
 
     /** Delivers the messages that have waited for their tenants' limits, and asks for unsorted ones if they are needed. */
@@ -206,10 +210,17 @@ public final class ElasticFeed implements Feed {
         }
     }
 
-    private void serve(ElasticMember member, Deliveries deliveries, long nowMillis) {
+    /**
+     * Delivers what a member can take, or one message if the members must take turns. Returns false if the queue may
+     * deliver nothing now; the member then keeps its turn.
+     */
+    private boolean serve(ElasticMember member, Deliveries deliveries, long nowMillis) {
         QueueConsumer consumer = members.withCapacity(member);
         boolean hasDelivered = false;
         for (; consumer != null && !member.inMemory.isEmpty(); consumer = members.withCapacity(member)) {
+            if (hasDelivered && consumers.control().isRestricted()) {
+                break;
+            }
             ElasticMember taker = Objects.requireNonNull(ElasticMember.of(consumer));
             SharedLine shared = consumers.prefersNewest() ? buckets.newestFor(taker) : buckets.nextFor(taker);
             MessageLine line = Objects.requireNonNull(shared.next);
@@ -217,6 +228,8 @@ public final class ElasticFeed implements Feed {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
             } else if (shared.tenant != null && !tenantAllows(shared.tenant, nowMillis)) {
                 Objects.requireNonNull(tenants).restraints.setAside(shared, shared.tenant);
+            } else if (!consumers.control().mayDeliver(nowMillis)) {
+                return false;
             } else if (consumer.takesTurn()
                     && deliveries.admit(consumer, Objects.requireNonNull(line.head()), nowMillis)) {
                 deliveries.deliver(consumer, ready.take(line), nowMillis);
@@ -227,6 +240,11 @@ public final class ElasticFeed implements Feed {
             loads.supply(member);
             loads.supply(buckets.pool);
         }
+        buckets.served();
+        if (consumer != null && !member.inMemory.isEmpty()) {
+            buckets.wake(member);
+        }
+        return true;
     }
 
     private static boolean hasExpired(MessageLine line, long nowMillis) {

@@ -4,12 +4,13 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stats.Failures;
 import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the periods in which an elastic queue's backlog says nothing about its consumers: an operator's pause, an
- * outage, and the recovery from it. The time that a message waits in such a period is not lag.
+ * outage, the recovery from it, and the time at a limit on deliveries. The time that a message waits in such a period is not lag.
  */
 public final class Interruptions {
     /** A backlog that remains this long after an outage is lag again, because more consumers would shorten it. */
@@ -28,11 +29,13 @@ public final class Interruptions {
         NONE,
         PAUSE,
         OUTAGE,
+        LIMIT,
         RECOVERY
     }
 
     private final Supplier<@Nullable PausePeriod> pauseSource;
     private final Supplier<Failures> failureSource;
+    private final LongPredicate isAtLimit;
 
     // The state at the last update. Any thread may read these two.
     private volatile @Nullable PausePeriod pause;
@@ -51,14 +54,18 @@ public final class Interruptions {
     /** The last time at which the queue was found interrupted. */
     private long lastMillis = Long.MIN_VALUE;
 
-    /** @param failures any thread must be able to call it */
-    public Interruptions(Supplier<@Nullable PausePeriod> pause, Supplier<Failures> failures) {
+    /**
+     * @param failures any thread must be able to call it
+     * @param isAtLimit whether a limit on deliveries determines the queue's speed at the given time
+     */
+    public Interruptions(Supplier<@Nullable PausePeriod> pause, Supplier<Failures> failures, LongPredicate isAtLimit) {
         this.pauseSource = pause;
         this.failureSource = failures;
+        this.isAtLimit = isAtLimit;
     }
 
     /** Reads the queue's current state. */
-    void update(boolean hasMessages, long nowMillis) {
+    void update(boolean hasMessages, boolean hasReady, long nowMillis) {
         Failures next = failureSource.get();
         long failed = next.attempts() - failures.attempts();
         recentFailures = recentFailures * decay(nowMillis - updatedMillis) + failed;
@@ -77,6 +84,8 @@ public final class Interruptions {
             phase = Phase.PAUSE;
         } else if (isOutage) {
             phase = Phase.OUTAGE;
+        } else if (hasReady && isAtLimit.test(nowMillis)) {
+            phase = Phase.LIMIT;
         } else {
             phase = nowMillis < recoveryEndMillis ? Phase.RECOVERY : Phase.NONE;
         }

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * {@linkplain FailingMembers fails}. Otherwise no buckets move, and {@link #review} ends a round every few seconds.
  */
 public final class LagControl {
+    /** The weight of one round in {@link #busyMembers} while the queue is at a limit. */
+    private static final double BUSY_WEIGHT = 0.05;
+
     final LagMeter meter;
     final Interruptions interruptions;
     private final Buckets buckets;
@@ -31,8 +34,14 @@ public final class LagControl {
     /** The verdict of the last round. */
     private Verdict measured = Verdict.IDLE;
 
-    /** The number of needed consumers that is reported throughout an interruption. */
-    private int neededBeforeInterruption;
+    /** A moving average of the number of members that have unsettled deliveries at the end of a round. */
+    private double busyMembers;
+
+    /**
+     * The number of needed consumers that is reported in an interruption. At a limit, it is the number that the allowed
+     * deliveries keep busy. Otherwise it is the number from before.
+     */
+    private int neededInInterruption;
 
     private volatile Verdict verdict = Verdict.IDLE;
 
@@ -81,7 +90,7 @@ public final class LagControl {
         long oldestReady = buckets.firstPosition();
         boolean lacksConsumers = oldestReady != PositionLine.NONE && activeMembers() == 0;
         int needed = isInterrupted()
-                ? neededBeforeInterruption
+                ? neededInInterruption
                 : Math.max(measured.neededConsumers(), lacksConsumers && !buckets.byAge.isEmpty() ? 1 : 0);
         Kind kind = kindForWholeQueue(lacksConsumers);
         if (kind == null) {
@@ -92,18 +101,27 @@ public final class LagControl {
         }
     }
 
-    /** Also fixes the number of needed consumers when an interruption begins. */
+    /** Also sets the number of needed consumers for an interruption. */
     private void updateInterruptions(UnackedMessages unacked, long nowMillis) {
         if (!isInterrupted()) {
-            neededBeforeInterruption = Math.min(verdict.neededConsumers(), activeMembers());
+            neededInInterruption = Math.min(verdict.neededConsumers(), activeMembers());
         }
-        interruptions.update(unacked.count() > 0 || buckets.firstPosition() != PositionLine.NONE, nowMillis);
+        interruptions.update(
+                unacked.count() > 0 || buckets.firstPosition() != PositionLine.NONE,
+                !buckets.byAge.isEmpty(),
+                nowMillis);
         if (interruptions.phase() == Phase.OUTAGE || interruptions.phase() == Phase.RECOVERY) {
-            neededBeforeInterruption = Math.max(1, neededBeforeInterruption); // Only a consumer can end an outage.
+            neededInInterruption = Math.max(1, neededInInterruption); // Only a consumer can end an outage.
+        } else if (interruptions.phase() == Phase.LIMIT) {
+            neededInInterruption =
+                    Math.max(1, Math.min((int) Math.ceil(busyMembers / Diagnosis.UTILISATION), activeMembers()));
         }
     }
 
-    /** Null if the measured verdict applies. During a recovery, that can only be one about a stalled member or failures. */
+    /**
+     * Null if the measured verdict applies. At a limit or in a recovery, that can only be one about a stalled member or
+     * failures.
+     */
     private @Nullable Kind kindForWholeQueue(boolean lacksConsumers) {
         if (lacksConsumers && interruptions.phase() != Phase.PAUSE) {
             return Kind.NO_CONSUMERS;
@@ -112,6 +130,7 @@ public final class LagControl {
             case NONE -> null;
             case PAUSE -> Kind.PAUSED;
             case OUTAGE -> Kind.OUTAGE;
+            case LIMIT -> measured.kind() == Kind.KEEPS_UP ? Kind.LIMITED : null;
             case RECOVERY -> measured.kind() == Kind.KEEPS_UP ? Kind.RECOVERING : null;
         };
     }
@@ -131,7 +150,7 @@ public final class LagControl {
     void balance(UnackedMessages unacked, long nowMillis) {
         if (nextDeadline(unacked) <= nowMillis) {
             LagMeter.Round round = endRound(unacked, nowMillis);
-            boolean delivers = interruptions.phase() == Phase.NONE || interruptions.phase() == Phase.RECOVERY;
+            boolean delivers = interruptions.phase() != Phase.PAUSE && interruptions.phase() != Phase.OUTAGE;
             Map<Integer, String> moves = new HashMap<>();
             if (delivers && members.roster.balance() == Balance.AUTO) {
                 moves.putAll(LagBalancer.moves(round, members.roster.assignment(), nowMillis));
@@ -159,6 +178,10 @@ public final class LagControl {
     }
 
     private LagMeter.Round endRound(UnackedMessages unacked, long nowMillis) {
+        long busy = members.present().stream()
+                .filter(member -> member.unsettled() > 0)
+                .count();
+        busyMembers += (interruptions.phase() == Phase.LIMIT ? BUSY_WEIGHT : 1) * (busy - busyMembers);
         updateInterruptions(unacked, nowMillis);
         LagMeter.Round round = meter.endRound(unacked, nowMillis);
         measured = Diagnosis.of(round, members.roster.balance(), meter.failures);

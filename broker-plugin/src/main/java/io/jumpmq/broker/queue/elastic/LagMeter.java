@@ -157,7 +157,10 @@ final class LagMeter {
         Map<ElasticMember, MemberLag> lags = new LinkedHashMap<>();
         for (ElasticMember member : members.present()) {
             if (member.active != null) {
-                lags.put(member, new MemberLag(member, phase == Phase.NONE && !member.active.hasRoom()));
+                lags.put(
+                        member,
+                        new MemberLag(
+                                member, (phase == Phase.NONE || phase == Phase.LIMIT) && !member.active.hasRoom()));
             }
         }
         MemberLag unowned = new MemberLag(buckets.pool, false);

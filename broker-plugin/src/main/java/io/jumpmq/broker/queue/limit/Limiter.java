@@ -17,7 +17,7 @@ public final class Limiter {
      */
     private static final double MARGIN_MILLIS = 20;
 
-    /** The rate counts as reached once deliveries have followed it for this long. */
+    /** The rate counts as reached once deliveries have followed it for this long, plus one and a half intervals. */
     private static final double REACHED_MILLIS = 500;
 
     /** Unused time cancels this multiple of used time, so the rate counts as reached only if four fifths are used. */
@@ -53,7 +53,7 @@ public final class Limiter {
     public void delivered(long nowMillis) {
         if (intervalMillis > 0) {
             double dueMillis = lastMillis + intervalMillis;
-            usedMillis = Math.max(0, Math.min(4 * REACHED_MILLIS, usedAt(nowMillis) + intervalMillis));
+            usedMillis = Math.max(0, Math.min(4 * reachedMillis(), usedAt(nowMillis) + intervalMillis));
             lastMillis =
                     nowMillis - dueMillis > IDLE_MILLIS ? nowMillis : Math.max(dueMillis, nowMillis - CATCH_UP_MILLIS);
         }
@@ -61,7 +61,11 @@ public final class Limiter {
 
     /** Whether deliveries have lately been about as frequent as the rate allows. */
     public boolean isAtRate(long nowMillis) {
-        return intervalMillis > 0 && usedAt(nowMillis) >= REACHED_MILLIS;
+        return intervalMillis > 0 && usedAt(nowMillis) >= reachedMillis();
+    }
+
+    private double reachedMillis() {
+        return REACHED_MILLIS + 1.5 * intervalMillis;
     }
 
     private double usedAt(long nowMillis) {

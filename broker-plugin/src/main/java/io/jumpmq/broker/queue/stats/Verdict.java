@@ -61,6 +61,8 @@ public record Verdict(
         FREQUENT_FAILURES,
         /** An operator has paused the whole queue. */
         PAUSED,
+        /** Messages wait because the queue has reached its delivery rate or its limit on unsettled deliveries. */
+        LIMITED,
         /** All keys fail. */
         OUTAGE,
         /** An outage has ended, and the consumers are clearing its backlog. */

@@ -1,0 +1,140 @@
+package io.jumpmq.broker.queue.delivery;
+
+import io.jumpmq.broker.queue.limit.Limiter;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a queue may deliver a message now, whatever the message and the consumer. Pauses, outages and the
+ * queue's {@link DeliveryLimits} share this one test. They change no consumer's state, so each consumer keeps its turn
+ * while the queue waits.
+ */
+public final class DeliveryControl {
+    /** A message that waits this long after the latest delivery shows that the queue is at its rate. */
+    private static final long LONG_WAIT_MILLIS = 1_000;
+
+    /** A reason for which no consumer gets a message. */
+    public enum Pause {
+        /** An operator has paused the queue. */
+        OPERATOR,
+        /** The queue retires, and fetches its messages itself. */
+        RETIREMENT,
+        /** The queue has used up the deliveries that it allows during an outage and the recovery from it. */
+        OUTAGE;
+
+        @SuppressWarnings("EnumOrdinal") // The bits are never stored.
+        private int bit() {
+            return 1 << ordinal();
+        }
+    }
+
+    private final UnackedMessages unacked;
+
+    /** One bit for each {@link Pause} that is in effect. */
+    private int pauses;
+
+    /** Null if the queue has no limits. */
+    private @Nullable Limiter limiter;
+
+    private boolean limitsUnsettled;
+
+    /** Whether the rate has held back a message, so that the queue must try again at {@link #nextDeadline}. */
+    private boolean isWaiting;
+
+    private long deliveredMillis;
+
+    public DeliveryControl(DeliveryLimits limits, UnackedMessages unacked) {
+        this.unacked = unacked;
+        adopt(limits);
+    }
+
+    /** Applies new limits. The caller must then deliver the messages that they allow. */
+    public void adopt(DeliveryLimits limits) {
+        limitsUnsettled = limits.maxUnacked() != DeliveryLimits.UNLIMITED;
+        if (limits.equals(DeliveryLimits.NONE)) {
+            limiter = null;
+            isWaiting = false;
+        } else {
+            limiter = limiter == null ? new Limiter() : limiter;
+            limiter.adopt(limits);
+        }
+    }
+
+    /** Adds or removes a reason to stop all deliveries to consumers. After the last, the caller must deliver. */
+    public void setPaused(Pause reason, boolean on) {
+        pauses = on ? pauses | reason.bit() : pauses & ~reason.bit();
+    }
+
+    public boolean isPaused(Pause reason) {
+        return (pauses & reason.bit()) != 0;
+    }
+
+    /** Whether a consumer may get a waiting message now. If only the rate forbids it, this sets {@link #nextDeadline}. */
+    public boolean mayDeliver(long nowMillis) {
+        if (pauses != 0 || limiter == null) {
+            return pauses == 0;
+        } else if (limiter.isFull(unacked.count())) {
+            return false;
+        }
+        boolean isEarly = nowMillis < limiter.nextMillis();
+        isWaiting |= isEarly;
+        return !isEarly;
+    }
+
+    /** As {@link #mayDeliver}, for a message that has just arrived. It must not overtake those that wait for the rate. */
+    public boolean mayPassThrough(long nowMillis) {
+        return !isWaiting && mayDeliver(nowMillis);
+    }
+
+    /** Whether the limits allow a get. They do not apply to a retirement, which passes the messages to other queues. */
+    boolean mayFetch(long nowMillis) {
+        return limiter == null
+                || isPaused(Pause.RETIREMENT)
+                || (!limiter.isFull(unacked.count()) && nowMillis >= limiter.nextMillis());
+    }
+
+    /** Counts a delivery or a get against the rate. */
+    void delivered(long nowMillis) {
+        if (limiter != null && !isPaused(Pause.RETIREMENT)) {
+            limiter.delivered(nowMillis);
+            deliveredMillis = nowMillis;
+        }
+    }
+
+    /** Whether a pause or a limit is in effect. Consumers then take turns after each delivery. */
+    public boolean isRestricted() {
+        return pauses != 0 || limiter != null;
+    }
+
+    /** Whether a pause or a limit holds back the ready messages now. */
+    boolean holdsBack() {
+        return pauses != 0 || isWaiting || (limiter != null && limiter.isFull(unacked.count()));
+    }
+
+    /**
+     * Whether the consumers share a limited number of unsettled deliveries. The next one then goes to the consumer with
+     * the fewest, because otherwise the slowest would collect them all.
+     */
+    public boolean limitsUnsettled() {
+        return limitsUnsettled;
+    }
+
+    /** Whether a limit, and not the consumers' speed, determines how fast messages leave the queue. */
+    public boolean isAtLimit(long nowMillis) {
+        return limiter != null
+                && (limiter.isFull(unacked.count())
+                        || limiter.isAtRate(nowMillis)
+                        || (isWaiting && nowMillis - deliveredMillis >= LONG_WAIT_MILLIS));
+    }
+
+    /** When the rate allows a waiting message to leave; {@link QueueEntry#NEVER} if none waits for it. */
+    public long nextDeadline() {
+        return isWaiting && limiter != null ? limiter.nextMillis() : QueueEntry.NEVER;
+    }
+
+    /** Ends the wait for the rate if its time has come. The caller must then deliver. */
+    public void tick(long nowMillis) {
+        isWaiting &= nowMillis < nextDeadline();
+    }
+}
