@@ -28,7 +28,8 @@ class ElasticQueueTest {
     private QueueUnderTest test = start(null, 0);
 
     private QueueUnderTest start(String hashHeader, long graceMillis) {
-        ElasticSettings settings = new ElasticSettings(BUCKETS, hashHeader, null, 1, graceMillis, 60_000, Map.of());
+        ElasticSettings settings =
+                new ElasticSettings(BUCKETS, hashHeader, null, ElasticSettings.PER_KEY, graceMillis, 60_000, Map.of());
         return new QueueUnderTest(Rules.plain().durable().elastic(settings), log);
     }
 
@@ -202,14 +203,24 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aBacklogOnDiskIsReadOnceAndInBatches() {
+    void aBacklogOnDiskIsReadInBatchesAndOnlyAHotKeyThatOthersPassIsReadTwice() {
         test.output.keepBytes = 400_000;
         IntStream.range(0, 10_000).forEach(i -> publish(i % 4 == 0 ? "hot" : "k" + i, "x".repeat(100)));
         test.queue.pageOut(0);
 
         assertThat(consumeAll(join("m", "m", 100, 0))).hasSize(10_000);
-        assertThat(log.messagesRead).isEqualTo(10_000);
+        assertThat(log.messagesRead).isBetween(10_000, 12_500);
         assertThat(log.loadCount).isLessThan(200);
+    }
+
+    @Test
+    void theBacklogOfAKeyThatIsAloneInItsBucketIsReadOnce() {
+        test.output.keepBytes = 40_000;
+        IntStream.range(0, 2_000).forEach(i -> publish("hot", "x".repeat(100)));
+        test.queue.pageOut(0);
+
+        assertThat(consumeAll(join("m", "m", 100, 0))).hasSize(2_000);
+        assertThat(log.messagesRead).isEqualTo(2_000);
     }
 
     @Test

@@ -46,7 +46,7 @@ class InterruptionTest {
     private Verdict start(boolean probes, int prefetch) {
         RetrySettings.Incidents incidents = new RetrySettings.Incidents(true, true, probes, true);
         test = new QueueUnderTest(Rules.plain()
-                .elastic(new ElasticSettings(4_096, null, null, 1, 0, 0, Map.of(), Balance.AUTO))
+                .elastic(new ElasticSettings(4_096, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), Balance.AUTO))
                 .retry(new RetrySettings(RetrySettings.Type.ALL, 1_000, 10_000, 2, false, true, 0, incidents)));
         for (String id : List.of("a", "b", "c")) {
             RecordingChannel channel = new RecordingChannel();

@@ -41,7 +41,11 @@ class ParkedKeysTest {
     private QueueConsumer consumer;
 
     private void start(int buckets, Balance balance, RetrySettings retry) {
-        ElasticSettings elastic = new ElasticSettings(buckets, null, null, 1, 0, 0, Map.of(), balance);
+        start(buckets, ElasticSettings.PER_KEY, balance, retry);
+    }
+
+    private void start(int buckets, int bucketPrefetch, Balance balance, RetrySettings retry) {
+        ElasticSettings elastic = new ElasticSettings(buckets, null, null, bucketPrefetch, 0, 0, Map.of(), balance);
         test = new QueueUnderTest(Rules.plain().durable().elastic(elastic).retry(retry), log);
         consumer = new QueueConsumer(
                 test.channel, new Subscription("c", false, false, 1, false, 0, new MemberOptions("m", 1, 0)));
@@ -257,7 +261,7 @@ class ParkedKeysTest {
 
     @Test
     void aStuckKeysBacklogIsReportedAsARangeUntilItsPagedOutMessagesAreRead() {
-        start(16, Balance.KEYS, RETRY);
+        start(16, 1, Balance.KEYS, RETRY);
         List.of("bad", "bad", "bad").forEach(this::publish);
         Delivery first = next();
         test.queue.pageOut(0);

@@ -21,8 +21,8 @@ final class BucketRanks {
      */
     private long offset;
 
-    /** The highest position that has been first in a line. */
-    private long newest;
+    /** Numbers the turns. It keeps up with the positions, so that ranks stay comparable if the bucket prefetch changes. */
+    private long lastTurn;
 
     BucketRanks(ElasticMember pool) {
         this.pool = pool;
@@ -33,8 +33,8 @@ final class BucketRanks {
         if (line.rankedHead != head) {
             line.rankedHead = head;
             if (head != PositionLine.NONE) {
-                newest = Math.max(newest, head);
-                line.rank = takesTurns ? newest + offset++ : head + offset;
+                lastTurn = Math.max(lastTurn + 1, head);
+                line.rank = (takesTurns ? lastTurn : head) + offset;
             }
         }
     }

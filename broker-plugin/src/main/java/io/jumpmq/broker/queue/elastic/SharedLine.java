@@ -48,6 +48,9 @@ final class SharedLine extends MessageLine {
     /** Whether it waits until its tenant may deliver again; see {@link TenantRestraints}. */
     boolean awaitsTenant;
 
+    /** False if the latest message came from a key's line, and not from this line itself. */
+    boolean hadLastTurn = true;
+
     // All its messages from the first position on have this key. So no other key waits behind them, and they need not
     // be
     // read or moved while that key is busy.
@@ -155,6 +158,7 @@ final class SharedLine extends MessageLine {
 
     /** Ends the turn of a part from which a message has been removed. */
     void endTurn(MessageLine part) {
+        hadLastTurn = part == this;
         if (keys != null && keys.turns.remove(part)) {
             keys.turns.add(part);
         }
