@@ -100,7 +100,7 @@ class ParkedKeysTest {
         IntStream.range(0, 100).forEach(i -> publish("bad" + i));
         IntStream.range(0, 2_000).forEach(i -> publish("good" + i % 500));
         work(200, 1);
-        assertThat(work(1_000, 1)).filteredOn(key -> key.startsWith("good")).hasSizeBetween(400, 600);
+        assertThat(work(1_000, 1)).filteredOn(key -> key.startsWith("good")).hasSizeBetween(400, 650);
     }
 
     @Test
@@ -164,7 +164,7 @@ class ParkedKeysTest {
         start(4096, Balance.KEYS, RETRY);
         publish("bad");
         IntStream.range(0, 500).forEach(i -> publish("good" + i));
-        assertThat(work(100, 1)).filteredOn("bad"::equals).hasSize(10);
+        assertThat(work(100, 1)).filteredOn("bad"::equals).hasSizeBetween(9, 10);
     }
 
     @Test

@@ -1,17 +1,15 @@
 package io.jumpmq.broker.queue.elastic;
 
 /**
- * Decides from which of its lines a member gets the next message: the one with the lowest <i>rank</i>.
- *
- * <ul>
- * <li>By default, the lines take turns: a line with a new first message goes behind all others. So no key's backlog delays
- *     another key.
- * <li>In a queue that sets a bucket prefetch, a line's rank is the position of its next message plus an offset. A line whose
- *     next message has failed gets a higher rank, because failing messages are the oldest and would starve all others.
- * <li>In a queue with tenants, the {@link TenantTurns} decide.
- * </ul>
+ * Decides from which of its lines a member gets the next message: the one with the lowest <i>rank</i>. A line's rank is
+ * normally the position of its oldest message plus an offset. Messages that could starve all others because they are the
+ * oldest get a higher rank: those that have failed, and those of a long line. In a queue with tenants, the {@link
+ * TenantTurns} decide instead.
  */
 final class BucketRanks {
+    /** Lines up to this length deliver in the order of publishing; see {@link #yields}. */
+    private static final int MAX_SHORT_LINE = 8;
+
     final TenantTurns tenantTurns = new TenantTurns();
     private final ElasticMember pool;
 
@@ -21,20 +19,44 @@ final class BucketRanks {
      */
     private long offset;
 
-    /** Numbers the turns. It keeps up with the positions, so that ranks stay comparable if the bucket prefetch changes. */
-    private long lastTurn;
+    /** The highest position that has been the oldest of a line. */
+    private long newest;
 
     BucketRanks(ElasticMember pool) {
         this.pool = pool;
     }
 
-    /** Recomputes a line's rank if its oldest message has changed. */
-    void update(SharedLine line, long head, boolean takesTurns) {
+    /**
+     * Whether a line lets all others go first after each of its messages. A long one does, so that a key's backlog delays no
+     * other key. But a key works off one message at a time, so the longest lines decide when a backlog ends. Each of them
+     * keeps one delivery in flight, as long as that leaves one for the others.
+     *
+     * @param unsettled the number of the queue's unsettled deliveries
+     */
+    boolean yields(SharedLine line, int unsettled) {
+        ElasticMember owner = line.bucket.owner;
+        if (line.counted <= MAX_SHORT_LINE || owner == null) {
+            return false;
+        }
+        SharedLine longest = owner.longest;
+        if (longest == null || longest.counted <= line.counted || (owner != pool && longest.bucket.owner != owner)) {
+            owner.longest = line;
+        }
+        long others = owner.active == null ? unsettled : owner.active.unacknowledged();
+        return others == 0 || (owner.longest != line && line.counted * others < owner.ready);
+    }
+
+    /**
+     * Recomputes a line's rank if its oldest message has changed.
+     *
+     * @param yields whether it then goes behind all other lines
+     */
+    void update(SharedLine line, long head, boolean yields) {
         if (line.rankedHead != head) {
             line.rankedHead = head;
             if (head != PositionLine.NONE) {
-                lastTurn = Math.max(lastTurn + 1, head);
-                line.rank = (takesTurns ? lastTurn : head) + offset;
+                newest = Math.max(newest, head);
+                line.rank = yields ? newest + ++offset : head + offset;
             }
         }
     }

@@ -230,7 +230,8 @@ public final class ElasticFeed implements Feed {
                 Objects.requireNonNull(tenants).restraints.setAside(shared, shared.tenant);
             } else if (!consumers.control().mayDeliver(nowMillis)) {
                 return false;
-            } else if (consumer.takesTurn()
+            } else if (buckets.confirm(shared)
+                    && consumer.takesTurn()
                     && deliveries.admit(consumer, Objects.requireNonNull(line.head()), nowMillis)) {
                 deliveries.deliver(consumer, ready.take(line), nowMillis);
                 hasDelivered = true;
