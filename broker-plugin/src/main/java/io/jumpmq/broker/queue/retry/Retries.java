@@ -29,7 +29,7 @@ public final class Retries {
     public static final int KEY_BYTES = 296;
 
     /** The same for a stuck key of an elastic queue, whose backlog gives it a line of its own. */
-    private static final int ELASTIC_KEY_BYTES = 712;
+    private static final int ELASTIC_KEY_BYTES = 752;
 
     private final Backlog ready;
     private final QueueStorage storage;
