@@ -56,6 +56,26 @@ class QueueStatesTest extends KeyScenario {
     }
 
     @Test
+    void aQueueIsAtItsLimitUntilThePolicyIsRemoved() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer"));
+        api.put("policies/%2F/slow", "{\"pattern\": \"^work$\", \"definition\": {\"delivery-rate\": \"1/h\"}}")
+                .expect(201);
+        for (int key = 0; key < 20; key++) {
+            publish("", "work", Map.of("customer", "k" + key), "m");
+        }
+        connection.createChannel().basicConsume("work", true, (tag, delivery) -> {}, tag -> {});
+
+        await().until(() -> verdict().path("kind").asText().equals("limited"));
+        assertThat(queues(0, "members work")).contains("The queue is at its limit");
+        assertThat(metric("jumpmq_elastic_limited")).isEqualTo(1);
+        assertThat(metric("jumpmq_elastic_needed_consumers")).isEqualTo(1);
+
+        api.delete("policies/%2F/slow").expect(204);
+        await().until(() -> verdict().path("kind").asText().equals("keeps_up"));
+        assertThat(metric("jumpmq_elastic_limited")).isZero();
+    }
+
+    @Test
     void aPausedElasticQueueSaysSo() throws Exception {
         declare("work", Map.of("x-queue-type", "elastic"));
         queues(0, "pause work --all");

@@ -61,20 +61,20 @@ class EffectsTest {
                 value, ELASTIC, rule.compose(QueueSettings::retry), expected, "broker.queue.ElasticStoryTest#*");
     }
 
-    private static Effect limit(
-            Object value, Map<String, Object> with, Function<QueueSettings, Object> rule, Object expected) {
-        return new Effect(value, with, rule, expected, "broker.catalog.LimitDeclarationTest#*");
+    private static Effect limit(Object value, Function<QueueSettings, Object> rule, Object expected) {
+        return new Effect(value, Map.of(), rule, expected, "broker.queue.DeliveryLimitsTest#*");
     }
 
     private static Effect tenants(
             Object value, Map<String, Object> with, Function<TenantSettings, Object> rule, Object expected) {
-        return limit(
+        return new Effect(
                 value,
                 with,
                 settings -> settings.elastic().tenants() == null
                         ? "none"
                         : rule.apply(settings.elastic().tenants()),
-                expected);
+                expected,
+                "broker.queue.TenantsTest#*");
     }
 
     private static Map<String, Effect> arguments() {
@@ -223,11 +223,8 @@ class EffectsTest {
                         true,
                         "broker.queue.OutageTest#*"));
         effects.put(
-                "x-delivery-rate",
-                limit("5/s", Map.of(), settings -> settings.limits().rate(), new Rate(5, 1_000)));
-        effects.put(
-                "x-max-unacked",
-                limit(5, Map.of(), settings -> settings.limits().maxUnacked(), 5));
+                "x-delivery-rate", limit("5/s", settings -> settings.limits().rate(), new Rate(5, 1_000)));
+        effects.put("x-max-unacked", limit(5, settings -> settings.limits().maxUnacked(), 5));
         effects.put("x-tenant-header", tenants("account", ELASTIC, TenantSettings::header, "account"));
         effects.put("x-tenant-word", tenants(2, ELASTIC, TenantSettings::word, 2));
         effects.put(

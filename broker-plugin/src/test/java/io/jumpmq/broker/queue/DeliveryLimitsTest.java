@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue;
 
 import static io.jumpmq.broker.queue.settings.DeliveryLimits.UNLIMITED;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
@@ -9,6 +10,8 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.TenantRules;
+import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
@@ -74,6 +77,7 @@ class DeliveryLimitsTest {
             received++;
             unwrittenBytes += delivery.message().footprint();
             times.add(test.now);
+            keys.add(new String(delivery.message().routingKey(), UTF_8));
             mostUnacked = Math.max(mostUnacked, test.queue.unacknowledged());
         }
 
@@ -105,6 +109,8 @@ class DeliveryLimitsTest {
     /** The time of each delivery. */
     private final List<Long> times = new ArrayList<>();
 
+    private final List<String> keys = new ArrayList<>();
+    private final BucketLog log = new BucketLog();
     private final List<Verdict> verdicts = new ArrayList<>();
     private QueueUnderTest test;
     private int mostUnacked;
@@ -206,6 +212,40 @@ class DeliveryLimitsTest {
         assertRate(50, 1_000, 1_000);
         assertThat(workers.get(0).buffer).extracting(Delivery::position).isSorted();
         assertThat(RecordingChannel.body(workers.get(0).buffer.getLast())).isEqualTo("m" + (times.size() - 1));
+    }
+
+    @Test
+    void aBacklogOnDiskLeavesAtTheRate() {
+        test = new QueueUnderTest(Type.ELASTIC.rules().limited("200/s", 10), log);
+        test.output.keepBytes = 20_000;
+        publish(3_000);
+        test.queue.pageOut(0);
+        addWorkers(4, 0, false, 5);
+        run(5_000, () -> {
+            if (!log.answers.isEmpty() && test.now % 10 == 0) {
+                test.queue.loaded(log.answers.remove(), test.now);
+            }
+        });
+        assertRate(200, 1_000, 5_000);
+        assertThat(log.messagesRead).isLessThan(1_500);
+        assertThat(workers).allSatisfy(worker -> assertThat(worker.received).isGreaterThan(200));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"50/s,0", ",1"})
+    void tenantsShareTheQueuesLimit(String rate, int maxUnacked) {
+        TenantSettings tenants = new TenantSettings(null, 1, TenantRules.DEFAULT, Map.of());
+        test = new QueueUnderTest(Rules.plain()
+                .elastic(new ElasticSettings(
+                        4_096, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), Balance.AUTO, tenants))
+                .limited(rate, maxUnacked == 0 ? UNLIMITED : maxUnacked));
+        addWorkers(3, 0, false, 20);
+        for (int i = 0; i < 3_030; i++) {
+            test.publish(Letter.of("m").key((i < 3_000 ? "flood." : "small.") + i));
+        }
+        run(3_000);
+        assertRate(50, 1_000, 3_000);
+        assertThat(keys).filteredOn(key -> key.startsWith("small.")).hasSize(30);
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
@@ -107,6 +108,20 @@ class FlowControlTest {
         broker.advance(30); // Too slow by message count (under one per millisecond), but fast by bytes (2 MB).
         publish(WINDOW);
         assertThat(publisher.isPaused()).isTrue();
+    }
+
+    @Test
+    void aQueueWithALimitOnDeliveriesThrottlesNobody() {
+        FieldTable limit = FieldTable.of(Map.of("x-max-unacked", PREFETCH));
+        tell(consumer, out -> {
+            FrameWriter.method(out, 1, new Method.QueueDelete("q", false, false, false));
+            FrameWriter.method(out, 1, new Method.QueueDeclare("q", false, false, false, false, false, limit));
+        });
+        publish(200);
+        consume();
+        broker.advance(10);
+        publish(WINDOW);
+        assertThat(publisher.isPaused()).isFalse();
     }
 
     @Test

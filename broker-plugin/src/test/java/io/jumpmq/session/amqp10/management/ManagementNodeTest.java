@@ -16,6 +16,8 @@ import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
+import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.security.Peer;
 import io.jumpmq.security.Permission;
 import io.jumpmq.security.Principal;
@@ -265,6 +267,15 @@ class ManagementNodeTest {
         assertThat(ask("DELETE", "/queues/q", null).status()).isEqualTo(200);
         assertThat(missed).isEmpty();
         assertThat(node.vhost().queue("q")).isNull();
+    }
+
+    @Test
+    void aQueueIsDeclaredWithLimits() {
+        Map<String, Object> arguments = Map.of("x-delivery-rate", "600/m", "x-max-unacked", UnsignedInteger.valueOf(5));
+        assertThat(ask("PUT", "/queues/q", Map.of("arguments", arguments)).status())
+                .isEqualTo(201);
+        assertThat(Objects.requireNonNull(node.vhost().queue("q")).settings().limits())
+                .isEqualTo(new DeliveryLimits(new Rate(600, 60_000), 5));
     }
 
     @Test
