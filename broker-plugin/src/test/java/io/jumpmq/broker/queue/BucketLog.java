@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue;
 
+import java.util.Objects;
+import java.util.stream.Stream;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.log.MessageLog;
@@ -185,9 +187,13 @@ final class BucketLog implements MessageLog {
 
     @Override
     public void read(long from, int maxCount, int maxBytes, Receiver<Loaded> receiver) {
-        TreeMap<Long, Stored> all = new TreeMap<>(kept.tailMap(from));
-        all.putAll(states.tailMap(from));
-        List<Stored> page = all.values().stream().limit(maxCount).toList();
+        List<Stored> page = Stream.of(kept, states)
+                .flatMap(entries -> Stream.iterate(entries.ceilingKey(from), Objects::nonNull, entries::higherKey)
+                        .limit(maxCount)
+                        .map(entries::get))
+                .sorted(Comparator.comparingLong(Stored::position))
+                .limit(maxCount)
+                .toList();
         List<Stored> messages =
                 page.stream().filter(one -> !damaged.contains(one.position())).toList();
         List<LogListener.Unreadable> unreadable = page.stream()
