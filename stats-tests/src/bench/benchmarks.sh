@@ -11,7 +11,7 @@
 #     connections   thousands of connections, beside RabbitMQ
 #     render        measures nothing
 #   These parts keep their output in results/PART.txt:
-#     elastic, replica, routers, ordered, delayed, deduplication, shovel, ring
+#     elastic, replica, routers, ordered, delayed, deduplication, shovel, tenants, ring
 #     soak          three nodes under churn; fails unless their memory, descriptors, threads and disk level off
 #
 #   RABBITMQ_HOME      the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH
@@ -62,6 +62,7 @@ script() {
         delayed) "$here/delayed.sh" 5000000 170 ;;
         deduplication) "$here/deduplication.sh" ;;
         shovel) "$here/shovel.sh" ;;
+        tenants) for figure in cpu memory failover; do "$here/tenants.sh" $figure; done ;;
         soak)
             JUMPMQ_JAVA_OPTS="-XX:NativeMemoryTracking=summary ${JUMPMQ_JAVA_OPTS:-}" \
                 driver -XX:TieredStopAtLevel=1 io.jumpmq.bench.soak.Soak
@@ -109,7 +110,7 @@ scripted=()
 for part; do
     case $part in
         single | tls | quorum | scale | queues | connections) measured+=("$part") ;;
-        elastic | replica | routers | ordered | delayed | deduplication | shovel | ring | soak) scripted+=("$part") ;;
+        elastic | replica | routers | ordered | delayed | deduplication | shovel | tenants | ring | soak) scripted+=("$part") ;;
         render) ;;
         *) usage ;;
     esac

@@ -166,8 +166,10 @@ public final class TenantCost {
 
     /** Prints the median and the range of a value over all rounds. */
     private static void print(String what, int rounds, IntToDoubleFunction ofRound) {
-        double[] values = IntStream.range(0, rounds).mapToDouble(ofRound).sorted().toArray();
-        System.out.printf(Locale.ROOT, "%.2f (%.2f to %.2f) %s%n", values[rounds / 2], values[0], values[rounds - 1], what);
+        double[] values =
+                IntStream.range(0, rounds).mapToDouble(ofRound).sorted().toArray();
+        System.out.printf(
+                Locale.ROOT, "%.2f (%.2f to %.2f) %s%n", values[rounds / 2], values[0], values[rounds - 1], what);
     }
 
     // Memory.
@@ -178,7 +180,8 @@ public final class TenantCost {
             declare(queue, queue.equals("with"));
             fill(queue, messages);
             double bytes = (heapBytes() - before) / (double) messages;
-            System.out.printf(Locale.ROOT, "%.1f bytes of heap for each of %,d messages %s tenants%n", bytes, messages, queue);
+            System.out.printf(
+                    Locale.ROOT, "%.1f bytes of heap for each of %,d messages %s tenants%n", bytes, messages, queue);
             publisher.queueDelete(queue);
         }
     }
@@ -194,7 +197,9 @@ public final class TenantCost {
             ByteArrayOutputStream batch = new ByteArrayOutputStream();
             DataOutputStream out = new DataOutputStream(batch);
             for (int i = from; i < Math.min(messages, from + FILL_BATCH); i++) {
-                new AMQImpl.Basic.Publish(0, queue, "k" + i % KEYS, false, false).toFrame(number).writeTo(out);
+                new AMQImpl.Basic.Publish(0, queue, "k" + i % KEYS, false, false)
+                        .toFrame(number)
+                        .writeTo(out);
                 properties(i < 0 ? "t" + (-i - 1) : "flood").toFrame(number, 0).writeTo(out);
             }
             batch.writeTo(sockets.get(0).getOutputStream());
@@ -269,7 +274,9 @@ public final class TenantCost {
     private int publishSmall(int millis) throws IOException {
         int first = sent;
         for (long end = System.currentTimeMillis() + millis; System.currentTimeMillis() < end; sent++) {
-            byte[] body = ByteBuffer.allocate(Long.BYTES).putLong(System.currentTimeMillis()).array();
+            byte[] body = ByteBuffer.allocate(Long.BYTES)
+                    .putLong(System.currentTimeMillis())
+                    .array();
             publisher.basicPublish("jobs", "k", properties("t" + sent % SMALL_TENANTS), body);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(SMALL_INTERVAL_MILLIS));
         }

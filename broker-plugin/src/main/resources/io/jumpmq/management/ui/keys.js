@@ -24,7 +24,7 @@ const CONSUMERS = {
 const ELASTIC = {
     "on-delivery-limit": ["text", "Elastic queues only: dead-letter (default), or pause the key."],
     balance: ["text", "Elastic queues only: keys (default), load (moves keys to even the load) or free (no owners)."],
-    "bucket-prefetch": ["number", "Elastic queues only: unacknowledged deliveries per bucket; 0 means no limit. Any value but 1 can cost the order of a key. Default: 1."],
+    "bucket-prefetch": ["number", "Elastic queues only: unacknowledged deliveries per bucket; 0 means no limit. Any value but 1 can cost the order of a key. Default: one delivery for each key."],
     "member-grace": ["number", "Elastic queues only: how long an absent named member keeps its keys, in milliseconds. Default: 0."],
     "member-ttl": ["number", "Elastic queues only: how long an absent named member is remembered, in milliseconds. Default: one hour."],
     "tenant-rate": ["text", "Queues with tenants only: the most deliveries of each tenant, such as 50/s."],

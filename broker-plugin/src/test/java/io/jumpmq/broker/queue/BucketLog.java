@@ -1,7 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import java.util.Objects;
-import java.util.stream.Stream;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.log.MessageLog;
@@ -17,9 +15,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * A fake log for an elastic queue, in memory. A load reads the log as it is at the call, but its result arrives only
