@@ -236,8 +236,10 @@ class TenantOperationsTest extends KeyScenario {
 
     @Test
     void aFloodHasAMetricButIsNotBlamedWhileThereAreNoConsumers() throws Exception {
+        publish("flood", 5_000);
+        assertThat(column("", "tenant")).containsExactly("flood");
+        assertThat(metric("tenant_flood_messages")).as("a lone tenant").isZero();
         publish("small", 1);
-        publish("flood\n", 5_000);
         await().until(() -> metric("tenant_flood_messages") == 5_000);
         assertThat(api.get(QUEUE + "/members")
                         .json()

@@ -282,8 +282,10 @@ public final class MessageQueue {
     /** Reads a page of messages from a position on, without delivering them. */
     public void browse(long position, Receiver<Browsed> receiver) {
         Browsing browsing = new Browsing(position, nextPosition());
-        unacked.entries().forEach(browsing::offer);
-        ready.forEachHeld(browsing::offer);
+        if (position < nextPosition()) {
+            unacked.entries().forEach(browsing::offer);
+            ready.forEachHeld(browsing::offer);
+        }
         browsing.finish(storage, receiver);
     }
 

@@ -134,7 +134,7 @@ final class KeyBacklogResources {
             return otherwise;
         }
         long position = Sequences.position(queue, sequence);
-        if (position > leaders.browse(queue, position).end()) {
+        if (position > leaders.browse(queue, Long.MAX_VALUE).end()) {
             throw new HttpError(
                     409,
                     "other_queue",

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /** The JSON documents about the tenants of an elastic queue. */
 final class TenantDocuments {
     /** The verdicts that a flood can cause. */
-    private static final Set<Verdict.Kind> OVERLOADS =
-            EnumSet.of(Verdict.Kind.NEEDS_CONSUMERS, Verdict.Kind.HOT_KEY, Verdict.Kind.BUSY_MEMBER);
+    private static final Set<Verdict.Kind> OVERLOADS = EnumSet.of(
+            Verdict.Kind.NEEDS_CONSUMERS, Verdict.Kind.HOT_KEY, Verdict.Kind.BUSY_MEMBER, Verdict.Kind.LIMITED);
 
     /** Control and format characters, which could break or reorder a sentence. */
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Counts and lists an elastic queue's tenants for operators. Each call on the queue's loop visits all tenants. */
 public final class TenantSurvey {
-    // A flood is a backlog of at least so many messages, and so many times that of half of the tenants.
+    // A flood is a backlog of at least so many messages, and so many times the average of the other tenants.
     private static final int FLOOD_MESSAGES = 100;
     private static final int FLOOD_FACTOR = 10;
 
@@ -40,11 +40,13 @@ public final class TenantSurvey {
     public void refresh(long nowMillis) {
         int total = 0;
         int heldBack = 0;
+        long allReady = 0;
         Tenant limited = null;
         Tenant largest = null;
         for (Tenant tenant : tenants.all()) {
             total += tenant.isIdle() ? 0 : 1;
             if (holdOf(tenant, nowMillis) == null) {
+                allReady += tenant.ready();
                 largest = larger(largest, tenant);
             } else {
                 heldBack++;
@@ -55,21 +57,17 @@ public final class TenantSurvey {
                 total,
                 heldBack,
                 limited == null ? null : describe(limited, nowMillis),
-                largest != null && floods(largest.ready()) ? describe(largest, nowMillis) : null);
+                largest != null && floods(largest.ready(), allReady) ? describe(largest, nowMillis) : null);
     }
 
     private static Tenant larger(@Nullable Tenant best, Tenant other) {
         return best == null || other.ready() > best.ready() ? other : best;
     }
 
-    /** Idle tenants count, because the small tenants beside a flood are served at once. */
-    private boolean floods(int backlog) {
-        return backlog >= FLOOD_MESSAGES
-                && 2
-                                * tenants.all().stream()
-                                        .filter(one -> one.ready() <= backlog / FLOOD_FACTOR)
-                                        .count()
-                        >= tenants.all().size();
+    /** Idle tenants count, because the small tenants beside a flood are served at once. Backlogs that are held back do not. */
+    private boolean floods(long backlog, long allReady) {
+        int others = tenants.all().size() - 1;
+        return backlog >= FLOOD_MESSAGES && others > 0 && backlog * others >= FLOOD_FACTOR * (allReady - backlog);
     }
 
     /** Lists up to {@code count} tenants with messages, and those that are named. */
@@ -77,8 +75,11 @@ public final class TenantSurvey {
         refresh(nowMillis);
         PriorityQueue<Tenant> largest = new PriorityQueue<>(BY_BACKLOG);
         for (Tenant tenant : tenants.all()) {
-            if (!tenant.isIdle() && largest.add(tenant) && largest.size() > count) {
+            if (largest.size() < count && !tenant.isIdle()) {
+                largest.add(tenant);
+            } else if (!largest.isEmpty() && BY_BACKLOG.compare(tenant, largest.element()) > 0) {
                 largest.remove();
+                largest.add(tenant);
             }
         }
         Set<Tenant> listed = new LinkedHashSet<>(
