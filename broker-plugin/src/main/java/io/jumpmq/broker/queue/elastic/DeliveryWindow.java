@@ -6,15 +6,21 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
  * Limits the unsettled deliveries of one consumer of a queue with tenants to about as many as it needs to stay busy. No
  * tenant can overtake the messages in a consumer's prefetch buffer, and many clients set no prefetch limit.
  *
- * <p>The window grows while deliveries are acknowledged about as fast as they can be, and shrinks while they wait. It is
- * never less than twice the number of messages that the consumer has been seen to process together.
+ * <p>The window grows while deliveries are acknowledged about as fast as they can be, and shrinks while they are late. It is
+ * never less than twice the number of messages that the consumer has been seen to process together. Deliveries are also
+ * late if the work has become slower. That shows in latencies that do not depend on the <i>depth</i>, which is the number
+ * of the consumer's unsettled deliveries at the time of a delivery.
  */
 final class DeliveryWindow {
     private static final int FIRST = 16;
     private static final int MIN = 2;
 
-    /** A delivery has not waited if its latency is at most this time plus twice the shortest latency. */
+    /** A delivery is late if its latency exceeds this time plus twice the shortest latency. */
     private static final long TOLERATED_MILLIS = 100;
+
+    // Latencies are steady if this many in a row differ from the first by at most this share.
+    private static final int STEADY_RUN = 16;
+    private static final double STEADY_SHARE = 0.1;
 
     /** The evidence of concurrent processing fades over about this many windows of acknowledgements. */
     private static final int FADE_WINDOWS = 16;
@@ -22,11 +28,21 @@ final class DeliveryWindow {
     /** A consumer is silent if it has acknowledged nothing for this time plus twice its last latency. */
     private static final long SILENT_MILLIS = 1_000;
 
+    // The bounds of the step by which a silent consumer's window grows.
+    private static final int FIRST_STEP = 2;
+    private static final int MAX_STEP = 64;
+
     private final QueueConsumer consumer;
     private double size = FIRST;
     private double concurrency;
     private long shortestMillis = Long.MAX_VALUE;
     private long silentFromMillis = Long.MIN_VALUE;
+    private int step = FIRST_STEP;
+
+    // The current run of similar latencies: its length, and the latency and depth of its first delivery.
+    private int runLength;
+    private long runMillis;
+    private int runDepth;
 
     // The time of the latest acknowledgement, and how many came in that millisecond.
     private long acknowledgedMillis;
@@ -38,40 +54,64 @@ final class DeliveryWindow {
     }
 
     /** Notes a delivery that already counts among the consumer's unsettled ones. */
-    void delivered(TenantEntry entry, long nowMillis) {
-        entry.deliveryNumber = consumer.delivered();
-        entry.depth = consumer.unacknowledged();
-        if (entry.depth == 1) {
+    void delivered(long nowMillis) {
+        if (consumer.unacknowledged() == 1) {
             silentFromMillis = Math.max(silentFromMillis, nowMillis + SILENT_MILLIS);
         }
     }
 
-    /** Notes an acknowledgement of a delivery that still counts among the consumer's unsettled ones. */
-    void acknowledged(TenantEntry entry, long latencyMillis, long nowMillis) {
-        // A delivery with hardly any before it shows how long messages take now, even if that has become longer.
-        shortestMillis = entry.depth <= MIN ? latencyMillis : Math.min(shortestMillis, latencyMillis);
+    /**
+     * Notes an acknowledgement of a delivery that still counts among the consumer's unsettled ones.
+     *
+     * @param number how many deliveries the consumer had received with this one
+     */
+    void acknowledged(int number, int depth, long latencyMillis, long nowMillis) {
+        shortestMillis = Math.min(shortestMillis, latencyMillis);
         together = nowMillis == acknowledgedMillis ? together + 1 : 1;
         acknowledgedMillis = nowMillis;
         silentFromMillis = nowMillis + SILENT_MILLIS + 2 * latencyMillis;
-        int unsettledUpToThis = consumer.unacknowledged() - (consumer.delivered() - entry.deliveryNumber);
+        step = FIRST_STEP;
+        int unsettledUpToThis = consumer.unacknowledged() - (consumer.delivered() - number);
         concurrency = Math.max(concurrency * (1 - 1 / (FADE_WINDOWS * size)), Math.max(unsettledUpToThis, together));
-        if (latencyMillis > TOLERATED_MILLIS + 2 * shortestMillis) {
+        double least = Math.max(MIN, 2 * concurrency);
+        boolean isSteady = extendRun(depth, latencyMillis);
+        long toleratedMillis = TOLERATED_MILLIS + 2 * shortestMillis;
+        if (latencyMillis > toleratedMillis) {
             size -= 0.5;
+            // A consumer with one thread has steady latencies only at a steady depth, and acknowledges in order.
+            if (size <= least ? isSteady || unsettledUpToThis > 1 : isSteady && 3 * depth <= 2 * runDepth) {
+                shortestMillis = latencyMillis * 3 / 4;
+            }
         } else if (2 * consumer.unacknowledged() >= size) {
-            size++;
+            double toleratedDepth = (double) depth * toleratedMillis / Math.max(1, latencyMillis);
+            size = Math.max(size, Math.min(size + 1, toleratedDepth));
         }
-        size = Math.max(size, Math.max(MIN, 2 * concurrency));
+        size = Math.max(size, least);
         apply();
     }
 
+    /** Adds a latency to the run, or starts a new one. Returns whether the latencies are steady. A batch counts once. */
+    private boolean extendRun(int depth, long latencyMillis) {
+        if (Math.abs(latencyMillis - runMillis) > STEADY_SHARE * runMillis) {
+            runLength = 0;
+            runMillis = latencyMillis;
+            runDepth = depth;
+        }
+        runLength = Math.min(STEADY_RUN, runLength + (together == 1 ? 1 : 0));
+        return runLength == STEADY_RUN;
+    }
+
     /**
-     * Allows a silent consumer one more delivery, and returns whether it did. Such a consumer may be waiting for a full
-     * batch, or have idle handlers beside ones that hang. To be called about once a second.
+     * Allows a silent consumer more deliveries, and returns whether it did. Such a consumer may be waiting for a full
+     * batch, or have idle handlers beside ones that hang. It gets one for each second, but in ever larger steps, because a
+     * trickle would keep it from acknowledging an incomplete batch. To be called about once a second.
      */
     boolean widenIfSilent(long nowMillis) {
         boolean widens = nowMillis >= silentFromMillis && consumer.unacknowledged() >= (int) size;
         if (widens) {
-            size = consumer.unacknowledged() + 1;
+            size = consumer.unacknowledged() + step;
+            silentFromMillis = nowMillis + step * SILENT_MILLIS;
+            step = Math.min(MAX_STEP, 2 * step);
             apply();
         }
         return widens;

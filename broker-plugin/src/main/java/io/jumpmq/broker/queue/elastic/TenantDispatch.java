@@ -33,8 +33,10 @@ final class TenantDispatch {
     void held(TenantEntry entry, @Nullable QueueConsumer consumer, long nowMillis) {
         entry.tenant().held();
         DeliveryWindow window = windowOf(consumer);
-        if (window != null) {
-            window.delivered(entry, nowMillis);
+        if (consumer != null && window != null) {
+            entry.deliveryNumber = consumer.delivered();
+            entry.depth = consumer.unacknowledged();
+            window.delivered(nowMillis);
         }
     }
 
@@ -45,7 +47,7 @@ final class TenantDispatch {
         if (member != null && window != null) {
             long latencyMillis = entry.unsettledMillis(nowMillis);
             turns.took(entry.tenant(), member.pace.isConcurrent() ? latencyMillis : member.pace.lastMillis());
-            window.acknowledged(entry, latencyMillis, nowMillis);
+            window.acknowledged(entry.deliveryNumber, entry.depth, latencyMillis, nowMillis);
         }
     }
 
