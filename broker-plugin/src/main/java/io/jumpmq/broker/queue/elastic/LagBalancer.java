@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  *     moves, from members that are busier and no faster. A bucket with a parked key stays where it is.
  * </ol>
  *
+ * <p>In a queue with tenants, a member that is behind with a flood still serves the other tenants at once. So it gives only
+ * buckets whose messages wait. If a flood keeps all members behind, a slow one gives buckets to the others all the same.
+ *
  * <p>Reasons: {@code docs/decisions/0019-balancing.md}.
  */
 final class LagBalancer {
@@ -128,17 +131,23 @@ final class LagBalancer {
 
     private final LagMeter.Round round;
     private final Assignment assignment;
+    private final boolean hasTenants;
+    private final ArrivalTimes arrivals;
     private final long nowMillis;
     private final Map<String, Plan> plans = new LinkedHashMap<>();
     private final Map<Integer, String> moves = new HashMap<>();
     private final List<Plan> takers;
+    private final List<Plan> notSlow;
     private final int budget;
     private final double meanLevel;
     private final double target;
 
-    private LagBalancer(LagMeter.Round round, Assignment assignment, long nowMillis) {
+    private LagBalancer(
+            LagMeter.Round round, Assignment assignment, boolean hasTenants, ArrivalTimes arrivals, long nowMillis) {
         this.round = round;
         this.assignment = assignment;
+        this.hasTenants = hasTenants;
+        this.arrivals = arrivals;
         this.nowMillis = nowMillis;
         this.budget = Math.max(MIN_BUDGET, assignment.bucketCount() / BUDGET_ONE_IN);
         double load = 0;
@@ -155,11 +164,17 @@ final class LagBalancer {
         this.takers = plans.values().stream()
                 .filter(plan -> plan.hasKeptUp(CALM_TO_TAKE) && plan.works())
                 .toList();
+        this.notSlow = plans.values().stream()
+                .filter(plan -> plan.works() && !plan.lag.member.isSlow)
+                .toList();
     }
 
     /** Returns the new owners' ids, by bucket. The owners must not have changed since the round was measured. */
-    static Map<Integer, String> moves(LagMeter.Round round, Assignment assignment, long nowMillis) {
-        return round.capacity() == 0 ? Map.of() : new LagBalancer(round, assignment, nowMillis).plan();
+    static Map<Integer, String> moves(
+            LagMeter.Round round, Assignment assignment, boolean hasTenants, ArrivalTimes arrivals, long nowMillis) {
+        return round.capacity() == 0
+                ? Map.of()
+                : new LagBalancer(round, assignment, hasTenants, arrivals, nowMillis).plan();
     }
 
     private Map<Integer, String> plan() {
@@ -172,15 +187,24 @@ final class LagBalancer {
             lines.sort(Comparator.comparingDouble(this::demandOf).reversed());
             if (giver.lag.isStalled) {
                 evacuate(giver, lines);
-            } else if (!takers.isEmpty()
+            } else if (!takersFrom(giver).isEmpty()
                     && giver.firstLevel > Math.min(1, targetOf(giver) + MARGIN)
                     && !hasIdleThreads(giver)) {
+                lines.removeIf(line -> hasTenants && !waits(line));
                 moveHeavyBucket(giver, lines);
                 relieve(giver, lines);
             }
         }
         reclaim();
         return moves;
+    }
+
+    private List<Plan> takersFrom(Plan giver) {
+        return hasTenants && takers.isEmpty() && giver.lag.member.isSlow ? notSlow : takers;
+    }
+
+    private boolean waits(BucketLine line) {
+        return 2 * arrivals.ageMillis(line.headPosition(), nowMillis) > round.toleranceMillis();
     }
 
     /**
@@ -249,7 +273,8 @@ final class LagBalancer {
         for (BucketLine line : lines) {
             if (isHeavy(line) && line.pinnedUntilMillis <= nowMillis) {
                 double load = line.demand.load();
-                Plan taker = Collections.min(takers, Comparator.comparingDouble(plan -> plan.heavyLevelWith(load)));
+                Plan taker = Collections.min(
+                        takersFrom(giver), Comparator.comparingDouble(plan -> plan.heavyLevelWith(load)));
                 double peak = Math.max(taker.heavyLevelWith(load), giver.heavyLevelWith(-load));
                 if (CLEARLY * peak < giver.heavyLevelWith(0)) {
                     line.pinnedUntilMillis = nowMillis + PIN * round.toleranceMillis();
@@ -285,7 +310,7 @@ final class LagBalancer {
     private @Nullable Plan takerOf(double demand, Plan giver) {
         double limit = giver.levelWith(-demand / 2);
         Plan best = null;
-        for (Plan taker : takers) {
+        for (Plan taker : takersFrom(giver)) {
             double level = taker.levelWith(demand);
             if (level <= (giver.lag.isWidelyBehind ? Math.max(target, taker.firstLevel + PROBE) : target)
                     && level < (best == null ? limit : best.levelWith(demand))) {

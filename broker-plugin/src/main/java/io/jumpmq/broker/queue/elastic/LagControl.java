@@ -153,7 +153,8 @@ public final class LagControl {
             boolean delivers = interruptions.phase() != Phase.PAUSE && interruptions.phase() != Phase.OUTAGE;
             Map<Integer, String> moves = new HashMap<>();
             if (delivers && members.roster.balance() == Balance.AUTO) {
-                moves.putAll(LagBalancer.moves(round, members.roster.assignment(), nowMillis));
+                moves.putAll(LagBalancer.moves(
+                        round, members.roster.assignment(), buckets.tenantLines != null, arrivals, nowMillis));
             }
             moves.putAll(meter.failures.moves(round, nowMillis));
             members.roster.move(moves);
