@@ -174,7 +174,7 @@ class LoadCommandsTest {
         JsonNode json = new ObjectMapper().readTree(result.out());
         assertThat(json.fieldNames())
                 .toIterable()
-                .containsExactlyInAnyOrder("good", "compare", "messages", "steps", "ordered", "balance");
+                .containsExactlyInAnyOrder("good", "compare", "tenants", "messages", "steps", "ordered", "balance");
         for (String side : List.of("ring", "elastic")) {
             JsonNode measured = json.get("compare").get(side);
             assertThat(measured.get("processed").asInt()
@@ -185,6 +185,11 @@ class LoadCommandsTest {
         // In the demo's run time, the slow consumer cannot process all of its queue's messages, least of all on a busy
         // machine. So a backlog always remains.
         assertThat(json.at("/compare/ring/backlog").asInt()).isPositive();
+        // Without tenants, the flood's 1,200 messages take the consumers at least 6 s.
+        assertThat(json.at("/tenants/with/longest_wait_ms").asLong())
+                .isPositive()
+                .isLessThan(json.at("/tenants/without/longest_wait_ms").asLong());
+        assertThat(json.at("/tenants/with/keys_out_of_order").asInt(-1)).isZero();
         assertThat(json.get("steps")).hasSize(4);
         assertThat(json.at("/ordered/out_of_order_before").asInt()).isPositive();
         assertThat(json.at("/ordered/out_of_order_after").asInt(-1)).isZero();

@@ -1,5 +1,9 @@
 package io.jumpmq.cli.demo;
 
+import static io.jumpmq.cli.demo.SideBySide.count;
+import static io.jumpmq.cli.demo.SideBySide.nowMillis;
+import static io.jumpmq.cli.demo.SideBySide.seconds;
+
 import com.rabbitmq.client.Connection;
 import io.jumpmq.cli.demo.TroubledFleet.Reading;
 import java.io.IOException;
@@ -41,11 +45,13 @@ final class ComparisonDemo {
     private final Side ring;
     private final Side elastic;
     private final Consumer<String> say;
+    private final SideBySide table;
 
     private ComparisonDemo(Side ring, Side elastic, Consumer<String> say) {
         this.ring = ring;
         this.elastic = elastic;
         this.say = say;
+        this.table = new SideBySide(say);
     }
 
     /**
@@ -54,9 +60,9 @@ final class ComparisonDemo {
      */
     static Finding run(Connection connection, Consumer<String> say)
             throws IOException, InterruptedException, TimeoutException {
-        TroubledFleet elasticFleet = new TroubledFleet(MESSAGES, ComparisonDemo::nowMillis);
-        TroubledFleet ringFleet = new TroubledFleet(MESSAGES, ComparisonDemo::nowMillis);
-        try (KeyedWorkload elastic = KeyedWorkload.onElasticType(connection, ZipfKeys.KEYS, elasticFleet);
+        TroubledFleet elasticFleet = new TroubledFleet(MESSAGES, SideBySide::nowMillis);
+        TroubledFleet ringFleet = new TroubledFleet(MESSAGES, SideBySide::nowMillis);
+        try (KeyedWorkload elastic = KeyedWorkload.onElasticType(connection, Map.of(), ZipfKeys.KEYS, elasticFleet);
                 KeyedWorkload ring = KeyedWorkload.onRing(connection, ZipfKeys.KEYS, ringFleet)) {
             for (int consumer = 1; consumer <= TroubledFleet.CONSUMERS; consumer++) {
                 ring.join(consumer);
@@ -92,8 +98,8 @@ final class ComparisonDemo {
                 TroubledFleet.SLOW_WORK_MILLIS,
                 TroubledFleet.WORK_MILLIS,
                 FAILS_UNTIL_SECOND - FAILS_FROM_SECOND));
-        sayTimelineRow("", "", "ring", "", "elastic queue", "");
-        sayTimelineRow("time", "backlog", "longest wait", "backlog", "longest wait", "");
+        table.timelineRow("", "", "ring", "", "elastic queue", "");
+        table.timelineRow("time", "backlog", "longest wait", "backlog", "longest wait", "");
     }
 
     private Finding measure() throws IOException, InterruptedException, TimeoutException {
@@ -107,7 +113,7 @@ final class ComparisonDemo {
             }
             Reading ofRing = ring.fleet.read();
             Reading ofElastic = elastic.fleet.read();
-            sayTimelineRow(
+            table.timelineRow(
                     second + " s",
                     count(ofRing.backlog()),
                     seconds(ofRing.waitMillis()),
@@ -124,11 +130,11 @@ final class ComparisonDemo {
         int ringOutOfOrder = ring.workload.takeKeysOutOfOrder();
         int elasticOutOfOrder = elastic.workload.takeKeysOutOfOrder();
         say.accept("  The longest wait is the age of the oldest unprocessed message of a healthy key.\n\n");
-        sayResultRow("", "ring", "elastic queue");
-        sayResultRow("messages processed", count(ofRing.processed()), count(ofElastic.processed()));
-        sayResultRow("attempts on the failing key", count(ofRing.failures()), count(ofElastic.failures()));
-        sayResultRow("other keys held up by it", count(ofRing.keysHeldUp()), count(ofElastic.keysHeldUp()));
-        sayResultRow("keys out of order", count(ringOutOfOrder), count(elasticOutOfOrder));
+        table.resultRow("", "ring", "elastic queue");
+        table.resultRow("messages processed", count(ofRing.processed()), count(ofElastic.processed()));
+        table.resultRow("attempts on the failing key", count(ofRing.failures()), count(ofElastic.failures()));
+        table.resultRow("other keys held up by it", count(ofRing.keysHeldUp()), count(ofElastic.keysHeldUp()));
+        table.resultRow("keys out of order", count(ringOutOfOrder), count(elasticOutOfOrder));
         say.accept("""
                   A ring ties each key to one consumer. An elastic queue moves keys away from a
                   consumer that falls behind, and retries a failing key while the others flow.
@@ -153,25 +159,5 @@ final class ComparisonDemo {
         json.put("keys_held_up", reading.keysHeldUp());
         json.put("keys_out_of_order", keysOutOfOrder);
         return json;
-    }
-
-    private void sayTimelineRow(Object... cells) {
-        say.accept(String.format("  %4s  %9s %13s  %9s %13s  %s", cells).stripTrailing() + "\n");
-    }
-
-    private void sayResultRow(String subject, String ofRing, String ofElastic) {
-        say.accept(String.format("  %-32s %8s %14s%n", subject, ofRing, ofElastic));
-    }
-
-    private static String count(int count) {
-        return String.format(Locale.ROOT, "%,d", count);
-    }
-
-    private static String seconds(long millis) {
-        return String.format(Locale.ROOT, "%.1f s", millis / 1_000.0);
-    }
-
-    private static long nowMillis() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 }

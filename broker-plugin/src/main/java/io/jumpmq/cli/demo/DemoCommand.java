@@ -29,7 +29,7 @@ import picocli.CommandLine.ScopeType;
         name = "demo",
         description = {
             "Demonstrates the elastic queue, weighted rings and load balancing with real messages.",
-            "Runs the demos compare, ring, ordered and balance; on another broker than JumpMQ, only ring.",
+            "Runs the demos compare, tenants, ring, ordered and balance; on another broker than JumpMQ, only ring.",
             "Uses the broker at localhost:5672, or starts an embedded broker if the connection is refused."
         },
         mixinStandardHelpOptions = true,
@@ -107,7 +107,9 @@ public final class DemoCommand implements Callable<Integer> {
             }
             // Started first, so that the broker measures the balance demo's load while the other demos run.
             BalanceDemo balance = new BalanceDemo(connection);
-            List<Finding> findings = new ArrayList<>(compareIfSupported(connection));
+            List<Finding> findings =
+                    new ArrayList<>(ifSupported("compare", () -> ComparisonDemo.run(connection, this::say)));
+            findings.addAll(ifSupported("tenants", () -> TenantsDemo.run(connection, this::say)));
             say("\nA ring spreads keys by weight, and moves few of them when it changes\n");
             findings.add(showRing(connection, true));
             findings.add(OrderedDemo.run(connection, this::say));
@@ -117,17 +119,17 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     /**
-     * Runs the comparison demo, unless the broker refuses {@code x-queue-type=elastic}. An older JumpMQ, or a cluster
-     * during its upgrade, refuses it but can still run the other demos.
+     * Runs a demo, unless the broker refuses its queue's arguments. An older JumpMQ, or a cluster during its upgrade,
+     * may refuse them but can still run the other demos.
      */
-    private List<Finding> compareIfSupported(Connection connection) throws Exception {
+    private List<Finding> ifSupported(String name, Callable<Finding> demo) throws Exception {
         try {
-            return List.of(ComparisonDemo.run(connection, this::say));
+            return List.of(demo.call());
         } catch (IOException e) {
             if (e.getCause() instanceof ShutdownSignalException signal
                     && signal.getReason() instanceof AMQP.Channel.Close close
                     && close.getReplyCode() == AMQP.PRECONDITION_FAILED) {
-                console.complain("skipping 'demo compare', which the broker refused: " + close.getReplyText());
+                console.complain("skipping 'demo " + name + "', which the broker refused: " + close.getReplyText());
                 return List.of();
             }
             throw e;
@@ -145,6 +147,19 @@ public final class DemoCommand implements Callable<Integer> {
     int compare() throws Exception {
         refuseMessages("'demo compare' does not take");
         return run((connection, isJumpMq) -> List.of(ComparisonDemo.run(connection, this::say)));
+    }
+
+    @Command(
+            name = "tenants",
+            description = {
+                "Runs an elastic queue without and with x-tenant-header, under one tenant's flood and outage.",
+                "Shows the backlog of each, how long the small tenants wait, and the failed attempts.",
+                "Exits with 1 if a queue reordered a key."
+            },
+            mixinStandardHelpOptions = true)
+    int tenants() throws Exception {
+        refuseMessages("'demo tenants' does not take");
+        return run((connection, isJumpMq) -> List.of(TenantsDemo.run(connection, this::say)));
     }
 
     @Command(

@@ -27,6 +27,9 @@ final class KeyedWorkload implements AutoCloseable {
     /** The header that carries a message's key. */
     static final String KEY_HEADER = "order";
 
+    /** The header that carries a message's tenant. */
+    static final String TENANT_HEADER = "account";
+
     /** The consumers of {@link #onQueue} requeue one in this many deliveries. */
     static final int REQUEUE_ONE_IN = 100;
 
@@ -115,11 +118,12 @@ final class KeyedWorkload implements AutoCloseable {
         return workload;
     }
 
-    /** A queue with the defaults of {@code x-queue-type=elastic}. */
-    static KeyedWorkload onElasticType(Connection connection, int keys, Handler handler) throws IOException {
+    /** A queue with the defaults of {@code x-queue-type=elastic}, and further arguments. */
+    static KeyedWorkload onElasticType(Connection connection, Map<String, Object> further, int keys, Handler handler)
+            throws IOException {
         KeyedWorkload workload = new KeyedWorkload(connection, Kind.ELASTIC_QUEUE, keys, handler);
-        Map<String, Object> arguments =
-                Map.of("x-queue-type", "elastic", "x-hash-header", KEY_HEADER, "x-expires", EXPIRES_MILLIS);
+        Map<String, Object> arguments = new HashMap<>(further);
+        arguments.putAll(Map.of("x-queue-type", "elastic", "x-hash-header", KEY_HEADER, "x-expires", EXPIRES_MILLIS));
         workload.publishing.queueDeclare(workload.destination, true, false, false, arguments);
         return workload;
     }
@@ -173,15 +177,23 @@ final class KeyedWorkload implements AutoCloseable {
     /** Publishes {@code burst} consecutive messages for each key in a range. */
     void publish(int fromKey, int toKey, int burst) throws IOException, InterruptedException, TimeoutException {
         for (int key = fromKey; key < toKey; key++) {
-            AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
-                    .headers(Map.of(KEY_HEADER, "order-" + key))
-                    .build();
-            acquire(burst);
-            for (int i = 0; i < burst; i++) {
-                ByteBuffer body =
-                        ByteBuffer.allocate(2 * Integer.BYTES).putInt(key).putInt(published++);
-                publishing.basicPublish(kind == Kind.RING ? destination : "", destination, properties, body.array());
-            }
+            publish(key, Map.of(KEY_HEADER, "order-" + key), burst);
+        }
+    }
+
+    /** Publishes one message of a tenant. */
+    void publish(String tenant, int key) throws IOException, InterruptedException, TimeoutException {
+        publish(key, Map.of(KEY_HEADER, "order-" + key, TENANT_HEADER, tenant), 1);
+    }
+
+    private void publish(int key, Map<String, Object> headers, int burst)
+            throws IOException, InterruptedException, TimeoutException {
+        AMQP.BasicProperties properties =
+                new AMQP.BasicProperties.Builder().headers(headers).build();
+        acquire(burst);
+        for (int i = 0; i < burst; i++) {
+            ByteBuffer body = ByteBuffer.allocate(2 * Integer.BYTES).putInt(key).putInt(published++);
+            publishing.basicPublish(kind == Kind.RING ? destination : "", destination, properties, body.array());
         }
     }
 
