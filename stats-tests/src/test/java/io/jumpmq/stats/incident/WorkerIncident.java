@@ -100,10 +100,8 @@ enum WorkerIncident implements Incident {
 
             Simulation run = stop(steady(setup, seed, Handler.HEALTHY));
             // Suspects wait for the stop, for the 5 s of trials, and up to 1 s until they are offered again. Without a
-            // prefetch limit, the first worker that returns may also take the whole backlog, which it then clears
-            // alone.
-            double aloneSeconds = setup.prefetch() == 0 ? 5 * LOAD * setup.workers() : 0;
-            compare(run, 0.9, Math.max(5 + 5 + 1, 5 + aloneSeconds + 1), figures);
+            // prefetch limit, the first worker that returns also takes much of the backlog.
+            compare(run, 0.9, setup.prefetch() == 0 ? 20 : 5 + 5 + 1, figures);
             checkFailures(busy, run.finishBy(60), figures);
         }
 
