@@ -6,14 +6,14 @@ import io.jumpmq.broker.queue.settings.Rate;
 /** Applies {@link DeliveryLimits} to a queue or a tenant. It spaces deliveries evenly, and saves up none while idle. */
 public final class Limiter {
     /** A delivery that is late by up to this time, because a timer was, does not postpone the following ones. */
-    private static final double CATCH_UP_MILLIS = 15;
+    private static final double CATCH_UP_MILLIS = 10;
 
     /** A delivery that is later than this follows an idle period, so the following ones catch up nothing. */
     private static final double IDLE_MILLIS = 100;
 
     /**
      * Each interval is longer than the rate requires by this much for each second, and by this much at most, so that
-     * catching up never exceeds the rate.
+     * neither catching up nor a short delay before the socket is written exceeds the rate.
      */
     private static final double MARGIN_MILLIS = 20;
 
