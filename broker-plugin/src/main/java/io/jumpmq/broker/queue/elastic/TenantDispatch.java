@@ -46,7 +46,9 @@ final class TenantDispatch {
         DeliveryWindow window = windowOf(entry.consumer());
         if (member != null && window != null) {
             long latencyMillis = entry.unsettledMillis(nowMillis);
-            turns.took(entry.tenant(), member.pace.isConcurrent() ? latencyMillis : member.pace.lastMillis());
+            if (member.pace.isKnown()) { // Until then, a thread pool would seem to need next to no time.
+                turns.took(entry.tenant(), member.pace.isConcurrent() ? latencyMillis : member.pace.lastMillis());
+            }
             window.acknowledged(entry.deliveryNumber, entry.depth, latencyMillis, nowMillis);
         }
     }
