@@ -33,8 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A member that fails every message loses its buckets, while bad messages and a bad service move few or none. */
 class FailingMemberTest {
     private static final int BUCKETS = 256;
-    private static final BiPredicate<String, String> NONE_FAILS = (member, key) -> false;
-    private static final BiPredicate<String, String> A_FAILS = (member, key) -> member.equals("a");
 
     private record Worker(RecordingChannel channel, QueueConsumer consumer) {}
 
@@ -50,6 +48,11 @@ class FailingMemberTest {
     private int published;
     private int acknowledged;
     private int failures;
+
+    private static BiPredicate<String, String> failing(String... members) {
+        Set<String> ids = Set.of(members);
+        return (member, key) -> ids.contains(member);
+    }
 
     private void start(Balance balance) {
         start(balance, 1_000, 60_000);
@@ -142,37 +145,37 @@ class FailingMemberTest {
     @EnumSource(names = {"AUTO", "LOAD"})
     void aFailingMemberLosesItsBucketsAndGetsThemBackWhenItHeals(Balance balance) {
         start(balance);
-        run(10, NONE_FAILS);
-        run(5, A_FAILS);
+        run(10, failing());
+        run(5, failing("a"));
         assertThat(snapshot().assignment().bucketsOf("a")).isZero();
         assertThat(verdict().kind()).isEqualTo(Kind.FAILING_MEMBER);
         assertThat(verdict().member()).isEqualTo("a");
 
         failures = 0;
-        run(300, A_FAILS);
+        run(300, failing("a"));
         assertThat(failures).as("failed tests").isBetween(1, 60);
         assertThat(verdict().kind()).isEqualTo(Kind.FAILING_MEMBER);
 
-        run(240, NONE_FAILS);
+        run(240, failing());
         assertThat(snapshot().assignment().bucketsOf("a")).isGreaterThan(BUCKETS / 5);
         assertThat(verdict().kind()).isEqualTo(Kind.KEEPS_UP);
-        assertThatNoMessageIsLeftOrLost(NONE_FAILS);
+        assertThatNoMessageIsLeftOrLost(failing());
     }
 
     @Test
     void aFailingMemberLosesEvenItsOnlyKey() {
         start(Balance.AUTO);
         useFewKeys(1);
-        run(60, A_FAILS);
-        assertThatNoMessageIsLeftOrLost(A_FAILS);
+        run(60, failing("a"));
+        assertThatNoMessageIsLeftOrLost(failing("a"));
     }
 
     @Test
     void idleMembersTakeOverFromAFailingOne() {
         start(Balance.AUTO, 100, 200);
         keys = keysOf("a", 3);
-        run(1, A_FAILS);
-        assertThatNoMessageIsLeftOrLost(A_FAILS);
+        run(1, failing("a"));
+        assertThatNoMessageIsLeftOrLost(failing("a"));
     }
 
     @Test
@@ -180,7 +183,7 @@ class FailingMemberTest {
         start(Balance.AUTO);
         keys = keysOf("a", 1);
         run(20, (member, key) -> true);
-        run(60, NONE_FAILS);
+        run(60, failing());
         assertThat(bucketsMoved()).isLessThanOrEqualTo(2);
         assertThat(verdicts).doesNotContain(Kind.FAILING_MEMBER);
     }
@@ -201,11 +204,11 @@ class FailingMemberTest {
         successMillis = 1_000L * seconds;
         keys.forEach(key -> test.publish(Letter.of(key).key(key)));
         keys = List.of();
-        run(10 * seconds, A_FAILS);
+        run(10 * seconds, failing("a"));
         assertThat(verdict().kind()).isEqualTo(Kind.FAILING_MEMBER);
 
         acknowledged = 0;
-        run(5 * seconds, A_FAILS);
+        run(5 * seconds, failing("a"));
         assertThat(acknowledged).as("five rounds of two full prefetches").isGreaterThan(4 * 2 * 20);
     }
 
@@ -215,10 +218,10 @@ class FailingMemberTest {
         successMillis = 1_000;
         IntStream.range(0, 12_000).forEach(i -> test.publish(Letter.of("k" + i).key("k" + i)));
         keys = List.of();
-        run(15, A_FAILS);
+        run(15, failing("a"));
         assertThat(snapshot().assignment().bucketsOf("a")).isZero();
 
-        run(110, NONE_FAILS);
+        run(110, failing());
         assertThat(snapshot().assignment().bucketsOf("a")).isPositive();
         assertThat(verdict().kind()).isNotEqualTo(Kind.FAILING_MEMBER);
     }
@@ -226,19 +229,19 @@ class FailingMemberTest {
     @Test
     void aFailingMemberGetsNoBucketsFromOneThatLeaves() {
         start(Balance.AUTO);
-        run(10, A_FAILS);
+        run(10, failing("a"));
         test.queue.remove(List.of(workers.remove("b").consumer), List.of(), test.now);
-        run(1, A_FAILS);
+        run(1, failing("a"));
         assertThat(snapshot().assignment().bucketsOf("c")).isEqualTo(BUCKETS);
     }
 
     @Test
     void theVerdictEndsWhenAFailingMemberLeavesAnIdleQueue() {
         start(Balance.AUTO);
-        run(10, A_FAILS);
-        assertThatNoMessageIsLeftOrLost(A_FAILS);
+        run(10, failing("a"));
+        assertThatNoMessageIsLeftOrLost(failing("a"));
         test.queue.remove(List.of(workers.remove("a").consumer), List.of(), test.now);
-        run(4, NONE_FAILS);
+        run(4, failing());
         assertThat(verdict()).isEqualTo(Verdict.IDLE);
     }
 
@@ -246,7 +249,7 @@ class FailingMemberTest {
     @EnumSource(names = {"KEYS", "FREE"})
     void theOtherBalancesOnlyNameAFailingMember(Balance balance) {
         start(balance);
-        run(10, A_FAILS);
+        run(10, failing("a"));
         assertThat(verdict().kind()).isEqualTo(Kind.FAILING_MEMBER);
         assertThat(verdict().member()).isEqualTo("a");
         assertThat(bucketsMoved()).isZero();
@@ -266,10 +269,10 @@ class FailingMemberTest {
     void outagesMoveNoBuckets(Balance balance) {
         start(balance);
         for (int seconds : List.of(1, 2, 5, 60, 3)) {
-            run(10, NONE_FAILS);
+            run(10, failing());
             run(seconds, (member, key) -> true);
         }
-        run(10, NONE_FAILS);
+        run(10, failing());
         assertThat(bucketsMoved()).isZero();
         assertThat(verdicts).doesNotContain(Kind.FAILING_MEMBER);
     }
@@ -284,7 +287,7 @@ class FailingMemberTest {
         assertThat(bucketsMoved()).isLessThan(BUCKETS / 16);
 
         keys = List.of();
-        run(80, NONE_FAILS);
+        run(80, failing());
         assertThat(verdict()).isEqualTo(Verdict.IDLE);
     }
 }
