@@ -35,6 +35,18 @@ final class Shares {
         figures.atLeast("capacity in use", run.utilisation(start, end), 0.9);
     }
 
+    /** Two tenants with 500 keys each, of which one has messages that take ten times as long. */
+    static void byTime(Fleet fleet, long seed, Figures figures) {
+        Simulation run = new Simulation(fleet, seed, TENANTS)
+                .withCost("costly", 10)
+                .flood("cheap", 20_000, 500)
+                .flood("costly", 2_500, 500)
+                .finish();
+        double share = run.ledger.busyHandlers("costly"::equals, 20, 60) / run.ledger.busyHandlers(ALL, 20, 60);
+        figures.note("the costly tenant's share", share);
+        figures.atMost("relative error", Math.abs(share / 0.5 - 1), 0.1);
+    }
+
     /** Compares the rate with that of a queue without tenants, from the moment at which the consumers start. */
     static void ofLoneTenant(Fleet fleet, long seed, Figures figures) {
         double ratio = secondsForBacklog(new Simulation(fleet, seed, Map.of()))

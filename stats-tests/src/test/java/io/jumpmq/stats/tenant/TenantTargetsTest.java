@@ -79,6 +79,11 @@ class TenantTargetsTest {
         check("weights", ONE, Shares::byWeight);
     }
 
+    @Test
+    void tenantsShareTimeAndNotMessages() throws IOException {
+        check("costs", ONE, Shares::byTime);
+    }
+
     @Tag("slow")
     @Test
     void tenantsShareOtherFleetsByWeight() throws IOException {
