@@ -28,7 +28,7 @@ class PermissionTableTest {
     private static final Pattern READING_VERB =
             Pattern.compile("(list|check|await)_\\w+|\\w*status|alarms|authenticate_user"
                     + "|consistent_hash_exchange_ring_state|environment|export_definitions|hash_password|listeners"
-                    + "|memory_breakdown|node_health_check|peek|ping|report|server_version|stuck|version");
+                    + "|memory_breakdown|node_health_check|peek|ping|report|server_version|stuck|tenants|version");
 
     /** @param answer a part of the answer to a permitted user; empty if the request succeeds */
     record Row(List<String> givens, List<String> needs, String request, String answer) {
