@@ -160,7 +160,7 @@ public final class ElasticMembers implements Dispatcher {
         }
         present = members;
         leastBehind = null;
-        buckets.reassign(bucket -> byId.get(after.ownerOf(bucket)), working.size(), nowMillis);
+        buckets.reassign(bucket -> byId.get(after.ownerOf(bucket)), nowMillis);
     }
 
     @Override
