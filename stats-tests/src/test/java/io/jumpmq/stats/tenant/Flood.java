@@ -53,7 +53,7 @@ record Flood(int messages, int keys, int cost, double p99Seconds) {
      */
     private double target(Fleet fleet) {
         double heldMillis = fleet.roundTripMillis() + (fleet.batch() - 1) * fleet.workMillis();
-        return p99Seconds * Math.max(1, fleet.workMillis() / 50) + 4 * heldMillis / 1_000;
+        return Math.max(p99Seconds, 15 * fleet.workMillis() / 1_000) + 4 * heldMillis / 1_000;
     }
 
     /** The usual fleet has run for 10 s. */

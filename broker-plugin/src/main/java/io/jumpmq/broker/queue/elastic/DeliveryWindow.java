@@ -18,6 +18,10 @@ final class DeliveryWindow {
     /** A delivery is late if its latency exceeds this time plus twice the shortest latency. */
     private static final long TOLERATED_MILLIS = 100;
 
+    // A delivery within this multiple of the shortest latency has not waited at all, and adds this much to the window.
+    private static final double PROMPT = 1.2;
+    private static final int PROMPT_GROWTH = 3;
+
     // Latencies are steady if this many in a row differ from the first by at most this share.
     private static final int STEADY_RUN = 16;
     private static final double STEADY_SHARE = 0.1;
@@ -84,7 +88,8 @@ final class DeliveryWindow {
             }
         } else if (2 * consumer.unacknowledged() >= size) {
             double toleratedDepth = (double) depth * toleratedMillis / Math.max(1, latencyMillis);
-            size = Math.max(size, Math.min(size + 1, toleratedDepth));
+            boolean isPrompt = latencyMillis <= PROMPT * shortestMillis;
+            size = isPrompt ? size + PROMPT_GROWTH : Math.max(size, Math.min(size + 1, toleratedDepth));
         }
         size = Math.max(size, least);
         apply();

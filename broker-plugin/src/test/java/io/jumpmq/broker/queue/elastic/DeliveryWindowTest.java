@@ -85,6 +85,13 @@ class DeliveryWindowTest {
         assertThat(process(1_000, 1, () -> 1)).isBetween(90.0, 120.0);
     }
 
+    @Test
+    void aThousandHandlersAreBusyAfterAFewRounds() {
+        process(30_000, 1_000, () -> jittered(1_000, 0.05));
+
+        assertThat(now).as("milliseconds for 30 rounds of work").isLessThan(34_000);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "8, 0.001",
