@@ -87,6 +87,9 @@ public sealed interface QueueEvent {
     /** An elastic queue's outage has ended after about this time. */
     record OutageEnded(long millis) implements QueueEvent {}
 
+    /** All keys of one tenant of an elastic queue fail, or that has ended. */
+    record TenantOutage(String tenant, boolean hasEnded) implements QueueEvent {}
+
     /** An elastic queue has had messages and no consumer for some seconds, or that has ended. */
     record NoConsumers(boolean hasEnded) implements QueueEvent {}
 

@@ -49,6 +49,13 @@ public final class QueueEventLog {
                     outage.millis() / 1000);
         } else if (event instanceof QueueEvent.OutageEnded outage) {
             ELASTIC.info("{}: the outage has ended after about {} s", queue, outage.millis() / 1000);
+        } else if (event instanceof QueueEvent.TenantOutage outage && outage.hasEnded()) {
+            ELASTIC.info("{}: the outage of tenant '{}' has ended", queue, outage.tenant());
+        } else if (event instanceof QueueEvent.TenantOutage outage) {
+            ELASTIC.warn(
+                    "{}: an outage of tenant '{}' has begun: all its keys fail. Check what the consumers need for this tenant",
+                    queue,
+                    outage.tenant());
         } else if (event instanceof QueueEvent.NoConsumers none && none.hasEnded()) {
             ELASTIC.info("{}: messages no longer wait for a consumer to subscribe", queue);
         } else if (event instanceof QueueEvent.NoConsumers) {

@@ -86,7 +86,7 @@ public final class Deliveries implements Claimable {
         consumer.sent(delivery.message().footprint());
         memory.delivered(consumer);
         consumers.served(consumer);
-        retries.delivered(consumer, nowMillis);
+        retries.delivered(consumer, entry, nowMillis);
         consumer.endpoint().deliver(consumer, delivery);
     }
 
@@ -257,7 +257,7 @@ public final class Deliveries implements Claimable {
                 .toList()) {
             QueueEntry entry = take(delivery);
             if (entry != null) {
-                retries.rejected(nowMillis);
+                retries.rejected(entry, nowMillis);
                 reject(entry);
             }
             deliverAfter(delivery, entry, nowMillis);

@@ -321,7 +321,7 @@ public final class ElasticFeed implements Feed {
             SharedLine line = buckets.shared(id);
             return line.bucket.unsettled() == 0
                     && !line.isStopped()
-                    && (line.tenant == null || line.tenant.restraint(nowMillis) == null);
+                    && (line.tenant == null || line.tenant.mayFetch(nowMillis));
         });
         return found == BucketHeap.NONE ? null : buckets.shared(found).front();
     }

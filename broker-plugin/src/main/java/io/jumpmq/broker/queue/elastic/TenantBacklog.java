@@ -28,6 +28,7 @@ final class TenantBacklog extends Tenant {
     boolean isScheduled;
     long scheduledMillis;
     boolean isRestrained;
+    boolean prefersNewest;
 
     @Nullable Restraint lastRestraint;
 
@@ -70,7 +71,15 @@ final class TenantBacklog extends Tenant {
     @Override
     public @Nullable Restraint recentRestraint(long nowMillis) {
         Restraint now = restraint(nowMillis);
+        if (now == null && hasOutage()) {
+            return Restraint.OUTAGE; // A probe may leave.
+        }
         return now == null && isRestrained ? lastRestraint : now;
+    }
+
+    @Override
+    public void setPrefersNewest(boolean on) {
+        prefersNewest = on;
     }
 
     @Override

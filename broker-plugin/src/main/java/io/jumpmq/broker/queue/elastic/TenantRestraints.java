@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.tenant.Tenant;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -73,7 +74,10 @@ final class TenantRestraints {
                 scheduled.remove(tenant);
                 tenant.isScheduled = false;
             } else if (allows(tenant, nowMillis)) {
-                SharedLine line = tenant.waiting.iterator().next();
+                SharedLine line = tenant.prefersNewest
+                        ? Collections.max(tenant.waiting, Comparator.comparingLong(Buckets::newestIn))
+                        : tenant.waiting.iterator().next();
+                tenant.prefersNewest = false;
                 tenant.waiting.remove(line);
                 line.awaitsTenant = false;
                 buckets.place(line);

@@ -51,17 +51,15 @@ public final class KeyState {
     /** Whether a consumer has chosen {@link #dueMillis}, so that only an operator can bring it forward. */
     boolean isDueByChoice;
 
-    /** The {@link Outage} that has counted the message's failures; null if none has. */
+    /** The {@link Outage} that has counted the message's failures, with tenants the tenant's; null if none has. */
     @Nullable Outage outage;
 
     /** That outage's withheld keys, while this is one of them. */
     @Nullable Set<KeyState> withheldIn;
 
-    /** For the {@link OutageEvidence}: the number of successes at the message's first failure; -1 before that. */
-    long successesAtFirstFailure = -1;
-
-    /** The same at its latest failure. */
-    long successesAtLastFailure = -1;
+    // What the evidence of the queue's outage, and that of the tenant's, knows of the message.
+    private OutageEvidence.@Nullable Marks queueMarks;
+    private OutageEvidence.@Nullable Marks tenantMarks;
 
     KeyState(long id, byte[] key, long sinceMillis) {
         this.id = id;
@@ -109,8 +107,8 @@ public final class KeyState {
             endedConsumerAtMillis = QueueEntry.NEVER;
             exemption = null;
             lastOutcome = null;
-            successesAtFirstFailure = -1;
-            successesAtLastFailure = -1;
+            queueMarks = null;
+            tenantMarks = null;
         }
     }
 
@@ -122,6 +120,16 @@ public final class KeyState {
         exemption = uncounted;
         lastOutcome = how;
         endedConsumerAtMillis = QueueEntry.NEVER;
+    }
+
+    OutageEvidence.Marks queueMarks() {
+        queueMarks = queueMarks == null ? new OutageEvidence.Marks() : queueMarks;
+        return queueMarks;
+    }
+
+    OutageEvidence.Marks tenantMarks() {
+        tenantMarks = tenantMarks == null ? new OutageEvidence.Marks() : tenantMarks;
+        return tenantMarks;
     }
 
     void setOutage(@Nullable Outage next) {

@@ -3,19 +3,20 @@ package io.jumpmq.broker.queue.retry;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the outages of the service behind one group of an elastic queue's keys. It learns of their deliveries and
  * outcomes, tells which failures an outage explains, withholds their retries, and limits their deliveries through an
- * {@link OutageGate}. It touches no other key, so a queue can have several.
+ * {@link OutageGate}. The group is the whole queue, or one tenant; see {@link TenantOutages}.
  *
  * <p>If only gets fail, that may be a tool which inspects the queue. Their failures are then excused, but nothing is
  * withheld, limited or reported.
  */
-final class Outage {
-    /** What an outage means for a failed attempt. */
+sealed class Outage permits TenantOutage, TenantOutages {
+    /** What an outage means for a failed attempt. The later constants excuse more. */
     enum Excuse {
         NONE,
         /** An outage could explain the failure, so it does not count. The retry has its usual delay. */
@@ -29,9 +30,9 @@ final class Outage {
 
     private static final long MAX_SILENCE_MILLIS = 60_000;
 
-    private final KeyTable keys;
-    private final OutageEvidence evidence = new OutageEvidence();
-    private final OutageThrottle throttle;
+    final KeyTable keys;
+    final OutageEvidence evidence = new OutageEvidence();
+    final OutageThrottle throttle;
 
     /** The keys whose retries wait for the end of the outage, in the order in which they serve as probes. */
     private final Set<KeyState> withheld = new LinkedHashSet<>(0);
@@ -42,7 +43,7 @@ final class Outage {
     /** Whether it has begun to act on an outage, and no success has ended that. */
     private volatile boolean isOn;
 
-    /** The number of keys whose {@link KeyState#outage} this is. */
+    /** The number of the group's keys that have a failing message. */
     private int failingKeys;
 
     /** When the most recently delivered of the failed messages was delivered. */
@@ -69,6 +70,16 @@ final class Outage {
         }
     }
 
+    /** What this outage's evidence knows of a key's failing message. */
+    OutageEvidence.Marks marksOf(KeyState key) {
+        return key.queueMarks();
+    }
+
+    /** How many more untried keys are delivered when the outage begins, in case it is only a burst of bad messages. */
+    int untriedKeys() {
+        return evidence.ofConsumers.missingFailures();
+    }
+
     private void stop() {
         isOn = false;
         throttle.stop();
@@ -78,7 +89,7 @@ final class Outage {
     // Deliveries and their outcomes.
 
     /** Counts a delivery to a consumer against the limit. Without an acknowledgement it is a success. */
-    void delivered(boolean noAck, long nowMillis) {
+    void delivered(QueueEntry entry, boolean noAck, long nowMillis) {
         if (noAck) {
             evidence.succeeded(null);
             if (isOn || throttle.isRecovering()) {
@@ -97,9 +108,14 @@ final class Outage {
      */
     Excuse failed(KeyState key, QueueEntry entry, boolean isGet, boolean isLast, long nowMillis) {
         key.setOutage(this);
-        boolean isEarly = evidence.isEarly(key, isLast && entry.deliveryCount() > 0);
+        return judge(key.id, key, entry, isGet, isLast, nowMillis);
+    }
+
+    /** As {@link #failed}, for a key that is already counted. The id tells the failures of different origins apart. */
+    final Excuse judge(long id, KeyState key, QueueEntry entry, boolean isGet, boolean isLast, long nowMillis) {
+        boolean isEarly = evidence.isEarly(marksOf(key), isLast && entry.deliveryCount() > 0);
         boolean isUrgent = isEnabled && (isLast || throttle.isRecovering());
-        evidence.failed(isGet ? evidence.ofGets : evidence.ofConsumers, key, isUrgent, nowMillis);
+        evidence.failed(isGet ? evidence.ofGets : evidence.ofConsumers, id, marksOf(key), isUrgent, nowMillis);
         if (!isEnabled) {
             return Excuse.NONE;
         } else if (isGet) {
@@ -110,14 +126,18 @@ final class Outage {
         silenceMillis = Math.max(MIN_SILENCE_MILLIS, Math.min(MAX_SILENCE_MILLIS, 2 * tookMillis));
         if (!isOn && evidence.ofConsumers.isOutage()) {
             isOn = true;
-            throttle.beginProbes(evidence.ofConsumers.missingFailures(), nowMillis);
+            throttle.beginProbes(untriedKeys(), nowMillis);
         }
         unsuccessful(nowMillis);
         return isOn ? Excuse.WAIT : isEarly ? Excuse.RETRY : Excuse.NONE;
     }
 
-    /** Notes that a consumer has answered a delivery with something other than a success. */
-    void unsuccessful(long nowMillis) {
+    /** Notes that a consumer has rejected a delivery without requeue. */
+    void rejected(QueueEntry entry, long nowMillis) {
+        unsuccessful(nowMillis);
+    }
+
+    private void unsuccessful(long nowMillis) {
         silenceEndMillis = QueueEntry.NEVER;
         if (isOn && !throttle.isProbing()) {
             throttle.resumeProbes(nowMillis);
@@ -136,7 +156,7 @@ final class Outage {
             return;
         }
         boolean endsOutage = isOn || (isEnabled && evidence.ofGets.isOutage());
-        evidence.succeeded(key);
+        evidence.succeeded(key == null ? null : marksOf(key));
         if (endsOutage) {
             isOn = false;
             recover(nowMillis);
@@ -145,29 +165,33 @@ final class Outage {
     }
 
     /** Notes the acknowledgement of a get. In the consumers' outage it frees one key, so that gets can empty the queue. */
-    void fetched(@Nullable KeyState key, long nowMillis) {
+    void fetched(@Nullable KeyState key, QueueEntry entry, long nowMillis) {
         if (isOn) {
             releaseProbe();
         } else if (isEnabled && evidence.ofGets.isOutage()) {
             shortenDelays(nowMillis);
         }
-        evidence.fetched(key);
+        evidence.fetched(key == null ? null : marksOf(key));
     }
 
     /** Whether other keys should go before this one, to show whether its failures are part of an outage. */
     boolean needsOtherKeys(KeyState key) {
-        return isEnabled && evidence.isUndecided(key);
+        return isEnabled && evidence.isUndecided(marksOf(key));
     }
 
     // Retries.
 
     /** Lets a key be retried whose delay has ended, or withholds it. */
     void retryWhenServed(KeyState key) {
-        if (throttle.isProbing()) {
+        if (withholdsRetries()) {
             keys.withhold(key, withheld);
         } else {
             keys.release(key);
         }
+    }
+
+    boolean withholdsRetries() {
+        return throttle.isProbing();
     }
 
     /** The time of an excused retry. While all gets fail, one retry at a time comes early, to serve as a probe. */
@@ -184,16 +208,24 @@ final class Outage {
         throttle.allowOne();
     }
 
-    private void releaseProbe() {
-        withheld.stream().filter(key -> !key.isPausedByOperator).findFirst().ifPresent(keys::release);
+    /** Releases the key that has been withheld longest. Returns false if there is none. */
+    boolean releaseProbe() {
+        Optional<KeyState> probe =
+                withheld.stream().filter(key -> !key.isPausedByOperator).findFirst();
+        probe.ifPresent(keys::release);
+        return probe.isPresent();
     }
 
-    private void releaseWithheld() {
+    void releaseWithheld() {
         List.copyOf(withheld).forEach(keys::release);
     }
 
     private void shortenDelays(long nowMillis) {
-        keys.shortenDelays(nowMillis, key -> equals(key.outage));
+        keys.shortenDelays(nowMillis, this::concerns);
+    }
+
+    boolean concerns(KeyState key) {
+        return key.outage != null;
     }
 
     private void recover(long nowMillis) {
@@ -209,6 +241,10 @@ final class Outage {
         if (failingKeys == 0 && evidence.ofGets.isOutage()) {
             evidence.ofGets.end();
         }
+    }
+
+    final boolean hasFailingKeys() {
+        return failingKeys > 0;
     }
 
     // Timers.
@@ -243,6 +279,19 @@ final class Outage {
     }
 
     // Statistics. Any thread may call these.
+
+    final boolean isEnabled() {
+        return isEnabled;
+    }
+
+    final boolean isOn() {
+        return isOn;
+    }
+
+    /** The memory that it takes beside the keys, if that can be large. */
+    long footprint() {
+        return 0;
+    }
 
     /** The time of the outage's first failure; {@link QueueEntry#NEVER} if there is none. */
     long sinceMillis() {

@@ -7,12 +7,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Recognises an {@link Outage}: several keys fail, and none succeeds. A key that has kept failing while others
- * succeeded is no evidence of that, however many such keys there are.
+ * succeeded is no evidence of that, however many such keys there are. For a whole queue with tenants, several tenants
+ * must fail.
  *
  * <p>The evidence from {@code basic.get} is kept apart, because tools also inspect and move messages that way.
  */
 final class OutageEvidence {
-    /** The number of different keys that must fail in a row. */
+    /** The number of different keys or tenants that must fail in a row. */
     private static final int MIN_KEYS = 5;
 
     /** This many failures in a row are an outage at once. Fewer may be a burst of bad messages. */
@@ -24,7 +25,13 @@ final class OutageEvidence {
     /** After this many successes of other keys, a key's failures are known to be its own. */
     private static final int SUCCESSES_OF_OTHERS = 5;
 
-    /** The failures since the last success: the first few keys, the number of attempts, and the time of the first. */
+    /** The number of successes at a message's first failure and at its latest; -1 before it has failed. */
+    static final class Marks {
+        private long successesAtFirstFailure = -1;
+        private long successesAtLastFailure = -1;
+    }
+
+    /** The failures since the last success: the first few keys or tenants, the number of attempts, and the time of the first. */
     static final class Streak {
         private final Set<Long> keys = new HashSet<>(0);
         private int failures;
@@ -43,6 +50,17 @@ final class OutageEvidence {
         /** How many more failures it would have taken to be certain of the outage at once. */
         int missingFailures() {
             return CERTAIN_FAILURES - failures;
+        }
+
+        boolean isEmpty() {
+            return failures == 0;
+        }
+
+        /** Leaves out a tenant whose failures have another explanation. */
+        void exclude(long id) {
+            if (!isOutage() && keys.remove(id) && keys.isEmpty()) {
+                end();
+            }
         }
 
         void end() {
@@ -71,17 +89,18 @@ final class OutageEvidence {
     /**
      * Adds a failed attempt to a streak, which may then be an outage.
      *
+     * @param id identifies the key or the tenant
      * @param isUrgent whether there is no time to gather more evidence, for example because the message would otherwise
      *     be dead-lettered
      */
-    void failed(Streak streak, KeyState key, boolean isUrgent, long nowMillis) {
+    void failed(Streak streak, long id, Marks key, boolean isUrgent, long nowMillis) {
         key.successesAtLastFailure = successes;
         if (key.successesAtFirstFailure < successesAtRecovery) {
             key.successesAtFirstFailure = successes;
         }
         if (streak.keys.size() < MIN_KEYS && successes - key.successesAtFirstFailure < SUCCESSES_OF_OTHERS) {
             streak.firstFailureMillis = streak.keys.isEmpty() ? nowMillis : streak.firstFailureMillis;
-            streak.keys.add(key.id);
+            streak.keys.add(id);
         }
         if (!streak.keys.isEmpty() && !streak.isOutage()) {
             streak.failures++;
@@ -99,7 +118,7 @@ final class OutageEvidence {
      *
      * @param key null unless the message has failed before
      */
-    void succeeded(@Nullable KeyState key) {
+    void succeeded(@Nullable Marks key) {
         successes++;
         if (key != null && key.successesAtFirstFailure >= 0 && key.successesAtFirstFailure <= successesAtOutage) {
             successesAtRecovery = successes;
@@ -112,7 +131,7 @@ final class OutageEvidence {
      * Counts the acknowledgement of a get. It may be part of an operator's move, so it says nothing about the failures
      * of consumers, and many in a row count as one success.
      */
-    void fetched(@Nullable KeyState key) {
+    void fetched(@Nullable Marks key) {
         if (ofGets.failures > 0 && ofConsumers.failures == 0) {
             succeeded(key);
         }
@@ -120,7 +139,7 @@ final class OutageEvidence {
     }
 
     /** Whether nothing has succeeded since a key's first failure, although no outage is recognised yet. */
-    boolean isUndecided(KeyState key) {
+    boolean isUndecided(Marks key) {
         return !ofConsumers.isOutage() && key.successesAtFirstFailure == successes;
     }
 
@@ -130,7 +149,7 @@ final class OutageEvidence {
      *
      * @param hasFailedBefore whether to take a key without a known failure for one that failed under an earlier leader
      */
-    boolean isEarly(KeyState key, boolean hasFailedBefore) {
+    boolean isEarly(Marks key, boolean hasFailedBefore) {
         return key.successesAtLastFailure < 0
                 ? hasFailedBefore
                 : key.successesAtLastFailure <= successesAtOutage && successesAtOutage < successes;

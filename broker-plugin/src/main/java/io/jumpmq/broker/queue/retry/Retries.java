@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.retry.Attempts.Cost;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.Failures;
@@ -63,7 +64,10 @@ public final class Retries {
         this.suspects = new Suspects(resume, keys, chance);
         this.attempts = new Attempts(output);
         this.admissions = new Admissions(keys, suspects, attempts, chance);
-        this.outage = new Outage(gate, keys);
+        ElasticSettings elastic = settings.elastic();
+        this.outage = elastic == null || elastic.tenants() == null
+                ? new Outage(gate, keys)
+                : new TenantOutages(gate, keys, ready, output);
         outage.setEnabled(settings.retry().incidents().probesOutages());
     }
 
@@ -86,22 +90,22 @@ public final class Retries {
         return admissions.admit(consumer, entry, settings.retry(), nowMillis);
     }
 
-    public void delivered(QueueConsumer consumer, long nowMillis) {
-        outage.delivered(consumer.noAck(), nowMillis);
+    public void delivered(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
+        outage.delivered(entry, consumer.noAck(), nowMillis);
     }
 
     public void acknowledged(QueueEntry entry, Recipient recipient, long nowMillis) {
         KeyState state = entry.redelivered() ? keys.failureOf(entry) : null;
         if (recipient == Recipient.GET) {
-            outage.fetched(state, nowMillis);
+            outage.fetched(state, entry, nowMillis);
         } else {
             outage.succeeded(state, entry, nowMillis);
         }
     }
 
     /** Notes that a client has rejected a delivery without requeue. */
-    public void rejected(long nowMillis) {
-        outage.unsuccessful(nowMillis);
+    public void rejected(QueueEntry entry, long nowMillis) {
+        outage.rejected(entry, nowMillis);
     }
 
     /** Notes the time for the retry, if a consumer chooses one by the annotations of a delivery that it requeues. */
@@ -173,17 +177,18 @@ public final class Retries {
 
     private void park(KeyState state, QueueEntry entry, Cost cost, long chosenMillis, long nowMillis) {
         RetrySettings retry = settings.retry();
+        Outage own = state.outage == null ? outage : state.outage;
         if (cost == Cost.PAUSE) {
             keys.setDue(state, KeyState.AT_LIMIT);
         } else if (chosenMillis != ChosenTimes.NONE) {
             keys.delay(state, entry, Math.max(chosenMillis, nowMillis + retry.floorMillis()));
             state.isDueByChoice = true;
         } else if (cost == Cost.WAIT_FOR_SERVICE) {
-            outage.retryWhenServed(state);
+            own.retryWhenServed(state);
         } else {
             long delayMillis = retry.delayMillis(state.deliveryCount, state.delays);
             long dueMillis = nowMillis + retry.withJitter(delayMillis, chance.of(state.position, state.delays++));
-            keys.delay(state, entry, cost == Cost.EXCUSED ? outage.dueMillis(dueMillis, nowMillis) : dueMillis);
+            keys.delay(state, entry, cost == Cost.EXCUSED ? own.dueMillis(dueMillis, nowMillis) : dueMillis);
             // A queue without jitter promises exact delays.
             if (state.lastOutcome != null
                     && state.lastOutcome.isDeparture()
@@ -279,7 +284,7 @@ public final class Retries {
     }
 
     public long footprint() {
-        return keys.footprint() + suspects.footprint();
+        return keys.footprint() + suspects.footprint() + outage.footprint();
     }
 
     /** Any thread may call it, and the values may be slightly stale. */

@@ -25,6 +25,7 @@ public abstract class Tenant {
     private TenantRules rules = TenantRules.DEFAULT;
     private int number = Tenants.NO_NUMBER;
     private boolean isStoppedForOutage;
+    private boolean hasOutage;
     private int unsettled;
 
     // Its deliveries in the period of the latest one, and in the period before that.
@@ -93,9 +94,18 @@ public abstract class Tenant {
 
     /** Why none of its messages may leave now; null if one may. */
     public final @Nullable Restraint restraint(long nowMillis) {
+        return restraint(isStoppedForOutage, nowMillis);
+    }
+
+    /** Whether a get may take one of its messages now. An outage limits only the deliveries to consumers. */
+    public final boolean mayFetch(long nowMillis) {
+        return restraint(false, nowMillis) == null;
+    }
+
+    private @Nullable Restraint restraint(boolean isStopped, long nowMillis) {
         if (rules.pausedUntilMillis() > nowMillis) {
             return Restraint.PAUSE;
-        } else if (isStoppedForOutage) {
+        } else if (isStopped) {
             return Restraint.OUTAGE;
         } else if (limiter.isFull(unsettled)) {
             return Restraint.MAX_UNACKED;
@@ -120,6 +130,18 @@ public abstract class Tenant {
         isStoppedForOutage = on;
         restraintChanged();
     }
+
+    /** Whether its deliveries are only probes, because all its keys fail. */
+    public final boolean hasOutage() {
+        return hasOutage;
+    }
+
+    public final void setHasOutage(boolean on) {
+        hasOutage = on;
+    }
+
+    /** Makes its next delivery come from the bucket with its newest message, or ends that. */
+    public abstract void setPrefersNewest(boolean on);
 
     /** Counts a delivery against the rate. */
     public final void handedOut(long nowMillis) {
