@@ -137,10 +137,10 @@ class TenantOutageTest {
     @ValueSource(ints = {5, 5_000})
     void aFailingTenantGetsOnlyProbesAndLosesNothingWhileOthersSucceed(int keys) {
         publish("broken", keys);
-        workBesideHealthyTenant(600);
-        assertThat(done).hasSize(12_000);
+        workBesideHealthyTenant(300);
+        assertThat(done).hasSize(6_000);
         assertThat(remaining()).isEqualTo(keys);
-        assertThat(failed).hasSizeBetween(100, 330);
+        assertThat(failed).hasSizeBetween(60, 270);
         for (int step = 0; step < 60; step++) {
             work(100, NOT_BROKEN);
             assertThat(holdOf("broken")).isEqualTo(TenantFigures.Hold.OUTAGE);
@@ -322,8 +322,8 @@ class TenantOutageTest {
     @Test
     void theTimeOfAFailedAttemptCountsAgainstItsOwnTenant() {
         test.queue.update(rules(false).settings(), test.now);
-        publish("broken", 1_000);
-        publish("healthy", 5_000);
+        publish("broken", 100);
+        IntStream.range(0, 100).forEach(unused -> publish("healthy", 50));
         ArrayDeque<Delivery> buffer = new ArrayDeque<>();
         for (long end = test.now + MINUTE; test.now < end; ) {
             for (Delivery delivery : test.channel.taken()) {
@@ -332,8 +332,11 @@ class TenantOutageTest {
             }
             pass(NOT_BROKEN.test(RecordingChannel.body(buffer.element())) ? 10 : 100);
             settle(buffer.remove(), NOT_BROKEN);
+            test.queue.statistics().reviewConsumers(test.now);
         }
 
-        assertThat(done).as("half of the time allows 3,000").hasSizeGreaterThan(2_000);
+        assertThat(done.size())
+                .as("successes, of which half of the time allows 3,000")
+                .isGreaterThan(2_000);
     }
 }

@@ -382,6 +382,9 @@ public final class ElasticFeed implements Feed {
     @Override
     public void failed(QueueEntry entry, long nowMillis) {
         ready.lag.meter.failed(entry, nowMillis);
+        if (tenants != null) {
+            tenants.failed((TenantEntry) entry, nowMillis);
+        }
     }
 
     @Override

@@ -121,7 +121,8 @@ final class LagMeter {
     void failed(QueueEntry entry, long nowMillis) {
         hadWork = true;
         ElasticMember member = ElasticMember.of(entry.consumer());
-        if (member != null) {
+        // A tenant's failed probes say nothing about the member, while other tenants succeed elsewhere.
+        if (member != null && !(entry instanceof TenantEntry own && own.tenant().hasOutage())) {
             failures.failed(entry, member, nowMillis);
         }
     }

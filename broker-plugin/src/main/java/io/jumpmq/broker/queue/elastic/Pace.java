@@ -22,6 +22,7 @@ final class Pace {
     private static final int RECENT_BATCHES = 20;
 
     private long acknowledgedMillis = Long.MIN_VALUE;
+    private long failedMillis = Long.MIN_VALUE;
 
     /** When the most recently delivered of the acknowledged messages was delivered. */
     private long reachedMillis = Long.MIN_VALUE;
@@ -69,6 +70,13 @@ final class Pace {
         roundBusyMillis += took;
         roundLatencyMillis += deliveredMillis < stalledMillis ? 0 : cost * (nowMillis - deliveredMillis);
         roundBatchSumMillis += batchMillis;
+    }
+
+    /** Notes a failed attempt, and returns its processing time. It counts as no work. */
+    long failed(long deliveredMillis, long nowMillis) {
+        long took = nowMillis - Math.max(Math.max(acknowledgedMillis, failedMillis), deliveredMillis);
+        failedMillis = nowMillis;
+        return took;
     }
 
     /** Counts a delivery that needs no acknowledgement. */
@@ -134,6 +142,11 @@ final class Pace {
     /** The processing time of the message that it acknowledged last. */
     long lastMillis() {
         return batchMillis;
+    }
+
+    /** The same, without the time of failed attempts before that message. */
+    long lastMillisSinceFailure() {
+        return acknowledgedMillis - Math.max(acknowledgedMillis - batchMillis, failedMillis);
     }
 
     boolean isConcurrent() {

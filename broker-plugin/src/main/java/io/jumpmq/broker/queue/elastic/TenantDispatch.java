@@ -47,9 +47,23 @@ final class TenantDispatch {
         if (member != null && window != null) {
             long latencyMillis = entry.unsettledMillis(nowMillis);
             if (member.pace.isKnown()) { // Until then, a thread pool would seem to need next to no time.
-                turns.took(entry.tenant(), member.pace.isConcurrent() ? latencyMillis : member.pace.lastMillis());
+                turns.took(
+                        entry.tenant(),
+                        member.pace.isConcurrent() ? latencyMillis : member.pace.lastMillisSinceFailure());
             }
             window.acknowledged(entry.deliveryNumber, entry.depth, latencyMillis, nowMillis);
+        }
+    }
+
+    /** Charges a tenant for the time of a failed attempt, so that its retries use only its own share. */
+    void failed(TenantEntry entry, long nowMillis) {
+        ElasticMember member = ElasticMember.of(entry.consumer());
+        if (member != null) {
+            long latencyMillis = entry.unsettledMillis(nowMillis);
+            long sinceSettled = member.pace.failed(nowMillis - latencyMillis, nowMillis);
+            if (member.pace.isKnown()) {
+                turns.took(entry.tenant(), member.pace.isConcurrent() ? latencyMillis : sinceSettled);
+            }
         }
     }
 

@@ -8,7 +8,10 @@ import io.jumpmq.broker.queue.tenant.Tenant;
  * that wait for an outage of the whole queue.
  */
 final class TenantOutage extends Outage {
-    /** Failures remain evidence for this time after their messages have left, unless the tenant is idle by then. */
+    /**
+     * Failures remain evidence for this time although their messages have left, unless the tenant is idle then. A low
+     * delivery limit would otherwise remove each message before enough keys have failed.
+     */
     private static final long EVIDENCE_MILLIS = 60_000;
 
     /** Stops a tenant for its own outage, and while it waits for its turn among the probes of the queue's outage. */
@@ -75,7 +78,7 @@ final class TenantOutage extends Outage {
 
     @Override
     Excuse failed(KeyState key, QueueEntry entry, boolean isGet, boolean isLast, long nowMillis) {
-        evidenceEndMillis = nowMillis + EVIDENCE_MILLIS;
+        evidenceEndMillis = isEnabled() ? nowMillis + EVIDENCE_MILLIS : Long.MIN_VALUE;
         Excuse excuse = super.failed(key, entry, isGet, isLast, nowMillis);
         if (!isGet && isOn() && queue.withholdsRetries()) {
             gate.setAwaitsTurn(true); // Its untried keys would otherwise take every probe.
