@@ -29,7 +29,7 @@ public final class Figures {
 
     private Figures() {}
 
-    /** @param file a path within {@code target/} */
+    /** Runs each setup, and writes the figures to a file within {@code target/}. */
     public static <S> void check(String file, List<S> setups, Run<S> run) throws IOException {
         List<String> lines = new ArrayList<>();
         List<String> missed = new ArrayList<>();

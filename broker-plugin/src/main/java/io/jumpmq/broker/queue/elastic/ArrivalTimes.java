@@ -35,9 +35,10 @@ public final class ArrivalTimes {
         }
     }
 
+    /** The first two samples stay, because they separate the recovered messages from the published ones. */
     private int leastUseful(long nowMillis) {
-        int least = 1;
-        for (int i = 2; i < samples.size() - 1; i++) {
+        int least = 2;
+        for (int i = 3; i < samples.size() - 1; i++) {
             least = errorWithout(i, nowMillis) < errorWithout(least, nowMillis) ? i : least;
         }
         return least;
