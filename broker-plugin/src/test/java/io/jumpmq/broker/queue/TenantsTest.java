@@ -34,10 +34,14 @@ class TenantsTest {
     private QueueConsumer consumer;
 
     private QueueUnderTest start(TenantRules defaults) {
-        TenantSettings tenants = new TenantSettings("account", 0, defaults, Map.of());
+        return new QueueUnderTest(rules(defaults, Map.of()), log);
+    }
+
+    private static Rules rules(TenantRules defaults, Map<String, TenantRules> overridden) {
+        TenantSettings tenants = new TenantSettings("account", 0, defaults, overridden);
         ElasticSettings elastic =
                 new ElasticSettings(4_096, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), Balance.KEYS, tenants);
-        return new QueueUnderTest(Rules.plain().durable().elastic(elastic), log);
+        return Rules.plain().durable().elastic(elastic);
     }
 
     private void failOver() {
@@ -120,6 +124,21 @@ class TenantsTest {
 
         assertThat(List.of(publish(name + 1, "k"), publish(name + 1, "j"), publish(name + 2, "k")))
                 .containsExactly(true, false, true);
+    }
+
+    @Test
+    void aNewWeightAppliesToTheMessagesThatAlreadyWait() {
+        IntStream.range(0, 4_000).forEach(i -> publish(i % 2 == 0 ? "a" : "b", "k" + i));
+        join(1);
+        TenantRules heavy = new TenantRules(4, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, TenantRules.NOT_PAUSED);
+        test.queue.update(rules(TenantRules.DEFAULT, Map.of("b", heavy)).settings(), test.now);
+        for (int second = 0; second < 3; second++) {
+            consume(10);
+            test.pass(1_000);
+            test.queue.reviewConsumers(test.now);
+        }
+
+        assertThat(consume(100)).filteredOn("b"::equals).hasSizeBetween(70, 90);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.elastic;
 import io.jumpmq.broker.queue.tenant.Tenant;
 import io.jumpmq.broker.queue.tenant.Tenants;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
@@ -14,7 +15,7 @@ final class TenantBacklog extends Tenant {
     /** Orders tenants that are otherwise equal. */
     final long serial;
 
-    final Map<BucketLine, SharedLine> lines = new HashMap<>();
+    final Map<BucketLine, SharedLine> lines = new LinkedHashMap<>();
 
     /** The number of messages in those lines. */
     int sorted;
@@ -22,6 +23,10 @@ final class TenantBacklog extends Tenant {
     // For {@link TenantTurns}: the lowest rank of its next line at each member, and its messages' relative cost.
     final Map<ElasticMember, Long> nextRanks = new HashMap<>();
     double cost = 1;
+
+    // Its cost and weight when all its lines were last ranked.
+    double rankedCost = 1;
+    double rankedWeight = 1;
 
     // For {@link TenantRestraints}.
     final Set<SharedLine> waiting = new LinkedHashSet<>(0);

@@ -13,6 +13,7 @@ final class TenantDispatch {
     private static final long REVIEW_MILLIS = 1_000;
 
     final TenantRestraints restraints;
+    private final Buckets buckets;
     private final TenantTurns turns;
     private final ElasticMembers members;
     private final UnsortedLine common;
@@ -21,6 +22,7 @@ final class TenantDispatch {
 
     TenantDispatch(Buckets buckets, ElasticMembers members) {
         this.restraints = new TenantRestraints(buckets);
+        this.buckets = buckets;
         this.turns = buckets.ranks.tenantTurns;
         this.members = members;
         this.common = Objects.requireNonNull(buckets.tenantLines).common;
@@ -78,6 +80,7 @@ final class TenantDispatch {
         if (reviewMillis <= nowMillis) {
             reviewMillis = QueueEntry.NEVER;
             restraints.review(nowMillis);
+            turns.review(buckets::place);
             for (ElasticMember member : members.present()) {
                 if (member.window != null && member.window.widenIfSilent(nowMillis)) {
                     members.resume(member.active);

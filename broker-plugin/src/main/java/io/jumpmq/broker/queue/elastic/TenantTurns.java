@@ -1,5 +1,12 @@
 package io.jumpmq.broker.queue.elastic;
 
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
 /**
  * Ranks the lines of a queue with tenants, by start-time fair queueing at each member. A tenant's lines follow each other at
  * a distance that grows with its messages' processing time and shrinks with its weight. A tenant without a waiting line
@@ -15,6 +22,12 @@ final class TenantTurns {
     // The weight of one message in its tenant's average processing time, and in the queue's.
     private static final double TENANT_SMOOTHING = 1.0 / 32;
     private static final double QUEUE_SMOOTHING = 1.0 / 1024;
+
+    /** A tenant's lines are ranked anew if its cost has changed by this factor, which is more than its usual noise. */
+    private static final double COST_CHANGE = 1.5;
+
+    /** The tenants whose lines have ranks from another weight or cost. */
+    private final Set<TenantBacklog> changed = new LinkedHashSet<>(0);
 
     private double averageMillis;
     private long measured;
@@ -49,5 +62,28 @@ final class TenantTurns {
     void took(TenantBacklog tenant, long millis) {
         averageMillis += (millis - averageMillis) * Math.max(QUEUE_SMOOTHING, 1.0 / ++measured);
         tenant.cost += ((1 + millis) / (1 + averageMillis) - tenant.cost) * TENANT_SMOOTHING;
+        double change = Math.max(tenant.cost / tenant.rankedCost, tenant.rankedCost / tenant.cost);
+        if (change > COST_CHANGE || tenant.rules().weight() != tenant.rankedWeight) {
+            changed.add(tenant);
+        }
+    }
+
+    /**
+     * Ranks the lines of the tenants anew whose weight or cost has changed, and keeps their order. A flood's ranks would
+     * otherwise last for a whole round of its thousands of lines. To be called about once a second.
+     */
+    void review(Consumer<SharedLine> place) {
+        for (TenantBacklog tenant : changed) {
+            tenant.rankedCost = tenant.cost;
+            tenant.rankedWeight = tenant.rules().weight();
+            tenant.nextRanks.clear();
+            List<SharedLine> lines = new ArrayList<>(tenant.lines.values());
+            lines.sort(Comparator.comparingLong(line -> line.rank));
+            for (SharedLine line : lines) {
+                line.rankedFor = null;
+                place.accept(line);
+            }
+        }
+        changed.clear();
     }
 }
