@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
@@ -27,6 +28,7 @@ class OutageTest {
 
     private QueueUnderTest test;
     private QueueConsumer consumer;
+    private final RecordingChannel shovelled = new RecordingChannel();
     private final List<String> attempts = new ArrayList<>();
     private final List<String> done = new ArrayList<>();
 
@@ -168,6 +170,40 @@ class OutageTest {
 
         IntStream.range(0, 101).forEach(unused -> fetch());
         assertThat(test.queue.ready()).isZero();
+    }
+
+    /** Runs a shovel beside the consumer, whose attempts all fail. Returns how many messages the shovel has taken. */
+    private int shovelBesideFailures(QueueConsumer shovel, int millis) {
+        int moved = 0;
+        for (int passed = 0; passed < millis; passed += 10) {
+            for (Delivery delivery : shovelled.taken()) {
+                test.queue.written(shovel, delivery.message().footprint(), test.now);
+                test.acknowledge(delivery);
+                moved++;
+            }
+            work(10, key -> false);
+        }
+        return moved;
+    }
+
+    @Test
+    void aShovelEndsNoOutageAndEmptiesTheQueueOnceTheConsumersHaveStopped() {
+        start(true);
+        publish("key", 12);
+        work(MINUTE, key -> false);
+        QueueConsumer shovel =
+                new QueueConsumer(shovelled, Subscription.SHOVEL_TAG_PREFIX + "s", false, false, 100, false, 0);
+        test.queue.add(shovel, test.now);
+
+        int moved = 0;
+        for (int round = 0; round < 100; round++) {
+            publish("key", 12);
+            moved += shovelBesideFailures(shovel, 5_000);
+        }
+        assertThat(remaining()).isEqualTo(1_212 - moved);
+
+        test.queue.remove(consumer, test.now);
+        assertThat(moved + shovelBesideFailures(shovel, 20_000)).isEqualTo(1_212);
     }
 
     /** Polls every 10 ms, as a client that works with basic.get does. */

@@ -67,7 +67,7 @@ public final class Consumers implements OutageGate {
         return all.stream().anyMatch(consumer -> isShovel(consumer) && consumer.unacknowledged() > 0);
     }
 
-    private static boolean isShovel(QueueConsumer consumer) {
+    static boolean isShovel(QueueConsumer consumer) {
         return consumer.tag().startsWith(Subscription.SHOVEL_TAG_PREFIX);
     }
 

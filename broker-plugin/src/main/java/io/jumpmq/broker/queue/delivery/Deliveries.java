@@ -223,16 +223,26 @@ public final class Deliveries implements Claimable {
 
     public void acknowledge(Delivery delivery, long nowMillis) {
         QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
+        boolean isProcessed = entry != null && provesProcessing(entry);
         if (entry != null) {
             feed.acknowledged(entry, nowMillis);
         }
         release(delivery, entry);
         if (entry != null) {
             counters.countAcknowledgement();
-            retries.acknowledged(entry, entry.fetched() ? recipientOf(entry) : Recipient.CONSUMER, nowMillis);
+            retries.acknowledged(entry, isProcessed, nowMillis);
             consumed(entry);
         }
         deliverAfter(delivery, entry, nowMillis);
+    }
+
+    /** Whether a delivery's acknowledgement shows that the consumers' service works. A get or a shovel may only move it. */
+    private boolean provesProcessing(QueueEntry held) {
+        QueueConsumer consumer = held.consumer();
+        if (consumer != null) {
+            return !Consumers.isShovel(consumer);
+        }
+        return !held.fetched() || recipientOf(held) == Recipient.RELAY;
     }
 
     /** Delivers more messages if the settlement has freed a prefetch slot or a bucket. */

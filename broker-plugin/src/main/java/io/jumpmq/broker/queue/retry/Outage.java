@@ -164,7 +164,7 @@ sealed class Outage permits TenantOutage, TenantOutages {
         }
     }
 
-    /** Notes the acknowledgement of a get. In the consumers' outage it frees one key, so that gets can empty the queue. */
+    /** Notes a get's or a shovel's acknowledgement. In the consumers' outage it frees one key, so that they can empty the queue. */
     void fetched(@Nullable KeyState key, QueueEntry entry, long nowMillis) {
         if (isOn) {
             releaseProbe();

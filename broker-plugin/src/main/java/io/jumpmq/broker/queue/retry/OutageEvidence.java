@@ -128,7 +128,7 @@ final class OutageEvidence {
     }
 
     /**
-     * Counts the acknowledgement of a get. It may be part of an operator's move, so it says nothing about the failures
+     * Counts the acknowledgement of a get or a shovel. It may be part of a move, so it says nothing about the failures
      * of consumers, and many in a row count as one success.
      */
     void fetched(@Nullable Marks key) {

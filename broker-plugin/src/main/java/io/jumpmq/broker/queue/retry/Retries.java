@@ -94,12 +94,13 @@ public final class Retries {
         outage.delivered(entry, consumer.noAck(), nowMillis);
     }
 
-    public void acknowledged(QueueEntry entry, Recipient recipient, long nowMillis) {
+    /** @param isProcessed false if a get or a shovel has taken the message, which says nothing about the consumers */
+    public void acknowledged(QueueEntry entry, boolean isProcessed, long nowMillis) {
         KeyState state = entry.redelivered() ? keys.failureOf(entry) : null;
-        if (recipient == Recipient.GET) {
-            outage.fetched(state, entry, nowMillis);
-        } else {
+        if (isProcessed) {
             outage.succeeded(state, entry, nowMillis);
+        } else {
+            outage.fetched(state, entry, nowMillis);
         }
     }
 
