@@ -80,7 +80,8 @@ final class OperatorMove implements Transfer.Listener {
         int moved = (int) transfer.transferred();
         if (stopped == null && fetching.withheld() > 0) {
             stopped = "the queue withholds its remaining messages (" + fetching.withheld() + "), which wait for an"
-                    + " acknowledgement, a retry, the end of a pause or a ring change; check its stuck keys";
+                    + " acknowledgement, a retry, a limit, the end of a pause or a ring change;"
+                    + " check its stuck keys and tenants";
         }
         boolean isInterrupted = (problem != null || stopped != null) && isLeaderChanging();
         if (permit != null) {

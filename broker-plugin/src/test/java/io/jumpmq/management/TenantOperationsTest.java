@@ -107,6 +107,48 @@ class TenantOperationsTest extends KeyScenario {
         assertThat(drain("work")).containsExactly(tenant, tenant);
     }
 
+    /** Binds the queue to a ring in place of the fanout exchange, and retires it in favour of the queue "next". */
+    private void retire() throws Exception {
+        channel.queueUnbind("work", "amq.fanout", "");
+        channel.exchangeDeclare("ring", "x-consistent-hash", false, /* autoDelete= */ true, null);
+        channel.queueBind("work", "ring", "1");
+        channel.queueBind("next", "ring", "1");
+        api.post("rings/%2F/ring/retirements", "{\"queues\":[\"work\"]}").expect(200);
+    }
+
+    @Test
+    void aFullTenantRefusesPublishersButDoesNotStopAMoveOfOtherTenants() throws Exception {
+        declare("next", Map.of("x-queue-type", "elastic", "x-tenant-header", "account", "x-tenant-max-length", 2));
+        publish("a", 3);
+        publish("b", 1);
+
+        retire();
+        await().until(() -> channel.messageCount("next") == 4);
+        channel.basicPublish(
+                "",
+                "next",
+                new AMQP.BasicProperties.Builder()
+                        .headers(Map.of("account", "a"))
+                        .build(),
+                new byte[0]);
+        assertThat(channel.waitForConfirms(Timeouts.MILLIS)).isFalse();
+        assertThat(drain("next")).containsExactlyInAnyOrder("a", "a", "a", "b");
+    }
+
+    @Test
+    void aRetirementSaysThatItWaitsForAPausedTenant() throws Exception {
+        declare("next", Map.of());
+        queues(0, "pause work --tenant a");
+        publish("a", 1);
+
+        retire();
+        await().untilAsserted(() -> assertThat(
+                        api.get("rings/%2F/ring/retirements").json().findValuesAsText("obstacle"))
+                .containsExactly("an operator has paused a tenant; resume or purge it"));
+        queues(0, "resume work --tenant a");
+        await().until(() -> channel.messageCount("next") == 1);
+    }
+
     @Test
     void aPauseEndsAfterItsDuration() throws Exception {
         api.post(TENANTS + "/pause", "{\"tenant\":\"a\",\"duration_milliseconds\":300}")

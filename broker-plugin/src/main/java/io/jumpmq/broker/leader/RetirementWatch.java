@@ -10,7 +10,10 @@ import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.broker.queue.stats.TenantFigures;
+import io.jumpmq.broker.queue.stats.TenantListing;
 import io.jumpmq.broker.runtime.QueueContext;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -218,6 +221,8 @@ final class RetirementWatch {
             return "an earlier change of the ordered ring has not finished";
         } else if (hasParkedMessages()) {
             return "keys are paused, or wait for a retry";
+        } else if (hasPausedTenant()) {
+            return "an operator has paused a tenant; resume or purge it";
         }
         return "the next message cannot be loaded";
     }
@@ -251,6 +256,13 @@ final class RetirementWatch {
     private boolean hasParkedMessages() {
         StuckFigures stuck = core.keys().figures();
         return stuck.parkedMessages() > 0 || stuck.heldBuckets() > 0;
+    }
+
+    private boolean hasPausedTenant() {
+        TenantListing tenants = core.statistics().tenants(0, List.of(), loop.nowMillis());
+        TenantFigures.Backlog largest =
+                tenants == null ? null : tenants.figures().limited();
+        return largest != null && largest.hold() == TenantFigures.Hold.PAUSE;
     }
 
     private void advance(Retirement current) {

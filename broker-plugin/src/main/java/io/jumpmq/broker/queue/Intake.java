@@ -63,9 +63,10 @@ final class Intake {
             boolean redelivered,
             @Nullable PublishTicket ticket,
             long nowMillis) {
-        // Honour the remaining-TTL header only if the broker itself has sent the message; see RemainingTtl. Only the
-        // broker's own publishes are retried after a refusal, which is how they are recognized here.
-        long ttl = ticket != null && ticket.retriesRefusal() ? RemainingTtl.of(arriving) : QueueEntry.NEVER;
+        // Only the broker's own publishes are retried after a refusal, which is how they are recognized here.
+        boolean isHandedOver = ticket != null && ticket.retriesRefusal();
+        // Honour the remaining-TTL header only if the broker itself has sent the message; see RemainingTtl.
+        long ttl = isHandedOver ? RemainingTtl.of(arriving) : QueueEntry.NEVER;
         Message message = ttl == QueueEntry.NEVER ? arriving : RemainingTtl.detach(arriving);
         MessageId id = window.idOf(message);
         if (id != null && window.knows(id, message, nowMillis)) {
@@ -74,7 +75,7 @@ final class Intake {
             }
             id = null; // A duplicate that is exempt from deduplication. Its id is already recorded.
         }
-        if (wouldOverflow(settings, message) || !ready.prepare(message)) {
+        if (wouldOverflow(settings, message) || !ready.prepare(message, isHandedOver)) {
             refuse(settings, message, ticket, nowMillis);
             return false;
         }

@@ -29,12 +29,12 @@ final class EntrySource {
     }
 
     /** See {@code Backlog.prepare}. */
-    boolean prepare(Message message) {
+    boolean prepare(Message message, boolean isHandedOver) {
         if (tenants == null) {
             return true;
         }
         TenantBacklog tenant = tenants.of(messageKeys.tenantOf(message));
-        if (tenant.ready() >= tenant.rules().maxLength()) {
+        if (!isHandedOver && tenant.ready() >= tenant.rules().maxLength()) {
             return false;
         } else if (commonLine().count() == 0) { // Otherwise the tenant could have older messages in that line.
             tenants.number(tenant);
