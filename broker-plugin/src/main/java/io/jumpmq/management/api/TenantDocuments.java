@@ -22,6 +22,10 @@ final class TenantDocuments {
     private static final Set<Verdict.Kind> OVERLOADS = EnumSet.of(
             Verdict.Kind.NEEDS_CONSUMERS, Verdict.Kind.HOT_KEY, Verdict.Kind.BUSY_MEMBER, Verdict.Kind.LIMITED);
 
+    /** Turns do not take a handler from a message that is being processed, so slow messages can occupy all of them. */
+    private static final String FLOOD_ADVICE = "The other tenants still get their turns. If they wait too long for a"
+            + " free handler, limit this one with 'jumpmq queues set-tenant QUEUE TENANT --max-unacked N'.";
+
     /** Control and format characters, which could break or reorder a sentence. */
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
@@ -65,12 +69,12 @@ final class TenantDocuments {
     static void addToVerdict(
             Map<String, @Nullable Object> document, Verdict verdict, TenantFigures tenants, boolean showsNames) {
         Backlog flooding = OVERLOADS.contains(verdict.kind()) ? tenants.flooding() : null;
-        Backlog limited = tenants.limited();
+        Backlog limited = limitedTenant(verdict, tenants);
         document.put("flooding_tenant", flooding == null ? null : showsNames ? flooding.tenant() : KeyFields.HIDDEN);
         document.put("limited_tenant", limited == null ? null : showsNames ? limited.tenant() : KeyFields.HIDDEN);
         if (flooding != null) {
             append(document, "summary", sentence(flooding, showsNames));
-            append(document, "advice", "The other tenants still get their turns.");
+            append(document, "advice", FLOOD_ADVICE);
         }
         if (limited != null) {
             append(document, "summary", sentence(limited, showsNames));
@@ -78,6 +82,14 @@ final class TenantDocuments {
         if (flooding != null || limited != null) {
             append(document, "advice", "'jumpmq queues tenants' lists the tenants' backlogs.");
         }
+    }
+
+    /** While all tenants fail, the outage of one of them is not worth naming, and would seem to be the cause. */
+    private static @Nullable Backlog limitedTenant(Verdict verdict, TenantFigures tenants) {
+        Backlog limited = tenants.limited();
+        return limited != null && limited.hold() == Hold.OUTAGE && verdict.kind() == Verdict.Kind.OUTAGE
+                ? null
+                : limited;
     }
 
     private static void append(Map<String, @Nullable Object> document, String field, String sentence) {

@@ -18,8 +18,12 @@ class TenantDocumentsTest {
             new Backlog("big\n\u202e", 30_000, 0, 0, 0, null));
 
     private static Map<String, Object> verdict(Verdict.Kind kind, boolean showsNames) {
+        return verdict(kind, TENANTS, showsNames);
+    }
+
+    private static Map<String, Object> verdict(Verdict.Kind kind, TenantFigures tenants, boolean showsNames) {
         Map<String, Object> document = new HashMap<>(Map.of("summary", "Summary.", "advice", ""));
-        TenantDocuments.addToVerdict(document, Verdict.forWholeQueue(kind, 1, Verdict.Age.NONE), TENANTS, showsNames);
+        TenantDocuments.addToVerdict(document, Verdict.forWholeQueue(kind, 1, Verdict.Age.NONE), tenants, showsNames);
         return document;
     }
 
@@ -34,10 +38,28 @@ class TenantDocumentsTest {
     }
 
     @Test
+    void theAdviceOnAFloodSaysHowToKeepHandlersFree() {
+        assertThat(verdict(Verdict.Kind.NEEDS_CONSUMERS, true).get("advice"))
+                .asString()
+                .contains("set-tenant QUEUE TENANT --max-unacked");
+    }
+
+    @Test
     void aQueueThatKeepsUpNamesOnlyItsLimitedTenant() {
         assertThat(verdict(Verdict.Kind.KEEPS_UP, true))
                 .containsEntry("flooding_tenant", null)
                 .containsEntry("limited_tenant", "slow");
+    }
+
+    @Test
+    void anOutageOfTheWholeQueueIsNotBlamedOnOneTenant() {
+        TenantFigures tenants =
+                new TenantFigures(9, 1, new Backlog("big", 2_000, 0, 0, 0, TenantFigures.Hold.OUTAGE), null);
+
+        assertThat(verdict(Verdict.Kind.OUTAGE, tenants, true))
+                .containsEntry("summary", "Summary.")
+                .containsEntry("limited_tenant", null);
+        assertThat(verdict(Verdict.Kind.STUCK_KEYS, tenants, true)).containsEntry("limited_tenant", "big");
     }
 
     @Test
