@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.tenant.Tenants;
@@ -115,6 +116,17 @@ class TenantsTest {
         join(10);
 
         assertThat(consume(10)).containsExactlyInAnyOrder("a", "a", "a%2Fx", "");
+    }
+
+    @Test
+    void aRetirementFetchesMessagesBeyondTheTenantsLimits() {
+        test = start(new TenantRules(1, new DeliveryLimits(Rate.parse("1/h"), 1), 100, TenantRules.NOT_PAUSED));
+        IntStream.range(0, 3).forEach(i -> publish("a", "k" + i));
+        assertThat(test.queue.get(false, test.now)).isNotNull();
+        assertThat(test.queue.get(false, test.now)).isNull();
+
+        test.queue.pauseConsumers(true, test.now);
+        assertThat(test.drain()).hasSize(2);
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.Deliveries;
+import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.delivery.Feed;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.forward.DeadLettering;
@@ -317,11 +318,12 @@ public final class ElasticFeed implements Feed {
     }
 
     private @Nullable MessageLine firstToFetch(BucketHeap byAge, long nowMillis) {
+        boolean isRetiring = consumers.control().isPaused(DeliveryControl.Pause.RETIREMENT);
         int found = byAge.first(id -> {
             SharedLine line = buckets.shared(id);
             return line.bucket.unsettled() == 0
                     && !line.isStopped()
-                    && (line.tenant == null || line.tenant.mayFetch(nowMillis));
+                    && (line.tenant == null || line.tenant.mayFetch(isRetiring, nowMillis));
         });
         return found == BucketHeap.NONE ? null : buckets.shared(found).front();
     }

@@ -97,9 +97,14 @@ public abstract class Tenant {
         return restraint(isStoppedForOutage, nowMillis);
     }
 
-    /** Whether a get may take one of its messages now. An outage limits only the deliveries to consumers. */
-    public final boolean mayFetch(long nowMillis) {
-        return restraint(false, nowMillis) == null;
+    /**
+     * Whether a get may take one of its messages now. An outage limits only the deliveries to consumers.
+     *
+     * @param isRetirement whether the get passes the message to another queue, which only a pause prevents
+     */
+    public final boolean mayFetch(boolean isRetirement, long nowMillis) {
+        Restraint restraint = restraint(false, nowMillis);
+        return restraint == null || (isRetirement && restraint != Restraint.PAUSE);
     }
 
     private @Nullable Restraint restraint(boolean isStopped, long nowMillis) {
