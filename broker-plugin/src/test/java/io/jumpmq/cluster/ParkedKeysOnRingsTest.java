@@ -31,9 +31,13 @@ class ParkedKeysOnRingsTest extends SimulatedRing {
     private static String keyOfBucket(int bucket) {
         return IntStream.range(0, 100)
                 .mapToObj(number -> "k" + number)
-                .filter(key -> HashAlgorithm.JUMP.bucket(HashAlgorithm.JUMP.hash(key.getBytes(UTF_8)), 2) == bucket)
+                .filter(key -> bucketOf(key) == bucket)
                 .findFirst()
                 .orElseThrow();
+    }
+
+    private static int bucketOf(String key) {
+        return HashAlgorithm.JUMP.bucket(HashAlgorithm.JUMP.hash(key.getBytes(UTF_8)), 2);
     }
 
     static List<Map<String, Object>> retryingKinds() {
@@ -116,6 +120,30 @@ class ParkedKeysOnRingsTest extends SimulatedRing {
         ack(b, "new");
         assertThat(events(QueueEvent.PausesLeft.class)).isEmpty();
         assertThat(node.vhost().ringWaits().lostOrders(RING)).isEmpty();
+    }
+
+    @Test
+    void aMovedKeyWaitsForItsPausedMessageAlthoughItsQueueKnowsItWithItsTenant() throws IOException {
+        String key = IntStream.range(0, 100)
+                .mapToObj(number -> "k" + number)
+                .filter(plain -> bucketOf(plain) == 1 && bucketOf("/" + plain) == 0)
+                .findFirst()
+                .orElseThrow();
+        declare(0, Map.of("x-elastic", true, "x-tenant-header", "account"), Map.of());
+        act("a", PAUSE, "/" + key);
+        publish(key, "old");
+        RingClient a = consume("a");
+        RingClient b = consume("b");
+
+        bind("b");
+        publish(key, "new");
+        run(1_000);
+        assertThat(b.held()).isEmpty();
+        assertThat(events(QueueEvent.PausesLeft.class)).containsExactly(new QueueEvent.PausesLeft(RING, 2, 1));
+
+        act("a", RESUME, "/" + key);
+        ack(a, "old");
+        ack(b, "new");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -12,6 +13,7 @@ import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.Objects;
@@ -41,17 +43,24 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
      * Creates a ring key from a key's bytes, as the elastic queue reports them. They may be truncated, in which case
      * the hash is unknown.
      */
-    public static RingKey of(ConsistentHashRouter ring, QueueRecord queue, Set<Destination> entrances, byte[] key) {
+    public static RingKey of(
+            ConsistentHashRouter ring, QueueRecord queue, Set<Destination> entrances, byte[] reported) {
         ElasticSettings elastic = queue.settings().elastic();
+        byte[] key = elastic != null && elastic.qualifiesKeys() ? withoutTenant(reported) : reported;
         KeySource source = ring.source();
         boolean isKnown = elastic != null
                 && source.equals(new KeySource(elastic.hashHeader(), elastic.hashProperty()))
-                && key.length < StuckKey.MAX_KEY_BYTES
+                && reported.length < StuckKey.MAX_KEY_BYTES
                 && (key.length > 0 || (source.header() == null && source.property() == null))
                 && !(source.header() != null
                         && ring.state().algorithm() == HashAlgorithm.RABBITMQ
                         && MAY_BE_TYPED.matcher(new String(key, UTF_8)).matches());
         return new RingKey(isKnown ? OptionalLong.of(ring.hash(key)) : OptionalLong.empty(), entrances);
+    }
+
+    /** The part of {@code TENANT/KEY} that a ring hashes. */
+    private static byte[] withoutTenant(byte[] qualified) {
+        return Arrays.copyOfRange(qualified, new String(qualified, ISO_8859_1).indexOf('/') + 1, qualified.length);
     }
 
     /** Returns a wildcard that stands for all keys of a queue. Call it on the catalog's loop. */

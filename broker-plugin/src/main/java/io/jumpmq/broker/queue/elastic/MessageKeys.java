@@ -33,10 +33,9 @@ public final class MessageKeys {
 
     public MessageKeys(ElasticSettings settings) {
         TenantSettings tenants = settings.tenants();
-        String header = tenants == null ? null : tenants.header();
         this.source = new KeySource(settings.hashHeader(), settings.hashProperty());
         this.isByGroup = ElasticSettings.GROUP_ID.equals(settings.hashProperty());
-        this.tenantHeader = header == null || header.equals(settings.hashHeader()) ? null : header;
+        this.tenantHeader = tenants != null && settings.qualifiesKeys() ? tenants.header() : null;
         this.tenantWord = tenants == null ? 0 : tenants.word();
     }
 

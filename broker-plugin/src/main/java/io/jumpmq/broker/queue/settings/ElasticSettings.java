@@ -71,4 +71,9 @@ public record ElasticSettings(
             Map<String, Integer> operatorWeights) {
         this(buckets, hashHeader, hashProperty, bucketPrefetch, graceMillis, ttlMillis, operatorWeights, Balance.KEYS);
     }
+
+    /** Whether the queue knows a key as {@code TENANT/KEY}, because the key itself does not contain its tenant. */
+    public boolean qualifiesKeys() {
+        return tenants != null && tenants.header() != null && !tenants.header().equals(hashHeader);
+    }
 }
