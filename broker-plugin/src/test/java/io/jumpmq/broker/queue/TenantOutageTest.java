@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TenantOutageTest {
     private static final int MINUTE = 60_000;
     private static final Predicate<String> NONE = body -> false;
-    private static final Predicate<String> ALL = body -> true;
+    private static final Predicate<String> ALL = NONE.negate();
     private static final Predicate<String> NOT_BROKEN = body -> !body.startsWith("broken");
 
     private final BucketLog log = new BucketLog();
