@@ -274,7 +274,7 @@ final class BucketLoads {
         }
         asked.lines.forEach(buckets::changed);
         for (Map.Entry<ElasticMember, Integer> start : asked.starts.entrySet()) {
-            buckets.wake(start.getKey());
+            buckets.awake.wake(start.getKey());
             if (start.getValue() >= reached) {
                 waiting.add(start.getKey()); // The load ended before this member's messages, so it asks again.
             }

@@ -81,7 +81,7 @@ final class BucketPaging {
             line.seen = Math.max(line.seen, entry.position());
         }
         if (staysInMemory && !(line instanceof UnsortedLine)) {
-            buckets.insert(line, entry);
+            buckets.resident.insert(line, entry);
         } else {
             pageOut(line, entry);
         }
@@ -118,7 +118,7 @@ final class BucketPaging {
         if (residentBytes <= keepBytes) {
             return;
         }
-        List<MessageLine> lines = buckets.takeResident();
+        List<MessageLine> lines = buckets.resident.takeAll();
         Map<@Nullable ElasticMember, Share> shares = new HashMap<>();
         List<Resident> residents = new ArrayList<>();
         List<Resident> leaving = new ArrayList<>();
@@ -140,7 +140,7 @@ final class BucketPaging {
         for (Resident resident : residents) {
             resident.share.kept += resident.entry.footprint();
             if (resident.share.kept <= level) {
-                buckets.insert(resident.line, resident.entry);
+                buckets.resident.insert(resident.line, resident.entry);
             } else {
                 leaving.add(resident);
             }
@@ -228,7 +228,7 @@ final class BucketPaging {
             move(sorted, entry);
             buckets.changed(sorted);
         } else if (entry != null) {
-            buckets.insert(line, entry);
+            buckets.resident.insert(line, entry);
         }
     }
 

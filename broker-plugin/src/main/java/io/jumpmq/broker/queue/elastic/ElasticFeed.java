@@ -190,7 +190,7 @@ public final class ElasticFeed implements Feed {
     }
 
     private @Nullable ElasticMember nextMember() {
-        return consumers.control().limitsUnsettled() ? buckets.leastBusyAwake() : buckets.nextAwake();
+        return consumers.control().limitsUnsettled() ? buckets.awake.leastBusy() : buckets.awake.next();
     }
 
     /** Delivers the messages that have waited for their tenants' limits, and asks for unsorted ones if they are needed. */
@@ -242,9 +242,9 @@ public final class ElasticFeed implements Feed {
             loads.supply(member);
             loads.supply(buckets.pool);
         }
-        buckets.served();
+        buckets.awake.served();
         if (consumer != null && !member.inMemory.isEmpty()) {
-            buckets.wake(member);
+            buckets.awake.wake(member);
         }
         return true;
     }
@@ -308,7 +308,7 @@ public final class ElasticFeed implements Feed {
             MessageLine line = firstToFetch(buckets.byAge, nowMillis);
             MessageLine limited = firstToFetch(buckets.restrainedByAge, nowMillis);
             line = line == null || (limited != null && limited.headPosition() < line.headPosition()) ? limited : line;
-            if (line == null || buckets.isGated(line.headPosition())) {
+            if (line == null || buckets.order.isGated(line.headPosition())) {
                 return null;
             } else if (!hasExpired(line, nowMillis)) {
                 return line;

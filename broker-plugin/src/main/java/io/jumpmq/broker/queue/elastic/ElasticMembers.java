@@ -253,10 +253,10 @@ public final class ElasticMembers implements Dispatcher {
     public void resume(@Nullable QueueConsumer consumer) {
         ElasticMember member = ElasticMember.of(consumer);
         if (consumer != null && member != null) {
-            buckets.wake(member);
+            buckets.awake.wake(member);
             if (buckets.isFree()) {
                 sendToEnd(consumer);
-                buckets.wake(buckets.pool);
+                buckets.awake.wake(buckets.pool);
             }
         }
     }

@@ -209,7 +209,7 @@ final class LagMeter {
             return false;
         }
         BucketEntry head = line.front().head();
-        return line.isStopped() || buckets.isGated(line.headPosition()) || (head != null && hasFailed(head));
+        return line.isStopped() || buckets.order.isGated(line.headPosition()) || (head != null && hasFailed(head));
     }
 
     private void countBuffered(QueueEntry entry, Map<ElasticMember, MemberLag> lags, long nowMillis) {

@@ -28,7 +28,7 @@ abstract sealed class MessageLine permits SharedLine, KeyLine, UnsortedLine {
     /** The position of a message that cannot be read, and at which deliveries from this line stop. */
     long stopsAt = -1;
 
-    /** Whether {@link Buckets} has it among the lines with messages in memory. */
+    /** Whether it is among the {@link ResidentLines}. */
     boolean isResident;
 
     /** The number of the last load that asked for its messages. */

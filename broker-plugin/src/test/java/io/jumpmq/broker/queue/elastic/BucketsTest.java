@@ -24,7 +24,9 @@ class BucketsTest {
             removeMessage(line);
         }
 
-        assertThat(buckets.takeResident()).filteredOn(KeyLine.class::isInstance).containsExactly(waiting);
+        assertThat(buckets.resident.takeAll())
+                .filteredOn(KeyLine.class::isInstance)
+                .containsExactly(waiting);
     }
 
     @Test
@@ -34,7 +36,9 @@ class BucketsTest {
         buckets.unpark(0);
         KeyLine next = parkWithMessage(0);
 
-        assertThat(buckets.takeResident()).filteredOn(KeyLine.class::isInstance).containsExactly(next);
+        assertThat(buckets.resident.takeAll())
+                .filteredOn(KeyLine.class::isInstance)
+                .containsExactly(next);
     }
 
     private KeyLine parkWithMessage(long key) {
@@ -46,7 +50,7 @@ class BucketsTest {
     }
 
     private void insert(MessageLine line, BucketEntry entry) {
-        buckets.insert(line, entry);
+        buckets.resident.insert(line, entry);
     }
 
     private void removeMessage(KeyLine line) {
