@@ -43,6 +43,10 @@ public final class QueueConsumer {
 
     private int prefetch;
     private int deliveryWindow = Integer.MAX_VALUE;
+
+    /** By how much the client has raised its prefetch limit above the lowest one that it has had. */
+    private int prefetchRaise;
+
     private boolean needsCredit;
 
     private int delivered;
@@ -177,10 +181,14 @@ public final class QueueConsumer {
     }
 
     public void setPrefetch(int limit) {
+        prefetchRaise = prefetch == 0 || limit == 0 ? 0 : Math.max(0, prefetchRaise + limit - prefetch);
         prefetch = limit;
     }
 
-    /** Sets the queue's own limit on its unsettled deliveries, which applies beside its prefetch limit. */
+    /**
+     * Sets the queue's own limit on its unsettled deliveries, which applies beside its prefetch limit. A raise of the prefetch
+     * limit is added to it, because the client thereby asks for more: Celery does so for each task that it keeps for later.
+     */
     public void setDeliveryWindow(int limit) {
         deliveryWindow = limit;
     }
@@ -236,7 +244,7 @@ public final class QueueConsumer {
     /** Attaches the consumer to another endpoint, with a full window and without credit. */
     public void reattach(ConsumerEndpoint newEndpoint, Subscription terms) {
         endpoint = newEndpoint;
-        prefetch = terms.prefetch();
+        setPrefetch(terms.prefetch());
         needsCredit = terms.needsCredit();
         windowBytes = QueuePort.WINDOW_BYTES;
         credit = 0;
@@ -284,7 +292,9 @@ public final class QueueConsumer {
                 && !wantsCredit
                 && !isHeldBack
                 && !isThrottled
-                && (noAck || ((prefetch == 0 || unacknowledged < prefetch) && unacknowledged < deliveryWindow));
+                && (noAck
+                        || ((prefetch == 0 || unacknowledged < prefetch)
+                                && unacknowledged - prefetchRaise < deliveryWindow));
     }
 
     /**

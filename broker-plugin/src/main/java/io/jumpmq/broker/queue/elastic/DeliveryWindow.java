@@ -29,6 +29,10 @@ final class DeliveryWindow {
     /** The evidence of concurrent processing fades over about this many windows of acknowledgements. */
     private static final int FADE_WINDOWS = 16;
 
+    // Acknowledgements form one batch if they are at most this far apart, and span at most this share of their latency.
+    private static final long BATCH_GAP_MILLIS = 2;
+    private static final double BATCH_SHARE = 0.25;
+
     /** A consumer is silent if it has acknowledged nothing for this time plus twice its last latency. */
     private static final long SILENT_MILLIS = 1_000;
 
@@ -39,6 +43,7 @@ final class DeliveryWindow {
     private final QueueConsumer consumer;
     private double size = FIRST;
     private double concurrency;
+    private double largestBatch;
     private long shortestMillis = Long.MAX_VALUE;
     private long silentFromMillis = Long.MIN_VALUE;
     private int step = FIRST_STEP;
@@ -48,8 +53,12 @@ final class DeliveryWindow {
     private long runMillis;
     private int runDepth;
 
-    // The time of the latest acknowledgement, and how many came in that millisecond.
+    // The latest batch of acknowledgements: the times of its first and last one, and their number.
+    private long batchMillis;
     private long acknowledgedMillis;
+    private int batch;
+
+    /** How many acknowledgements came in the millisecond of the latest one. */
     private int together;
 
     DeliveryWindow(QueueConsumer consumer) {
@@ -72,11 +81,13 @@ final class DeliveryWindow {
     void acknowledged(int number, int depth, long latencyMillis, long nowMillis) {
         shortestMillis = Math.min(shortestMillis, latencyMillis);
         together = nowMillis == acknowledgedMillis ? together + 1 : 1;
-        acknowledgedMillis = nowMillis;
+        extendBatch(latencyMillis, nowMillis);
         silentFromMillis = nowMillis + SILENT_MILLIS + 2 * latencyMillis;
         step = FIRST_STEP;
         int unsettledUpToThis = consumer.unacknowledged() - (consumer.delivered() - number);
-        concurrency = Math.max(concurrency * (1 - 1 / (FADE_WINDOWS * size)), Math.max(unsettledUpToThis, together));
+        double kept = 1 - 1 / (FADE_WINDOWS * size);
+        largestBatch = Math.max(largestBatch * kept, batch);
+        concurrency = Math.max(concurrency * kept, Math.max(unsettledUpToThis, together));
         double least = Math.max(MIN, 2 * concurrency);
         boolean isSteady = extendRun(depth, latencyMillis);
         long toleratedMillis = TOLERATED_MILLIS + 2 * shortestMillis;
@@ -91,8 +102,24 @@ final class DeliveryWindow {
             boolean isPrompt = latencyMillis <= PROMPT * shortestMillis;
             size = isPrompt ? size + PROMPT_GROWTH : Math.max(size, Math.min(size + 1, toleratedDepth));
         }
-        size = Math.max(size, least);
+        size = Math.max(size, Math.max(least, 2 * largestBatch));
         apply();
+    }
+
+    /** How many messages the consumer has lately been seen to process together. */
+    int concurrency() {
+        return (int) Math.ceil(Math.max(concurrency, largestBatch));
+    }
+
+    /** Adds an acknowledgement to the batch, or starts a new one. Many clients acknowledge a batch message by message. */
+    private void extendBatch(long latencyMillis, long nowMillis) {
+        if (nowMillis - acknowledgedMillis > BATCH_GAP_MILLIS
+                || nowMillis - batchMillis > BATCH_SHARE * latencyMillis) {
+            batchMillis = nowMillis;
+            batch = 0;
+        }
+        acknowledgedMillis = nowMillis;
+        batch++;
     }
 
     /** Adds a latency to the run, or starts a new one. Returns whether the latencies are steady. A batch counts once. */
@@ -110,11 +137,14 @@ final class DeliveryWindow {
      * Allows a silent consumer more deliveries, and returns whether it did. Such a consumer may be waiting for a full
      * batch, or have idle handlers beside ones that hang. It gets one for each second, but in ever larger steps, because a
      * trickle would keep it from acknowledging an incomplete batch. To be called about once a second.
+     *
+     * @param usualConcurrency the {@link #concurrency} of the queue's consumer that acknowledged last. A consumer that has
+     *     never acknowledged probably runs the same program, so it gets that many at once
      */
-    boolean widenIfSilent(long nowMillis) {
+    boolean widenIfSilent(int usualConcurrency, long nowMillis) {
         boolean widens = nowMillis >= silentFromMillis && consumer.unacknowledged() >= (int) size;
         if (widens) {
-            size = consumer.unacknowledged() + step;
+            size = Math.max(consumer.unacknowledged() + step, concurrency == 0 ? usualConcurrency : 0);
             silentFromMillis = nowMillis + step * SILENT_MILLIS;
             step = Math.min(MAX_STEP, 2 * step);
             apply();

@@ -18,6 +18,7 @@ final class TenantDispatch {
     private final ElasticMembers members;
     private final UnsortedLine common;
     private long tenantCount;
+    private int usualConcurrency;
     private long reviewMillis = QueueEntry.NEVER;
 
     TenantDispatch(Buckets buckets, ElasticMembers members) {
@@ -54,6 +55,7 @@ final class TenantDispatch {
                         member.pace.isConcurrent() ? latencyMillis : member.pace.lastMillisSinceFailure());
             }
             window.acknowledged(entry.deliveryNumber, entry.depth, latencyMillis, nowMillis);
+            usualConcurrency = window.concurrency();
         }
     }
 
@@ -82,7 +84,7 @@ final class TenantDispatch {
             restraints.review(nowMillis);
             turns.review(buckets::place);
             for (ElasticMember member : members.present()) {
-                if (member.window != null && member.window.widenIfSilent(nowMillis)) {
+                if (member.window != null && member.window.widenIfSilent(usualConcurrency, nowMillis)) {
                     members.resume(member.active);
                 }
             }

@@ -118,18 +118,62 @@ class DeliveryWindowTest {
     }
 
     @Test
+    void aBatchThatIsAcknowledgedMessageByMessageKeepsItsRoomWhenItsWriteIsSlow() {
+        for (int round = 0; round < 60; round++) {
+            fill();
+            assertThat(prefetched).as("round %d", round).hasSizeGreaterThanOrEqualTo(12);
+            now += round % 6 < 3 ? 50 : 600;
+            process(12, 1, () -> 1);
+        }
+    }
+
+    @Test
+    void aSilentNewConsumerGetsAsManyDeliveriesAsOthersProcessTogether() {
+        fill();
+        window.widenIfSilent(100, 1_000);
+        fill();
+
+        assertThat(consumer.unacknowledged()).isEqualTo(100);
+    }
+
+    @Test
+    void aConsumerThatHasAcknowledgedIsNotJudgedByOthers() {
+        process(100, 1, () -> 2_000);
+        fill();
+        int before = consumer.unacknowledged();
+        window.widenIfSilent(100, (long) now + 60_000);
+        fill();
+
+        assertThat(consumer.unacknowledged()).isEqualTo(before + 2);
+    }
+
+    @Test
+    void aRaiseOfThePrefetchLimitWidensTheWindowUntilItIsTakenBack() {
+        consumer.setPrefetch(50);
+        fill();
+        int first = consumer.unacknowledged();
+
+        consumer.setPrefetch(150);
+        consumer.setPrefetch(60);
+        fill();
+
+        assertThat(first).isEqualTo(16);
+        assertThat(consumer.unacknowledged()).isEqualTo(first + 10);
+    }
+
+    @Test
     void aSilentConsumerGetsMoreDeliveriesAtGrowingIntervals() {
         fill();
         int first = consumer.unacknowledged();
 
-        assertThat(window.widenIfSilent(999)).isFalse();
-        assertThat(window.widenIfSilent(1_000)).isTrue();
-        assertThat(window.widenIfSilent(3_000)).as("while it has room").isFalse();
+        assertThat(window.widenIfSilent(0, 999)).isFalse();
+        assertThat(window.widenIfSilent(0, 1_000)).isTrue();
+        assertThat(window.widenIfSilent(0, 3_000)).as("while it has room").isFalse();
         fill();
-        assertThat(window.widenIfSilent(2_999)).isFalse();
-        assertThat(window.widenIfSilent(3_000)).isTrue();
+        assertThat(window.widenIfSilent(0, 2_999)).isFalse();
+        assertThat(window.widenIfSilent(0, 3_000)).isTrue();
         fill();
-        assertThat(window.widenIfSilent(6_999)).isFalse();
+        assertThat(window.widenIfSilent(0, 6_999)).isFalse();
         assertThat(consumer.unacknowledged()).isEqualTo(first + 6);
     }
 }
