@@ -8,12 +8,14 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.broker.queue.settings.Rate;
+import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.tenant.Tenants;
@@ -151,6 +153,23 @@ class TenantsTest {
         }
 
         assertThat(consume(100)).filteredOn("b"::equals).hasSizeBetween(70, 90);
+    }
+
+    @Test
+    void aTenantWithMoreFailingKeysThanCanBeParkedStopsOnlyItself() {
+        RetrySettings slow = new RetrySettings(RetrySettings.Type.ALL, 60_000, 60_000, RetrySettings.LINEAR, false);
+        test = new QueueUnderTest(rules(TenantRules.DEFAULT, Map.of()).retry(slow), log);
+        IntStream.range(0, 20_000).forEach(i -> publish("bad", "k" + i));
+        join(1);
+        for (receive(); !buffer.isEmpty(); receive()) {
+            test.queue.settle(Settlement.NACK, List.of(buffer.remove()), test.now);
+        }
+        assertThat(test.queue.keys().figures().heldBuckets()).isGreaterThan(3_000);
+
+        IntStream.range(0, 100).forEach(i -> publish("good", "k" + i));
+        assertThat(consume(1_000)).hasSize(100).containsOnly("good");
+        test.pass(60_000);
+        assertAllIsConsumedInOrder();
     }
 
     @Test

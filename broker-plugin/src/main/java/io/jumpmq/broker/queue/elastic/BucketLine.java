@@ -29,7 +29,7 @@ final class BucketLine {
     /** A filter for parked keys: the bit {@code 1L << hash} is set for each of them. Other bits may be set too. */
     long parkedBits;
 
-    /** The number of keys that were parked beyond the limit on parked keys. Any such key stops the whole bucket. */
+    /** The number of keys that were parked beyond the limit on parked keys. Each stops the shared line that has its message. */
     int blockingKeys;
 
     /** The highest position that it has delivered. */

@@ -50,7 +50,7 @@ final class OrderRule {
     /** Whether the bucket's unsettled deliveries let its owner get the message at this position, whatever its key. */
     boolean isOpen(BucketLine bucket, long position) {
         ElasticMember owner = bucket.owner;
-        if (owner == null || bucket.blockingKeys > 0) {
+        if (owner == null) {
             return false;
         } else if (owner == pool || owner.active == null) {
             return owner == pool && bucket.unsettled() == 0;
@@ -66,7 +66,7 @@ final class OrderRule {
     /** The part of a shared line whose first message the bucket's owner may get; null if there is none. */
     @Nullable MessageLine deliverable(SharedLine line, MessageLine front) {
         long head = front.headPosition();
-        if (isGated(head) || line.awaitsTenant || !isOpen(line.bucket, head)) {
+        if (isGated(head) || line.awaitsTenant || line.blockedBy != null || !isOpen(line.bucket, head)) {
             return null;
         }
         return isPerKey ? line.nextInTurn(gate) : head == front.stopsAt ? null : front;

@@ -27,7 +27,7 @@ final class ParkedKeys {
 
     /**
      * The hashes of the keys that were parked beyond {@link KeyOperations#MAX_PARKED_KEYS}, the earliest first. Each
-     * maps to the bucket that it blocks.
+     * maps to its bucket.
      */
     private final Map<Long, BucketLine> blocking = new LinkedHashMap<>();
 
@@ -47,7 +47,7 @@ final class ParkedKeys {
         return new Backlog.Parked(parked.size(), messages, blockedBuckets);
     }
 
-    /** Parks a key that is not parked yet. Beyond the limit on parked keys, the key blocks its whole bucket instead. */
+    /** Parks a key that is not parked yet. Beyond the limit on parked keys, the key stops its whole shared line instead. */
     void park(BucketLine bucket, long hash) {
         if (parked.size() == KeyOperations.MAX_PARKED_KEYS) {
             blocking.put(hash, bucket);
@@ -61,7 +61,7 @@ final class ParkedKeys {
     }
 
     /**
-     * Resumes a parked key. Another key that was parked beyond the limit, and so blocked its whole bucket, may then take
+     * Resumes a parked key. Another key that was parked beyond the limit, and so stopped its shared line, may then take
      * its place. Returns that key's bucket, or null if there is none.
      */
     @Nullable BucketLine unpark(BucketLine bucket, long hash) {
@@ -103,16 +103,42 @@ final class ParkedKeys {
         return line;
     }
 
-    boolean isParked(BucketLine bucket, long hash) {
+    /** Whether a key is parked, within the limit or beyond it. */
+    boolean holdsBack(BucketLine bucket, long hash) {
+        return isParked(bucket, hash) || (bucket.blockingKeys > 0 && blocking.containsKey(hash));
+    }
+
+    private boolean isParked(BucketLine bucket, long hash) {
         return (bucket.parkedBits & (1L << hash)) != 0 && parked.contains(hash);
     }
 
     /**
-     * Moves the messages that block other keys away from the head of a shared line.
+     * Moves the messages that block other keys away from the head of a shared line, and finds out whether a key stops it.
      *
      * @param isPerKey whether each key has one delivery at a time; otherwise only parked keys block others
      */
     void clearHead(SharedLine shared, boolean isPerKey) {
+        moveAside(shared, isPerKey);
+        shared.blockedBy = shared.bucket.blockingKeys == 0 ? null : blockingKeyOf(shared);
+    }
+
+    /** A line stays stopped if the message is paged out, so that it is not loaded again and again. */
+    private @Nullable Long blockingKeyOf(SharedLine shared) {
+        BucketEntry head = shared.head();
+        if (shared.blockedBy != null && blocking.containsKey(shared.blockedBy)) {
+            return shared.blockedBy;
+        } else if (head != null && blocking.containsKey(head.key)) {
+            return head.key;
+        }
+        return shared.keys == null
+                ? null
+                : shared.keys.byHash.keySet().stream()
+                        .filter(blocking::containsKey)
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    private void moveAside(SharedLine shared, boolean isPerKey) {
         for (BucketEntry head = shared.head(); head != null; head = shared.head()) {
             boolean isParked = isParked(shared.bucket, head.key);
             if (!isParked && !(isPerKey && shared.isBlockedBy(head))) {

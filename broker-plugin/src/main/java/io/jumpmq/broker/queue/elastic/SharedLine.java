@@ -45,6 +45,9 @@ final class SharedLine extends MessageLine {
 
     @Nullable ElasticMember rankedFor;
 
+    /** The key that stops it because it was parked beyond the limit on parked keys; null if there is none. */
+    @Nullable Long blockedBy;
+
     /** Whether it waits until its tenant may deliver again; see {@link TenantRestraints}. */
     boolean awaitsTenant;
 
@@ -105,10 +108,10 @@ final class SharedLine extends MessageLine {
                 : keys.unparked.firstEntry().getValue();
     }
 
-    /** Whether its oldest message cannot be read, or its bucket has a parked key without a line of its own. */
+    /** Whether its oldest message cannot be read, or a key blocks it. */
     boolean isStopped() {
         MessageLine front = front();
-        return bucket.blockingKeys > 0 || front.headPosition() == front.stopsAt;
+        return blockedBy != null || front.headPosition() == front.stopsAt;
     }
 
     /** A copy of the list of its parts. */
