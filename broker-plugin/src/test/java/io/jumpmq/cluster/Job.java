@@ -67,6 +67,23 @@ final class Job {
         return new Job(newNumber, RingClient.RING, key, id, Fate.HEALTHY);
     }
 
+    /** The part of a key before its hyphen. The other keys are spread over a few tenants by their numbers. */
+    static String tenantOf(String key) {
+        int hyphen = key.indexOf('-');
+        return hyphen >= 0
+                ? key.substring(0, hyphen)
+                : "t" + key.charAt(0) + Integer.parseInt(key.substring(1)) % (key.startsWith("k") ? 3 : 8);
+    }
+
+    /** The routing key of a key's jobs. In a run with tenants, its first word is the tenant. */
+    static String routingKeyOf(String key, WorkPlan plan) {
+        return plan.hasTenants() ? tenantOf(key) + "." + key : key;
+    }
+
+    String tenant() {
+        return tenantOf(key);
+    }
+
     boolean isCopy() {
         return !id.equals(name);
     }

@@ -26,9 +26,10 @@ import java.util.Map;
  * <li>{@link ShovelOperator}: they redefine and restart shovels.
  * <li>{@link WorkFaults}: with most seeds, nodes crash, stall and are partitioned.
  * <li>{@link WorkIncidents}: with most seeds, a queue meets an outage, a hang, a crash loop and a pause.
+ * <li>{@link TenantIncidents}: in runs with tenants, one of them floods, fails, and is limited, paused, purged and redriven.
  * </ul>
  *
- * <p>Some runs end with a node permanently down. In the end the running nodes must serve every key, and no ring wait,
+ * <p>Some runs end with a node permanently down, and meet another incident then. In the end the running nodes must serve every key, and no ring wait,
  * retirement or finite shovel may remain. Every confirmed message must have been processed; on the ring, it may instead
  * have been dead-lettered or counted as dropped. The {@link WorkLedger} checks order, duplicates, pauses and limits.
  */
@@ -56,11 +57,13 @@ final class KeyedWorkStory extends Story {
     private final ShovelOperator shovels;
     private final WorkFaults faults;
     private final WorkIncidents incidents;
+    private final TenantIncidents tenantIncidents;
+    private final StandardQueue standard;
 
-    KeyedWorkStory(long seed) {
+    KeyedWorkStory(long seed, boolean hasTenants) {
         super(seed);
         this.seed = seed;
-        plan = WorkPlan.draw(seed, dice);
+        plan = WorkPlan.draw(seed, hasTenants, dice);
         cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
         jobs = new WorkLedger(counts, cluster::nowMillis, cluster::trace);
         nodes = new WorkNodes(cluster, jobs);
@@ -71,7 +74,9 @@ final class KeyedWorkStory extends Story {
         retirementChanges = new RetirementChanges(context, clients, ring);
         shovels = new ShovelOperator(context, clients, seed);
         faults = new WorkFaults(context, clients, queues, ring, shovels);
-        incidents = new WorkIncidents(context, clients, queues, ring, faults);
+        standard = new StandardQueue(context, clients, queues, ring, faults);
+        incidents = new WorkIncidents(context, clients, queues, standard);
+        tenantIncidents = new TenantIncidents(context, clients, queues, standard);
     }
 
     @Override
@@ -83,7 +88,17 @@ final class KeyedWorkStory extends Story {
         for (WorkIncidents.Kind kind : WorkIncidents.Kind.values()) {
             incidentSteps.put(kind, dice.below(STEPS));
         }
+        Map<TenantIncidents.Kind, Integer> tenantSteps = new EnumMap<>(TenantIncidents.Kind.class);
+        if (plan.hasTenants()) {
+            incidentSteps.keySet().retainAll(List.of(incidentOf(seed))); // The run would otherwise be twice as long.
+            List.of(TenantIncidents.Kind.values()).forEach(kind -> tenantSteps.put(kind, dice.below(STEPS)));
+        }
         for (int i = 0; i < STEPS; i++) {
+            for (TenantIncidents.Kind kind : tenantSteps.keySet()) {
+                if (i == tenantSteps.get(kind)) {
+                    tenantIncidents.strike(kind);
+                }
+            }
             for (WorkIncidents.Kind kind : incidentSteps.keySet()) {
                 if (plan.hasIncidents() && i == incidentSteps.get(kind)) {
                     incidents.strike(kind);
@@ -102,6 +117,10 @@ final class KeyedWorkStory extends Story {
         }
         settle();
         check();
+    }
+
+    private static WorkIncidents.Kind incidentOf(long number) {
+        return WorkIncidents.Kind.values()[(int) (number % WorkIncidents.Kind.values().length)];
     }
 
     private void declare() throws IOException {
@@ -128,6 +147,9 @@ final class KeyedWorkStory extends Story {
             }
         } else {
             operate(node, other, dice.pick(QUEUES));
+            if (plan.hasTenants() && dice.oneIn(2)) {
+                queues.overrideAtRandom(node, dice.pick(QUEUES));
+            }
             retirementChanges.step(node);
             if (dice.oneIn(3)) {
                 shovels.operate(node);
@@ -221,6 +243,7 @@ final class KeyedWorkStory extends Story {
                 () -> broker(survivor).catalog().cluster().availability().down().contains(lost.id()));
         List<String> stranded = ring.strandedOn(lost, survivor);
         if (stranded.isEmpty()) {
+            strikeBesideDeadNode();
             counts.add("retirements with a dead node");
             ring.retire(survivor, dice.pick(QUEUES));
         } else if (stranded.size() < QUEUES.size()) {
@@ -233,6 +256,19 @@ final class KeyedWorkStory extends Story {
             awaitEveryKey();
         }
         nodes.heal();
+    }
+
+    private void strikeBesideDeadNode() throws IOException {
+        standard.loseNode();
+        if (plan.hasIncidents()) {
+            WorkIncidents.Kind kind = incidentOf(seed / 8);
+            incidents.strike(kind);
+            counts.add(kind + " beside a dead node");
+        }
+        if (plan.hasTenants()) {
+            tenantIncidents.strike(dice.pick(List.of(TenantIncidents.Kind.values())));
+            counts.add("incidents of tenants beside a dead node");
+        }
     }
 
     /** Waits until a new message of each key has been processed, and no queue waits for another. */

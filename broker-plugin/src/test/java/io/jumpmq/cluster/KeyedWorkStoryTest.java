@@ -73,29 +73,63 @@ class KeyedWorkStoryTest {
             "deployments",
             "crashes",
             "nodes dead for good",
+            "OUTAGE beside a dead node",
+            "HANG beside a dead node",
+            "CRASH_LOOP beside a dead node",
+            "PAUSE beside a dead node",
             "dead letters: expired",
             "dead letters: maxlen",
             "dead letters: delivery_limit");
+    private static final List<String> TENANT_EVENTS = List.of(
+            "overrides of tenants",
+            "tenants served beside a flood",
+            "floods within their rates",
+            "tenants served beside an outage",
+            "outages of a tenant without a loss",
+            "tenants at their length limit",
+            "tenants served beside a pause",
+            "purged tenants",
+            "resumed tenants",
+            "queues at their limit of unsettled deliveries",
+            "limits of unsettled deliveries that held",
+            "redriven tenants",
+            "new leaders during TENANT_PAUSE",
+            "new leaders during MAX_UNACKED",
+            "incidents of tenants beside a dead node",
+            "retired messages",
+            "pairs in order");
 
     @Test
     void allFeaturesWorkTogether() {
-        run(Seeds.from(1, 7), FREQUENT_EVENTS);
+        run(Seeds.from(1, 7), false, FREQUENT_EVENTS);
     }
 
     @Test
     @Tag("slow")
     void allFeaturesWorkTogetherForMoreSeeds() {
-        run(Seeds.from(8, 38), RARE_EVENTS);
+        run(Seeds.from(8, 38), false, RARE_EVENTS);
     }
 
     @Test
     @Tag("sweep")
     void allFeaturesWorkTogetherForManySeeds() {
-        run(Seeds.from(100, 100), RARE_EVENTS);
+        run(Seeds.from(100, 100), false, RARE_EVENTS);
     }
 
-    private static void run(Seeds seeds, List<String> events) {
-        seeds.run(KeyedWorkStory::new, counts -> {
+    @Test
+    @Tag("slow")
+    void tenantsAndLimitsWorkWithAllFeatures() {
+        run(Seeds.from(1, 6), true, TENANT_EVENTS);
+    }
+
+    @Test
+    @Tag("sweep")
+    void tenantsAndLimitsWorkWithAllFeaturesForManySeeds() {
+        run(Seeds.from(7, 60), true, TENANT_EVENTS);
+    }
+
+    private static void run(Seeds seeds, boolean hasTenants, List<String> events) {
+        seeds.run(seed -> new KeyedWorkStory(seed, hasTenants), counts -> {
             System.out.println(seeds + ": " + counts);
             events.forEach(event -> assertThat(counts.of(event)).as(event).isPositive());
         });

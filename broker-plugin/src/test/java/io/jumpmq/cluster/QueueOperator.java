@@ -10,15 +10,21 @@ import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaRequest;
+import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Action;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import io.jumpmq.broker.queue.port.KeyPage;
+import io.jumpmq.broker.queue.port.KeyRange;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Redrive;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.broker.redrive.ReturnRoute;
 import io.jumpmq.simulation.EventCounts;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,9 +32,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** What the operators of a {@link KeyedWorkStory} do to single queues, their keys and their messages. */
 final class QueueOperator {
+    private final WorkPlan plan;
     private final Dice dice;
     private final EventCounts counts;
     private final ReplicatedCluster cluster;
@@ -40,6 +48,7 @@ final class QueueOperator {
     private final Map<String, Integer> requests = new HashMap<>();
 
     QueueOperator(WorkContext context, WorkClients clients) {
+        this.plan = context.plan();
         this.dice = context.dice();
         this.counts = context.counts();
         this.cluster = context.cluster();
@@ -142,11 +151,81 @@ final class QueueOperator {
         atLeader(
                 queue,
                 (leader, loop) -> leader.keys()
-                        .act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, reply -> {
+                        .act(loop, action, knownKey(queue, key), KeyOperations.ANY_POSITION, reply -> {
                             if (reply.equals(new QueueReply.Answered<>(Outcome.DONE))) {
                                 done.run();
                             }
                         }));
+    }
+
+    private byte[] knownKey(String queue, String key) {
+        return (jobs.qualifiesKeys(queue) ? Job.tenantOf(key) + "/" : "")
+                .concat(Job.routingKeyOf(key, plan))
+                .getBytes(UTF_8);
+    }
+
+    /** The command that sets or removes one override of a tenant. */
+    Command override(String queue, String tenant, TenantOverride.Rule rule, Object value) {
+        cluster.trace("set the " + rule + " of " + tenant + " in " + queue + " to '" + value + "'");
+        return new Command.OverrideTenants(
+                VHOST, queue, List.of(new TenantOverride(tenant, rule, value.toString())), cluster.nowMillis());
+    }
+
+    /** Changes some override of a tenant, or pauses it briefly. A queue without tenants refuses that. */
+    void overrideAtRandom(ClusteredNode node, String queue) {
+        TenantOverride.Rule rule = dice.pick(List.of(TenantOverride.Rule.values()));
+        Object value = switch (rule) {
+            case WEIGHT, MAX_UNACKED -> dice.between(1, 4);
+            case RATE -> dice.between(20, 100) + "/s";
+            case MAX_LENGTH -> dice.between(20, 60);
+            case PAUSE -> cluster.nowMillis() + dice.below(3_000);
+        };
+        String tenant = Job.tenantOf(dice.pick(WorkClients.KEYS));
+        nodes.ask(
+                node,
+                override(queue, tenant, rule, dice.oneIn(4) ? TenantOverride.UNSET : value),
+                () -> counts.add("overrides of tenants"));
+    }
+
+    /** Drops the first page of a tenant's ready messages, and passes it on once that is safe. */
+    void purgeTenant(String queue, String tenant, Consumer<KeyPage> purged) {
+        cluster.trace("purge " + tenant + " in " + queue);
+        atLeader(
+                queue,
+                (leader, loop) -> leader.keys().purge(loop, KeyRange.ofTenant(tenant, 0, Long.MAX_VALUE), reply -> {
+                    if (reply instanceof QueueReply.Answered<KeyPage> answered) {
+                        purged.accept(answered.value());
+                    }
+                }));
+    }
+
+    /** Returns those of the first dead letters that belong to a tenant to the standard queue, as a redrive does. */
+    void redrive(ClusteredNode node, String tenant, Runnable answered) {
+        cluster.trace("redrive " + tenant);
+        QueueRecord dead = record(node, WorkLedger.DEAD_LETTERS);
+        ClusteredNode leading = cluster.node(dead.leaderNode().node());
+        VirtualHost vhost = leading.broker().vhost();
+        atLeader(
+                dead.name(),
+                (leader, loop) -> leader.browse(loop, 0, reply -> {
+                    List<Redrive.Letter> letters = new ArrayList<>();
+                    for (Stored stored : reply instanceof QueueReply.Answered<?>
+                            ? reply.orThrow(dead).messages()
+                            : List.<Stored>of()) {
+                        String body = new String(stored.message().body(), UTF_8);
+                        if (body.startsWith(tenant + "-")) {
+                            jobs.moved(body);
+                            letters.add(new Redrive.Letter(
+                                    stored,
+                                    ReturnRoute.of(vhost, dead.name(), stored.message())
+                                            .message()));
+                        }
+                    }
+                    leader.redrive(
+                            loop,
+                            new Redrive(leader, vhost.queue(WorkQueue.STANDARD).port(), letters),
+                            result -> answered.run());
+                }));
     }
 
     /** Sends a request to the queue's leader, if one runs. */

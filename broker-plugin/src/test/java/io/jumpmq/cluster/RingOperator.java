@@ -69,11 +69,17 @@ final class RingOperator {
 
     private void declareQueue(String name) {
         boolean isQuorum = !plan.hasClassicQueues() || dice.oneIn(2);
-        WorkQueue queue = plan.hasIncidents() && name.equals(WorkQueue.STANDARD)
-                ? WorkQueue.standard()
-                : WorkQueue.draw(name, isQuorum, plan.protectsOrder(), dice.random());
+        boolean isStandard = plan.hasIncidents() && name.equals(WorkQueue.STANDARD);
+        WorkQueue queue =
+                isStandard ? WorkQueue.standard() : WorkQueue.draw(name, isQuorum, plan.protectsOrder(), dice.random());
+        if (plan.hasTenants() && queue.isElastic() && (isStandard || !dice.oneIn(4))) {
+            queue = queue.withTenants(dice);
+        }
+        if (plan.hasTenants() && !isStandard) {
+            queue = queue.withLimits(dice);
+        }
         queues.put(name, queue);
-        jobs.declared(name, queue.deduplicates());
+        jobs.declared(queue);
         keepsOrder &= !queue.dropsHead();
         ClusteredNode home = dice.pick(cluster.nodes());
         cluster.command(home, RingCommands.declareQueue(home.broker(), name, queue.arguments()));

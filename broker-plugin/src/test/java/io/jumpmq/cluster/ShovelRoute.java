@@ -76,7 +76,8 @@ record ShovelRoute(Source source, Target target, List<WorkQueue> outlets) {
         keys.putAll(
                 switch (source) {
                     case QUEUE -> Map.of("src-queue", sourceQueue());
-                    case EXCHANGE -> Map.of("src-exchange", inlet(), "src-exchange-key", dice.pick(List.of("#", "*")));
+                    case EXCHANGE ->
+                        Map.of("src-exchange", inlet(), "src-exchange-key", dice.pick(List.of("#", "*.#")));
                     case BACKLOG -> Map.of("src-queue", sourceQueue(), "src-delete-after", "queue-length");
                 });
         keys.putAll(

@@ -5,6 +5,7 @@ import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -22,6 +23,7 @@ final class WorkClient implements SimulatedClient.Listener {
     final ClusteredNode node;
     final int id;
 
+    private final WorkPlan plan;
     private final WorkLedger jobs;
     private final SimulatedClient peer;
     private final NavigableMap<Long, Job> unconfirmed = new TreeMap<>();
@@ -36,7 +38,8 @@ final class WorkClient implements SimulatedClient.Listener {
     private boolean isLeaving;
     private boolean isBlocked;
 
-    WorkClient(ClusteredNode node, int id, WorkLedger jobs) {
+    WorkClient(ClusteredNode node, int id, WorkPlan plan, WorkLedger jobs) {
+        this.plan = plan;
         this.node = node;
         this.id = id;
         this.jobs = jobs;
@@ -53,10 +56,14 @@ final class WorkClient implements SimulatedClient.Listener {
     void publish(Job job) {
         unconfirmed.put(++published, job);
         jobs.published(job, id);
-        FieldTable headers = FieldTable.of(Map.of("x-deduplication-header", job.id));
+        FieldTable headers = FieldTable.of(
+                plan.hasTenants()
+                        ? Map.of("x-deduplication-header", job.id, WorkQueue.TENANT_HEADER, job.tenant())
+                        : Map.of("x-deduplication-header", job.id));
         MessageProperties properties = new MessageProperties(
                 null, null, headers, 2, null, null, null, null, null, null, null, null, null, null);
-        peer.publish(CHANNEL, job.exchange, job.key, properties, job.name + " ".repeat(job.padding));
+        peer.publish(
+                CHANNEL, job.exchange, Job.routingKeyOf(job.key, plan), properties, job.name + " ".repeat(job.padding));
     }
 
     int unanswered() {
@@ -80,6 +87,10 @@ final class WorkClient implements SimulatedClient.Listener {
         return held.isEmpty() || isLeaving || isBlocked
                 ? null
                 : held.firstEntry().getValue();
+    }
+
+    Collection<Job> held() {
+        return held.values();
     }
 
     void ack() {

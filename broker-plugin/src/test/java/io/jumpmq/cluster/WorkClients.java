@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -23,6 +24,7 @@ final class WorkClients {
      */
     private static final int MAX_FAILURES = 2 * WorkQueue.DELIVERY_LIMIT;
 
+    private final WorkPlan plan;
     private final Dice dice;
     private final EventCounts counts;
     private final ReplicatedCluster cluster;
@@ -44,8 +46,11 @@ final class WorkClients {
     /** The queue that gets no new consumers; empty for none. */
     private String abandonedQueue = "";
 
-    /** Whether the consumers of the standard queue fail every message, because their service is down. */
-    private boolean isServiceDown;
+    /** The jobs that the consumers of the standard queue fail, because their service is down. */
+    private Predicate<Job> serviceIsDownFor = job -> false;
+
+    /** The jobs that those consumers reject without requeueing. */
+    private Predicate<Job> refused = job -> false;
 
     /** The fate of an incident that affects the standard queue's consumers now; {@link Fate#HEALTHY} for none. */
     private Fate affectedBy = Fate.HEALTHY;
@@ -53,6 +58,7 @@ final class WorkClients {
     private int connections;
 
     WorkClients(WorkContext context) {
+        this.plan = context.plan();
         this.dice = context.dice();
         this.counts = context.counts();
         this.cluster = context.cluster();
@@ -91,8 +97,20 @@ final class WorkClients {
         abandonedQueue = "";
     }
 
-    void setServiceDown(boolean isDown) {
-        isServiceDown = isDown;
+    void setServiceDownFor(Predicate<Job> affected) {
+        serviceIsDownFor = affected;
+    }
+
+    void refuse(Predicate<Job> affected) {
+        refused = affected;
+    }
+
+    /** The different jobs that a queue's consumers have not settled. */
+    List<Job> heldFrom(String queue) {
+        return consumersOf(queue)
+                .flatMap(client -> client.held().stream())
+                .distinct()
+                .toList();
     }
 
     void setAffectedBy(Fate fate) {
@@ -199,7 +217,7 @@ final class WorkClients {
     }
 
     private WorkClient connect(ClusteredNode node) {
-        WorkClient client = new WorkClient(node, ++connections, jobs);
+        WorkClient client = new WorkClient(node, ++connections, plan, jobs);
         clients.add(client);
         return client;
     }
@@ -270,7 +288,10 @@ final class WorkClients {
 
     /** Lets an attempt fail because of the current incident, if that affects it. Returns whether it does. */
     private boolean suffersIncident(WorkClient consumer, Job job) {
-        if (isServiceDown) {
+        if (refused.test(job)) {
+            job.failures++;
+            consumer.reject(false);
+        } else if (serviceIsDownFor.test(job)) {
             counts.add("failures in outages");
             job.hasMetOutage = true;
             requeue(consumer);

@@ -48,6 +48,9 @@ final class WorkLedger {
 
     private final Map<String, QueuePause> pausedQueues = new HashMap<>();
 
+    private final Map<String, Boolean> qualifyingKeys = new HashMap<>();
+    private Consumer<Job> watcher = job -> {};
+
     /** Whether a leader may have been lost, and with it messages that it delivered before they were confirmed. */
     private boolean mayLoseUnconfirmed;
 
@@ -88,6 +91,11 @@ final class WorkLedger {
         return add(original.copy(jobs.size()));
     }
 
+    /** The number of the next job. */
+    int created() {
+        return jobs.size();
+    }
+
     private Job add(Job job) {
         jobs.put(job.name, job);
         job.earlierWorkers = workers.getOrDefault(job.exchange, 0);
@@ -96,13 +104,30 @@ final class WorkLedger {
     }
 
     /** Records a newly declared queue, which remembers none of the message ids of an earlier queue with that name. */
-    void declared(String queue, boolean deduplicates) {
+    void declared(WorkQueue declared) {
+        String queue = declared.name();
+        qualifyingKeys.put(queue, declared.arguments().containsKey("x-tenant-header"));
         paused.keySet().removeIf(place -> place.get(0).equals(queue));
         pausedQueues.remove(queue);
         deduplicated.remove(queue);
-        if (deduplicates) {
+        if (declared.deduplicates()) {
             deduplicated.put(queue, new HashSet<>());
         }
+    }
+
+    /** Whether a queue knows its keys as {@code TENANT/KEY}. */
+    boolean qualifiesKeys(String queue) {
+        return qualifyingKeys.getOrDefault(queue, false);
+    }
+
+    /** Lets an incident check each job that the standard queue delivers. */
+    void watch(Consumer<Job> check) {
+        watcher = check;
+    }
+
+    /** Records that an operator has dropped a job. */
+    void purged(Job job) {
+        ring.died(job);
     }
 
     void retiring() {
@@ -179,6 +204,8 @@ final class WorkLedger {
         if (queue.equals(DEAD_LETTERS)) {
             died(job, content.properties().headers());
             return job;
+        } else if (queue.equals(WorkQueue.STANDARD)) {
+            watcher.accept(job);
         }
         assertThat(paused.getOrDefault(List.of(queue, job.key), Set.of()).contains(job))
                 .as("%s delivers %s, whose key is paused", queue, job)

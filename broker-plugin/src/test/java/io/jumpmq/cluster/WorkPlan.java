@@ -17,6 +17,7 @@ import java.util.List;
  *     consumers. If so, a queue whose consumers are redeployed gets no new ones until the next deployment
  * @param hasIncidents whether the ring has a {@linkplain WorkQueue#STANDARD standard queue}, which {@link
  *     WorkIncidents} strike
+ * @param hasTenants whether messages name their tenants, and most elastic queues have tenants and limits
  */
 record WorkPlan(
         boolean hasFailures,
@@ -27,8 +28,9 @@ record WorkPlan(
         boolean isOrdered,
         long timeoutMillis,
         boolean retiresAbandonedQueues,
-        boolean hasIncidents) {
-    static WorkPlan draw(long seed, Dice dice) {
+        boolean hasIncidents,
+        boolean hasTenants) {
+    static WorkPlan draw(long seed, boolean hasTenants, Dice dice) {
         boolean hasFailures = seed % 3 != 0;
         boolean protectsOrder = seed % 5 < 2;
         return new WorkPlan(
@@ -40,6 +42,7 @@ record WorkPlan(
                 seed % 10 != 2,
                 protectsOrder ? 0 : dice.pick(List.of(0, 0, 2_000, 10_000)),
                 seed % 4 == 0,
-                seed % 11 < 7);
+                hasTenants || seed % 11 < 7,
+                hasTenants);
     }
 }

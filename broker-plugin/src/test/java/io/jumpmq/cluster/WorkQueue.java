@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 
 /** A queue of a {@link KeyedWorkStory}, with a random combination of features. */
 record WorkQueue(String name, Map<String, Object> arguments) {
@@ -16,6 +17,8 @@ record WorkQueue(String name, Map<String, Object> arguments) {
 
     private static final Map<String, Object> DEAD_LETTERING =
             Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", WorkLedger.DEAD_LETTERS);
+
+    static final String TENANT_HEADER = "account";
 
     static WorkQueue standard() {
         Map<String, Object> arguments = new HashMap<>(DEAD_LETTERING);
@@ -89,6 +92,27 @@ record WorkQueue(String name, Map<String, Object> arguments) {
                     "x-on-delivery-limit",
                     random.nextInt(3) == 0 ? "pause" : "dead-letter"));
         }
+    }
+
+    /** Adds tenants, by header or by word. */
+    WorkQueue withTenants(Dice dice) {
+        Map<String, Object> more = new HashMap<>(arguments);
+        more.putAll(dice.oneIn(2) ? Map.of("x-tenant-header", TENANT_HEADER) : Map.of("x-tenant-word", 1));
+        return new WorkQueue(name, more);
+    }
+
+    /** Adds some limits, all of which the usual traffic reaches at times. */
+    WorkQueue withLimits(Dice dice) {
+        Map<String, Object> limits =
+                new TreeMap<>(Map.of("x-delivery-rate", "100/s", "x-max-unacked", dice.between(2, 6)));
+        if (arguments.containsKey("x-tenant-header") || arguments.containsKey("x-tenant-word")) {
+            limits.put("x-tenant-rate", "40/s");
+            limits.put("x-tenant-max-unacked", dice.between(1, 3));
+            limits.put("x-tenant-max-length", dice.between(5, 30));
+        }
+        limits.keySet().removeIf(limit -> dice.oneIn(2));
+        limits.putAll(arguments);
+        return new WorkQueue(name, limits);
     }
 
     boolean isQuorum() {
