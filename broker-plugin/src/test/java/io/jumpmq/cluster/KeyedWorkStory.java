@@ -120,7 +120,8 @@ final class KeyedWorkStory extends Story {
     }
 
     private static WorkIncidents.Kind incidentOf(long number) {
-        return WorkIncidents.Kind.values()[(int) (number % WorkIncidents.Kind.values().length)];
+        List<WorkIncidents.Kind> kinds = List.of(WorkIncidents.Kind.values());
+        return kinds.get((int) (number % kinds.size()));
     }
 
     private void declare() throws IOException {
