@@ -110,6 +110,36 @@ class RetryFailoverTest extends FailoverScenario {
         assertThat(next.bodies()).containsExactlyInAnyOrder("a", "b", "c", "d", "e", "f");
     }
 
+    @Test
+    void aNewLeaderGivesUpNoMessageWhoseRetriesAreQuickerThanTheOtherKeysFirstFailures() {
+        Map<String, Object> arguments = new HashMap<>(RETRYING);
+        arguments.putAll(Map.of("x-on-delivery-limit", "dead-letter", "x-outage-detection", true));
+        arguments.putAll(Map.of("x-delayed-retry-min", "200", "x-delayed-retry-max", "200"));
+        cluster.declareQuorum(Q, arguments);
+        consumer = connect().consume(Q, 10, false);
+        publish("a", "b", "c", "d", "e", "f");
+        rejectAllFor(10_000);
+        cluster.crash(LEADER);
+        cluster.run(20_000);
+
+        for (int round = 0; round < 10; round++) {
+            consumer.deliveries.removeIf(one -> {
+                boolean isQuick = one.body().equals("a");
+                if (isQuick) {
+                    consumer.send(new Method.BasicReject(one.tag(), true));
+                }
+                return isQuick;
+            });
+            cluster.run(300);
+        }
+        rejectAllFor(20_000);
+
+        consumer.call(new Method.ChannelClose(200, "", 0, 0), Method.ChannelCloseOk.class);
+        RecordingClient next = connect().consume(Q, 0, true);
+        cluster.run(10_000);
+        assertThat(next.bodies()).containsExactlyInAnyOrder("a", "b", "c", "d", "e", "f");
+    }
+
     private void rejectAllFor(long millis) {
         for (long passed = 0; passed < millis; passed += 100) {
             consumer.deliveries.forEach(one -> consumer.send(new Method.BasicReject(one.tag(), true)));

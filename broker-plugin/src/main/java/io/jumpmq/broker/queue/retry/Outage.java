@@ -113,7 +113,10 @@ sealed class Outage permits TenantOutage, TenantOutages {
 
     /** As {@link #failed}, for a key that is already counted. The id tells the failures of different origins apart. */
     final Excuse judge(long id, KeyState key, QueueEntry entry, boolean isGet, boolean isLast, long nowMillis) {
-        boolean isEarly = evidence.isEarly(marksOf(key), isLast && entry.deliveryCount() > 0);
+        boolean hasFailedBefore = entry.deliveryCount() > 0;
+        // Without a retry delay, waiting for evidence would redeliver the message in a tight loop.
+        boolean mayWait = evidence.awaitsEvidence(marksOf(key), hasFailedBefore, nowMillis) && key.delays > 0;
+        boolean isEarly = evidence.isEarly(marksOf(key), isLast && hasFailedBefore) || (isLast && mayWait);
         boolean isUrgent = isEnabled && (isLast || throttle.isRecovering());
         evidence.failed(isGet ? evidence.ofGets : evidence.ofConsumers, id, marksOf(key), isUrgent, nowMillis);
         if (!isEnabled) {

@@ -29,6 +29,9 @@ final class OutageEvidence {
     static final class Marks {
         private long successesAtFirstFailure = -1;
         private long successesAtLastFailure = -1;
+
+        /** See {@link #awaitsEvidence}. */
+        private long evidenceDueMillis = Long.MIN_VALUE;
     }
 
     /** The failures since the last success: the first few keys or tenants, the number of attempts, and the time of the first. */
@@ -141,6 +144,18 @@ final class OutageEvidence {
     /** Whether nothing has succeeded since a key's first failure, although no outage is recognised yet. */
     boolean isUndecided(Marks key) {
         return !ofConsumers.isOutage() && key.successesAtFirstFailure == successes;
+    }
+
+    /**
+     * Whether a message has failed under an earlier leader, and this leader cannot tell yet whether that was an outage.
+     * Its retries may be quicker than the other keys' first failures, for example while those are read from disk. Call it
+     * for each failure, before {@link #failed}.
+     */
+    boolean awaitsEvidence(Marks key, boolean hasFailedBefore, long nowMillis) {
+        if (key.successesAtLastFailure < 0 && hasFailedBefore) {
+            key.evidenceDueMillis = nowMillis + CERTAIN_MILLIS;
+        }
+        return nowMillis < key.evidenceDueMillis && key.successesAtFirstFailure == successes;
     }
 
     /**
