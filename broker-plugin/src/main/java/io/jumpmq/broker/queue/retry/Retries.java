@@ -94,7 +94,11 @@ public final class Retries {
         outage.delivered(entry, consumer.noAck(), nowMillis);
     }
 
-    /** @param isProcessed false if a get or a shovel has taken the message, which says nothing about the consumers */
+    /**
+     * Notes an acknowledgement.
+     *
+     * @param isProcessed false if a get or a shovel has taken the message, which says nothing about the consumers
+     */
     public void acknowledged(QueueEntry entry, boolean isProcessed, long nowMillis) {
         KeyState state = entry.redelivered() ? keys.failureOf(entry) : null;
         if (isProcessed) {
