@@ -133,6 +133,27 @@ class TenantOutageTest {
                 .toList();
     }
 
+    @Test
+    void probesThatEndTheirWorkerStayRare() {
+        publish("broken", 5_000);
+        workBesideHealthyTenant(40);
+
+        int departures = 0;
+        for (int passed = 0; passed < MINUTE; passed += 100) {
+            List<Delivery> held = test.channel.taken();
+            if (!held.isEmpty()) {
+                held.forEach(one -> test.queue.written(consumer, one.message().footprint(), test.now));
+                test.queue.settle(Settlement.DEPARTURE, held, test.now);
+                departures++;
+            }
+            pass(100);
+        }
+
+        assertThat(departures).isBetween(10, 13);
+        work(15_000, ALL);
+        assertThat(remaining()).isZero();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {5, 5_000})
     void aFailingTenantGetsOnlyProbesAndLosesNothingWhileOthersSucceed(int keys) {

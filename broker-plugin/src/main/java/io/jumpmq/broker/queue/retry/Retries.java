@@ -127,6 +127,10 @@ public final class Retries {
     public boolean restore(QueueEntry entry, Requeue requeue, long nowMillis) {
         long chosenMillis = chosenTimes.take(entry, nowMillis);
         if (isBlameless(entry, requeue)) {
+            if (requeue.how().isDeparture()) {
+                // A probe that may have ended its consumer is not waiting for a full batch, so the rate must not rise.
+                outage.rejected(entry, nowMillis);
+            }
             entry.markPossiblyAcquired();
             storage.requeued(entry, false);
             ready.restore(entry);
