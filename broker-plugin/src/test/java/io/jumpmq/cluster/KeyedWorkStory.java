@@ -261,8 +261,7 @@ final class KeyedWorkStory extends Story {
 
     private void strikeBesideDeadNode() throws IOException {
         standard.loseNode();
-        // Seed 44 fails here for an unknown reason: its hanging message is not dead-lettered.
-        if (plan.hasIncidents() && seed != 44) {
+        if (plan.hasIncidents()) {
             WorkIncidents.Kind kind = incidentOf(seed / 8);
             incidents.strike(kind);
             counts.add(kind + " beside a dead node");

@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
@@ -413,6 +415,21 @@ class OutageTest {
 
         publish("new", 10);
         assertThat(test.channel.taken()).hasSize(10);
+    }
+
+    @Test
+    void anOutageEndsWhenTooFewFailingKeysAreLeftToShowIt() {
+        start(true);
+        publish("key", 5);
+        work(MINUTE + 1_000, key -> false);
+        assertThat(test.queue.statistics().elasticFigures().failures().outageSinceMillis())
+                .isNotEqualTo(QueueEntry.NEVER);
+
+        KeyControl keys = test.queue.keys();
+        keys.find("key0".getBytes(UTF_8), KeyOperations.ANY_POSITION, found -> keys.skip(found, test.now));
+        work(MINUTE, key -> false);
+        assertThat(test.queue.statistics().elasticFigures().failures().outageSinceMillis())
+                .isEqualTo(QueueEntry.NEVER);
     }
 
     @Test

@@ -268,7 +268,7 @@ sealed class Outage permits TenantOutage, TenantOutages {
         if (throttle.step(nowMillis)) {
             releaseProbe();
         }
-        if (isOn && failingKeys == 0) { // The failing messages have been removed.
+        if (isOn && failingKeys < OutageEvidence.MIN_KEYS) { // Failing messages have left; the rest may be bad ones.
             evidence.ofConsumers.end();
             stop();
         }

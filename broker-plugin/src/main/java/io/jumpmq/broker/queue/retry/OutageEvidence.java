@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutageEvidence {
     /** The number of different keys or tenants that must fail in a row. */
-    private static final int MIN_KEYS = 5;
+    static final int MIN_KEYS = 5;
 
     /** This many failures in a row are an outage at once. Fewer may be a burst of bad messages. */
     private static final int CERTAIN_FAILURES = 150;
