@@ -32,7 +32,7 @@ class ElasticApiTest {
 
     @BeforeEach
     void declare() throws Exception {
-        scene = new ElasticScene(Api.embedded(), queue, Map.of("x-elastic-buckets", 16));
+        scene = new ElasticScene(Api.embedded(), queue, Map.of("x-elastic-buckets", 16, "x-bucket-prefetch", 1));
     }
 
     @AfterEach
