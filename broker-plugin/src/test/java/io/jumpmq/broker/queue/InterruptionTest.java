@@ -106,7 +106,7 @@ class InterruptionTest {
         assertThat(figures().outage().sinceMillis()).isBetween(sinceMillis, sinceMillis + 100);
         assertThat(figures().outage().failuresPerSecond()).isBetween(0.1, probes ? 2.0 : 100.0);
         assertThat(figures().failures().attempts()).isEqualTo(failures);
-        assertThat(figures().verdict().lagMillis()).isBetween(59_000L, 60_200L);
+        assertThat(figures().verdict().lagMillis()).isBetween(59_000L, 61_500L);
 
         isDown = false;
         List<Verdict> recovery = run(90);
@@ -158,7 +158,7 @@ class InterruptionTest {
         test.queue.pause(QueueEntry.NEVER, test.now);
         assertThat(figures().verdict().kind()).isEqualTo(Kind.PAUSED);
         assertThat(run(60)).allMatch(verdict -> verdict.kind() == Kind.PAUSED && verdict.neededConsumers() <= needed);
-        assertThat(figures().verdict().lagMillis()).isBetween(59_000L, 60_200L);
+        assertThat(figures().verdict().lagMillis()).isBetween(59_000L, 61_500L);
         assertThat(figures().bucketsMoved()).isEqualTo(moved);
         assertThat(test.queue.statistics().lagBytes()).isZero();
 

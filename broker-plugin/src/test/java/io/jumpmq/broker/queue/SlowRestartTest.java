@@ -53,14 +53,15 @@ class SlowRestartTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"10000, 10000", "600000, 60000"})
-    void theMessageWaitsAsLongAsTheRestartTookUpToTheLongestDelay(long restartMillis, long waitMillis) {
+    @CsvSource({"10000, 10000, 12500", "600000, 45000, 60000"})
+    void theMessageWaitsAsLongAsTheRestartTookWithJitterUpToTheLongestDelay(
+            long restartMillis, long leastMillis, long mostMillis) {
         test.pass(restartMillis);
         test.consume("c", 1);
 
-        test.pass(waitMillis - 1);
+        test.pass(leastMillis - 1);
         assertThat(delivered()).isEmpty();
-        test.pass(1);
+        test.pass(mostMillis - leastMillis + 1);
         assertThat(delivered()).containsExactly("fatal");
     }
 
@@ -68,7 +69,7 @@ class SlowRestartTest {
     void shortLivedWorkersDoNotPostponeTheMessageForEver() {
         test.pass(10_000);
         test.queue.remove(List.of(test.consume("c", 1)), List.of(), test.now);
-        test.pass(10_000);
+        test.pass(12_500);
 
         test.consume("c", 1);
 

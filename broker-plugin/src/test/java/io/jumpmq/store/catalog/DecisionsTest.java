@@ -17,6 +17,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Retirement;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.VhostLimits;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
@@ -316,7 +317,7 @@ class DecisionsTest {
         SplittableRandom random = new SplittableRandom(31);
         Commands commands = new Commands(random);
         Set<Class<?>> seen = new HashSet<>();
-        for (int i = 0; i < 3_000; i++) {
+        for (int i = 0; i < 10_000; i++) {
             Command command;
             try {
                 command = commands.next();
@@ -777,8 +778,14 @@ class DecisionsTest {
                 case 16 ->
                     seldom() ? new Command.ReleaseNode(nextIncarnation()) : new Command.ReleaseConnection(connection());
                 case 18 ->
-                    new Command.SetMemberWeights(
-                            vhost(), queue(), List.of(new MemberWeight(name("m", "n"), random.nextInt(3))));
+                    random.nextBoolean()
+                            ? new Command.SetMemberWeights(
+                                    vhost(), queue(), List.of(new MemberWeight(name("m", "n"), random.nextInt(3))))
+                            : new Command.OverrideTenants(
+                                    vhost(),
+                                    queue(),
+                                    List.of(new TenantOverride("t", TenantOverride.Rule.RATE, "5/s")),
+                                    7);
                 case 17 -> new Command.SetWeights(vhost(), exchange(), weights(), epoch());
                 case 19 ->
                     new Command.RestoreRing(

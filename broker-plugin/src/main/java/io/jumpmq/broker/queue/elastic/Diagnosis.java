@@ -215,7 +215,7 @@ final class Diagnosis {
     private boolean hasTheBacklog(BucketLine line, MemberLag lag) {
         double total =
                 lag.lines.stream().mapToDouble(each -> each.demand.backlog()).sum();
-        return line.demand.backlog() > Math.max(total / 2, LagMeter.TOLERATED_MESSAGES)
+        return line.demand.backlog() > total / 2
                 && (!lag.member.isSlow || (!lag.isWidelyBehind && ROUND_TRIPS * lag.capacity > round.capacity()));
     }
 
