@@ -175,8 +175,8 @@ public final class TenantCost {
     // Memory.
 
     private void measureMemory(int messages) throws Exception {
+        long before = heapBytes(); // Only once, because the store frees a deleted queue's index in the background.
         for (String queue : List.of("without", "with")) {
-            long before = heapBytes();
             declare(queue, queue.equals("with"));
             fill(queue, messages);
             double bytes = (heapBytes() - before) / (double) messages;
