@@ -433,6 +433,19 @@ class OutageTest {
     }
 
     @Test
+    void anOutageStaysOnAlthoughALowLimitHasRemovedTheMessagesThatShowedIt() {
+        test = new QueueUnderTest(rules(true).deliveryLimit(0));
+        consumer = test.consume("c", 10);
+        for (int i = 0; i < 20; i++) {
+            publish("key" + i + "-", 1);
+            work(2_000, key -> false);
+        }
+
+        assertThat(remaining()).isEqualTo(16);
+        assertThat(test.queue.keys().figures().pausedKeys()).isZero();
+    }
+
+    @Test
     void anOperatorsRetryIsSentAtOnce() {
         start(true);
         publish("key", 150);

@@ -46,6 +46,9 @@ sealed class Outage permits TenantOutage, TenantOutages {
     /** The number of the group's keys that have a failing message. */
     private int failingKeys;
 
+    /** The highest number of failing keys during the current outage. */
+    private int mostFailingKeys;
+
     /** When the most recently delivered of the failed messages was delivered. */
     private long failedDeliveryMillis = Long.MIN_VALUE;
 
@@ -268,10 +271,12 @@ sealed class Outage permits TenantOutage, TenantOutages {
         if (throttle.step(nowMillis)) {
             releaseProbe();
         }
-        if (isOn && failingKeys < OutageEvidence.MIN_KEYS) { // Failing messages have left; the rest may be bad ones.
+        // Once failing messages have left, too few may remain to tell an outage from bad messages.
+        if (isOn && failingKeys < Math.max(1, Math.min(OutageEvidence.MIN_KEYS, mostFailingKeys))) {
             evidence.ofConsumers.end();
             stop();
         }
+        mostFailingKeys = isOn ? Math.max(mostFailingKeys, failingKeys) : 0;
     }
 
     /** Called when the queue stops. Its keys are not released. */
