@@ -57,8 +57,10 @@ final class TenantRecords {
     /** Reads a record that the log had when the queue started. Records are passed in the order of their positions. */
     void recovered(LogListener.Stored record) {
         ByteBuffer in = ByteBuffer.wrap(record.message().body());
-        Long replaced = positions.put((int) in.getChar(), record.position());
+        int page = in.getChar();
+        Long replaced = positions.put(page, record.position());
         if (replaced != null) {
+            found.subMap(page * PAGE_SIZE, (page + 1) * PAGE_SIZE).clear();
             records.delete(replaced);
         }
         while (in.hasRemaining()) {

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.broker.queue.tenant;
+
+import org.jspecify.annotations.NullMarked;
