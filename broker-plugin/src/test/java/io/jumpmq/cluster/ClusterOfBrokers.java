@@ -46,10 +46,14 @@ final class ClusterOfBrokers {
     }
 
     ClusterOfBrokers(SplittableRandom random, Set<Flaw> flaws, int commitsPerSnapshot) {
+        this(random, flaws, commitsPerSnapshot, Simulation.anyOrder(random.split(), 1_700_000_000_000L));
+    }
+
+    ClusterOfBrokers(SplittableRandom random, Set<Flaw> flaws, int commitsPerSnapshot, Simulation simulation) {
         this.random = random;
         this.flaws = flaws;
         this.commitsPerSnapshot = commitsPerSnapshot;
-        this.simulation = Simulation.anyOrder(random.split(), 1_700_000_000_000L);
+        this.simulation = simulation;
         this.network = new SimulatedNetwork(simulation, random.split());
         this.links = new SimulatedLinks(simulation, network, random.split());
         network.faults(new SimulatedNetwork.Faults(5, 0, 0));

@@ -54,6 +54,11 @@ public final class SimulatedDisks {
         return new SimulatedDisks(disks.catalog.kill(), disks.messages.kill(), disks.consensus.kill());
     }
 
+    /** The memory that all simulated files have allocated in order to grow, which real files would not. */
+    public static long growthBytes() {
+        return SparseBytes.GROWTH_BYTES.get();
+    }
+
     /** Opens a store on these disks. */
     public NodeStorage open(Simulation simulation) throws IOException {
         return open(simulation, Duration.ZERO);

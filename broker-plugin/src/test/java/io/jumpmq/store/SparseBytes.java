@@ -2,9 +2,13 @@ package io.jumpmq.store;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** The bytes of a simulated file. Zeros at its end take no memory: most of a preallocated file is never written. */
 final class SparseBytes {
+    /** The memory that all files have allocated in order to grow. */
+    static final AtomicLong GROWTH_BYTES = new AtomicLong();
+
     private static final ByteBuffer ZEROS = ByteBuffer.allocate(256 << 10);
 
     /** The first bytes of the file. All later bytes are zero. */
@@ -89,6 +93,7 @@ final class SparseBytes {
     private void allocate(int end) {
         if (end > head.length) {
             head = Arrays.copyOf(head, Math.min(length, Math.max(end, 2 * head.length)));
+            GROWTH_BYTES.addAndGet(head.length);
         }
     }
 

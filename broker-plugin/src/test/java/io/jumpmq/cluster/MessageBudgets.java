@@ -1,0 +1,216 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.ThreadMXBean;
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.runtime.TransferLimits;
+import io.jumpmq.metrics.DiskCounters;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.simulation.SimulatedNetwork;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.simulation.Simulation;
+import io.jumpmq.store.SimulatedDisks;
+import io.jumpmq.store.StoreSettings;
+import io.jumpmq.value.FieldTable;
+import io.netty.util.ResourceLeakDetector;
+import java.io.IOException;
+import java.io.Reader;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Properties;
+import java.util.SplittableRandom;
+import java.util.function.ToLongFunction;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Compares what a message costs a cluster of three nodes with the recorded budgets. Only {@code .ci/run budgets} runs
+ * this class, because its name does not end in "Test".
+ *
+ * <p>The machine's load cannot change the counts: the brokers run on this thread, in a fixed order and in simulated
+ * time, and the JVM runs without escape analysis. The allocated bytes include the simulated network's, but not the
+ * clients' or the simulated files'.
+ */
+class MessageBudgets {
+    private static final Path FILE = Path.of("src/test/resources/budgets.properties");
+    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    private static final String BODY = "x".repeat(100);
+    private static final int KEYS = 1_000;
+    private static final int BATCH = 100;
+    private static final int WARM_UP_MESSAGES = 5_000;
+    private static final int MESSAGES = 20_000;
+
+    private enum Count {
+        // The smallest object takes 16 bytes, so one more object per message exceeds the margin.
+        ALLOCATED_BYTES(8),
+        WRITTEN_BYTES(0.5),
+        // One more call per batch adds 0.01.
+        WRITES(0.005),
+        FLUSHES(0.005);
+
+        /** How far the count per message may exceed its budget. */
+        final double margin;
+
+        Count(double margin) {
+            this.margin = margin;
+        }
+    }
+
+    @Test
+    void messagesStayWithinTheirBudgets() throws IOException {
+        assertThat(ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+                        .getVMOption("TieredStopAtLevel")
+                        .getValue())
+                .as("-XX:TieredStopAtLevel, which keeps escape analysis off; run '.ci/run budgets'")
+                .isEqualTo("1");
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED); // It allocates for random buffers.
+        Properties budgets = new Properties();
+        try (Reader reader = Files.newBufferedReader(FILE)) {
+            budgets.load(reader);
+        }
+        List<String> lines = new ArrayList<>();
+        List<String> excesses = new ArrayList<>();
+        for (String type : List.of("classic", "quorum", "elastic")) {
+            new Workload(type).measure().forEach((count, measured) -> {
+                String name = type + "." + count.name().toLowerCase(Locale.ROOT);
+                double budget = Double.parseDouble(budgets.getProperty(name, "0"));
+                lines.add(name + " = " + measured);
+                if (measured > budget + count.margin) {
+                    excesses.add(String.format(
+                            Locale.ROOT,
+                            "%s grew by %.3f per message (%.1f %%), from %s to %s",
+                            name,
+                            measured - budget,
+                            100 * (measured / budget - 1),
+                            budget,
+                            measured));
+                }
+            });
+        }
+        lines.forEach(System.out::println);
+        if (Boolean.getBoolean("budgets.update")) {
+            lines.add(0, "# Per message, on JDK " + Runtime.version().feature() + ". See docs/contributing.md.");
+            Files.write(FILE, lines);
+        } else if (!excesses.isEmpty()) {
+            throw new AssertionError(String.join("\n", excesses)
+                    + "\nRemove the new cost. If it is intended, run 'BUDGETS_UPDATE=true .ci/run budgets' and commit"
+                    + " broker-plugin/" + FILE);
+        }
+    }
+
+    /** A publisher and a consumer on the queue's node. Each message is persistent, confirmed and then acknowledged. */
+    private static final class Workload {
+        private final ClusterOfBrokers cluster = new ClusterOfBrokers(
+                new SplittableRandom(1), Flaw.none(), 1_000, Simulation.inOrder(1_700_000_000_000L));
+        private final SimulatedClient publisher;
+        private final SimulatedClient consumer;
+        private long published;
+        private long confirmed;
+        private long delivered;
+        private long allocatedBytes;
+
+        Workload(String type) throws IOException {
+            cluster.network().faults(SimulatedNetwork.Faults.NONE);
+            for (int i = 0; i < 3; i++) {
+                ClusteredNode added =
+                        cluster.add(node -> node.limits(TransferLimits.DEFAULT, StoreSettings.DEFAULT.segmentBytes()));
+                cluster.await("the start of " + added.name(), 30_000, added::hasBegun);
+            }
+            cluster.run(5_000);
+            publisher = connect(1);
+            FieldTable arguments = FieldTable.of(Map.of("x-queue-type", type));
+            publisher.send(1, new Method.QueueDeclare("jobs", false, true, false, false, false, arguments));
+            publisher.send(1, new Method.QueueBind("jobs", "amq.topic", "jobs.#", false, FieldTable.EMPTY));
+            publisher.send(1, new Method.ConfirmSelect(false));
+            run(2_000);
+            consumer = connect(2);
+            consumer.send(1, new Method.BasicQos(0, BATCH, false));
+            consumer.send(1, new Method.BasicConsume("jobs", "c", false, false, false, false, FieldTable.EMPTY));
+            run(2_000);
+            if (!type.equals("classic")) {
+                assertThat(node().vhost().queue("jobs").replicas().inSync()).hasSize(3);
+            }
+        }
+
+        private SimulatedNode node() {
+            return cluster.nodes().get(0).broker();
+        }
+
+        private SimulatedClient connect(long id) {
+            SimulatedNode node = node();
+            SimulatedClient client = new SimulatedClient(node, id, node.loops().get(0), (channel, method, content) -> {
+                if (method instanceof Method.BasicAck ack) {
+                    confirmed = Math.max(confirmed, ack.deliveryTag());
+                } else if (method instanceof Method.BasicDeliver) {
+                    delivered++;
+                }
+            });
+            client.send(1, new Method.ChannelOpen());
+            return client;
+        }
+
+        /** Returns each count per message, after a warm-up that loads the classes and grows the buffers. */
+        Map<Count, Double> measure() {
+            pass(WARM_UP_MESSAGES);
+            Map<Count, Long> before = totals();
+            pass(MESSAGES);
+            Map<Count, Double> counts = new EnumMap<>(Count.class);
+            totals().forEach((count, total) ->
+                    counts.put(count, Math.round(1e3 * (total - before.get(count)) / MESSAGES) / 1e3));
+            return counts;
+        }
+
+        private void pass(int messages) {
+            for (int i = 0; i < messages; i += BATCH) {
+                passBatch();
+            }
+        }
+
+        private void passBatch() {
+            for (int i = 0; i < BATCH; i++) {
+                publisher.publish(1, "amq.topic", "jobs." + published++ % KEYS, SimulatedClient.PERSISTENT, BODY);
+            }
+            run(80);
+            publisher.listen();
+            consumer.listen();
+            assertThat(confirmed).as("confirmed messages").isEqualTo(published);
+            assertThat(delivered).as("delivered messages").isEqualTo(published);
+            for (long tag = delivered - BATCH + 1; tag <= delivered; tag++) {
+                consumer.send(1, new Method.BasicAck(tag, false));
+            }
+            run(20);
+        }
+
+        private void run(long millis) {
+            long before = allocatedSoFar();
+            cluster.run(millis);
+            allocatedBytes += allocatedSoFar() - before;
+        }
+
+        private static long allocatedSoFar() {
+            return THREADS.getCurrentThreadAllocatedBytes() - SimulatedDisks.growthBytes();
+        }
+
+        private Map<Count, Long> totals() {
+            return Map.of(
+                    Count.ALLOCATED_BYTES, allocatedBytes,
+                    Count.WRITTEN_BYTES, ofAllDisks(disk -> disk.writes().bytes()),
+                    Count.WRITES, ofAllDisks(disk -> disk.writes().count()),
+                    Count.FLUSHES, ofAllDisks(disk -> disk.flushes().count()));
+        }
+
+        private long ofAllDisks(ToLongFunction<DiskCounters> count) {
+            return cluster.nodes().stream()
+                    .map(node -> node.store().messages().figures().disk())
+                    .mapToLong(count)
+                    .sum();
+        }
+    }
+}
