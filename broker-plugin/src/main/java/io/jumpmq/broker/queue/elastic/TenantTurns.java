@@ -20,7 +20,7 @@ final class TenantTurns {
     private static final int START_DISTANCE = DISTANCE / 256;
 
     // The weight of one message in its tenant's average processing time, and in the queue's.
-    private static final double TENANT_SMOOTHING = 1.0 / 32;
+    private static final double TENANT_SMOOTHING = 1.0 / 64;
     private static final double QUEUE_SMOOTHING = 1.0 / 1024;
 
     /** A tenant's lines are ranked anew if its cost has changed by this factor, which is more than its usual noise. */
@@ -40,6 +40,10 @@ final class TenantTurns {
     void rank(SharedLine line, TenantBacklog tenant, ElasticMember clock) {
         if (line.rankedFor == clock && (line.heap != null || line.rank >= clock.currentRank)) {
             return;
+        }
+        if (tenant.nextRanks.isEmpty()) {
+            tenant.rankedCost = tenant.cost;
+            tenant.rankedWeight = tenant.rules().weight();
         }
         long first = clock.firstRank();
         long next = tenant.nextRanks.getOrDefault(clock, 0L);
@@ -74,8 +78,6 @@ final class TenantTurns {
      */
     void review(Consumer<SharedLine> place) {
         for (TenantBacklog tenant : changed) {
-            tenant.rankedCost = tenant.cost;
-            tenant.rankedWeight = tenant.rules().weight();
             tenant.nextRanks.clear();
             List<SharedLine> lines = new ArrayList<>(tenant.lines.values());
             lines.sort(Comparator.comparingLong(line -> line.rank));
