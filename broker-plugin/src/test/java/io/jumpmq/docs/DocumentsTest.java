@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -15,12 +16,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the documents' tables and links. */
+/** Checks the documents' tables, links and lengths. */
 class DocumentsTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
     private static final Pattern CLASS = Pattern.compile("`((?:[a-z0-9]+\\.)*[A-Z][a-z]\\w+)[`.]");
     private static final Pattern RULE = Pattern.compile("\\|( *:?-+:? *\\|)+");
+
+    private static final Pattern WORD = Pattern.compile("\\S*[\\p{L}\\p{N}]\\S*");
+
+    /** A page should have about 1,500 words at most. This limit leaves room for a small addition. */
+    private static final int MAX_WORDS = 1_650;
+
+    /** The pages in which readers look up single entries, and which may therefore have any length. */
+    private static final Set<String> REFERENCES = Set.of(
+            "cli-reference.md",
+            "client-changes.md",
+            "compatibility.md",
+            "glossary.md",
+            "http-api.md",
+            "store-format.md");
 
     static Stream<Path> documents() throws IOException {
         List<Path> all = new ArrayList<>();
@@ -77,6 +92,20 @@ class DocumentsTest {
         for (List<String> table : tables(document)) {
             assertThat(table).filteredOn(row -> !cells(row)[0].isBlank()).doesNotHaveDuplicates();
         }
+    }
+
+    static Stream<Path> guides() throws IOException {
+        return documents()
+                .filter(page -> page.startsWith("docs"))
+                .filter(page -> !REFERENCES.contains(page.getFileName().toString()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("guides")
+    void noGuideIsTooLong(Path page) throws IOException {
+        assertThat(WORD.matcher(Files.readString(ROOT.resolve(page))).results().count())
+                .as("words in %s; split the page by the reader's task instead of compressing its sentences", page)
+                .isLessThanOrEqualTo(MAX_WORDS);
     }
 
     @Test

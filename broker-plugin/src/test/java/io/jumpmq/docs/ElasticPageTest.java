@@ -21,9 +21,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Runs the examples of the page on elastic queues. Unlike those of {@link ReadmeIT}, its commands need consumers. */
+/** Runs the examples of the pages on elastic queues. Unlike those of {@link ReadmeIT}, their commands need consumers. */
 class ElasticPageTest {
     private static final String PAGE = "docs/elastic-queues.md";
+    private static final String MEMBERS_PAGE = "docs/elastic-members.md";
     private static final Pattern WORD = Pattern.compile("'([^']*)'|\\S+");
 
     private static void declare(Channel channel) throws Exception {
@@ -86,7 +87,9 @@ class ElasticPageTest {
                 for (int i = 0; i < 3; i++) {
                     consume(connection.createChannel(), "worker-" + i, (tag, delivery) -> {}, tag -> {});
                 }
-                assertThat(ReadmeIT.examples(PAGE)).hasSizeGreaterThan(4).allSatisfy(example -> run(example, broker));
+                assertThat(ReadmeIT.examples(MEMBERS_PAGE))
+                        .hasSizeGreaterThan(4)
+                        .allSatisfy(example -> run(example, broker));
             }
         }
     }

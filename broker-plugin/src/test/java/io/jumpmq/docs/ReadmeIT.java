@@ -36,7 +36,7 @@ class ReadmeIT {
             "docs/ring-file.md",
             "docs/cli.md",
             "docs/operations.md",
-            "docs/security.md",
+            "docs/tls.md",
             "docs/oauth2.md");
 
     /** Commands whose numbers depend on the machine. Only their words are compared. */
