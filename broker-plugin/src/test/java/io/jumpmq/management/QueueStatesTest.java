@@ -88,6 +88,19 @@ class QueueStatesTest extends KeyScenario {
     }
 
     @Test
+    void theQueueListHasTheTypeTheVerdictAndTheAgeOfTheOldestMessage() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic"));
+        publish("", "work", Map.of(), "m");
+
+        JsonNode listed = await().until(
+                        () -> api.get("queues/%2F?name=work&page=1").json().at("/items/0"),
+                        now -> now.path("oldest_message_milliseconds").asLong() > 0);
+        assertThat(listed.path("verdict").asText()).isEqualTo("no_consumers");
+        assertThat(listed.path("queue_type").asText()).isEqualTo("elastic");
+        assertThat(listed.path("type").asText()).isEqualTo("quorum");
+    }
+
+    @Test
     void aPausedClassicQueueHasTheMetric() throws Exception {
         declare("work", Map.of());
         queues(0, "pause work --all");

@@ -3,11 +3,13 @@ package io.jumpmq.management.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.EffectiveSetting;
+import io.jumpmq.broker.catalog.ElasticType;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
@@ -152,6 +154,7 @@ final class QueueDocuments {
         Map<String, @Nullable Object> map = Documents.queue(queue);
         map.put("exclusive", queue.isExclusive());
         map.put("type", queue.settings().quorum() ? "quorum" : "classic");
+        map.put("queue_type", ElasticType.isNamedIn(queue.arguments()) ? ElasticType.NAME : map.get("type"));
         if (queue.isElastic()) {
             map.put("elastic", true);
             if (queue.hasTenants()) {
@@ -165,6 +168,7 @@ final class QueueDocuments {
         }
         replicas(health, queue).addTo(map);
         addState(map, queue, stat, figures);
+        addVerdict(map, queue, stat, figures);
         StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
             map.put("stuck_keys", stuck.figures().stuckKeys());
             map.put("stuck_milliseconds", stuck.oldestMillis());
@@ -222,6 +226,14 @@ final class QueueDocuments {
         map.put("state", PAUSED);
         map.put("paused_milliseconds", Math.max(0, now - pause.sinceMillis()));
         map.put("resumes_in_milliseconds", pause.hasEnd() ? Math.max(0, pause.untilMillis() - now) : null);
+    }
+
+    private static void addVerdict(
+            Map<String, @Nullable Object> map, QueueRecord queue, @Nullable QueueStat stat, QueueFigures figures) {
+        ElasticFigures elastic = stat == null ? null : queue.port().elasticFigures();
+        boolean isEmpty = figures.ready() + figures.unacknowledged() == 0;
+        map.put("verdict", elastic == null ? null : elastic.verdict().kind().text());
+        map.put("oldest_message_milliseconds", elastic == null || isEmpty ? null : elastic.oldestMillis());
     }
 
     private static Map<String, Long> deduplication(QueueRecord queue, QueueCounters counters) {

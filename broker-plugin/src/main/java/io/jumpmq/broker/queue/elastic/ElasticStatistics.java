@@ -44,6 +44,8 @@ public final class ElasticStatistics {
                 ready.keys.crowdedBucket(),
                 ready.review.warnings(),
                 hasStuckKeys ? ready.lag.verdict().withStuckKeys() : ready.lag.verdict(),
+                ready.lag.troubleSinceMillis,
+                ready.lag.oldestMillis,
                 ready.lag.interruptions.failures(),
                 ready.lag.interruptions.pause(),
                 ready.lag.interruptions.outage(),

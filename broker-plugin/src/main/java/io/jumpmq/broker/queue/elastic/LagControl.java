@@ -45,6 +45,12 @@ public final class LagControl {
 
     private volatile Verdict verdict = Verdict.IDLE;
 
+    /** The age of the oldest ready or unsettled message when the verdict was updated. Any thread may read it. */
+    volatile long oldestMillis;
+
+    /** Since when the queue has not kept up; meaningless while it does. Any thread may read it. */
+    volatile long troubleSinceMillis;
+
     LagControl(
             Buckets buckets,
             ElasticMembers members,
@@ -93,12 +99,13 @@ public final class LagControl {
                 ? neededInInterruption
                 : Math.max(measured.neededConsumers(), lacksConsumers && !buckets.byAge.isEmpty() ? 1 : 0);
         Kind kind = kindForWholeQueue(lacksConsumers);
-        if (kind == null) {
-            verdict = measured.withNeededConsumers(needed);
-        } else {
-            long oldest = unacked.entries().mapToLong(QueueEntry::position).reduce(oldestReady, Math::min);
-            verdict = Verdict.forWholeQueue(kind, needed, arrivals.age(oldest, nowMillis));
+        Verdict.Age oldest = arrivals.age(
+                unacked.entries().mapToLong(QueueEntry::position).reduce(oldestReady, Math::min), nowMillis);
+        oldestMillis = oldest.millis();
+        if (verdict.kind() == Kind.KEEPS_UP) {
+            troubleSinceMillis = nowMillis;
         }
+        verdict = kind == null ? measured.withNeededConsumers(needed) : Verdict.forWholeQueue(kind, needed, oldest);
     }
 
     /** Also sets the number of needed consumers for an interruption. */

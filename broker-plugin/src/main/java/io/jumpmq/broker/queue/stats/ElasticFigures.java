@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param largestBacklog the most ready messages of one member
  * @param withoutKey how many published messages had no key
  * @param crowdedBucket the bucket that received nearly all recent messages; -1 if there is none
+ * @param troubleSinceMillis since when the queue has not kept up; meaningless while it does, apart from stuck keys
+ * @param oldestMillis the age of the oldest ready or unsettled message, stuck or not, at the last review
  * @param pause null unless an operator has paused the whole queue
  * @param outage null unless all keys fail
  * @param tenants null unless the queue has tenants
@@ -28,6 +30,8 @@ public record ElasticFigures(
         int crowdedBucket,
         List<QueueEvent.ConsumerWarning> warnings,
         Verdict verdict,
+        long troubleSinceMillis,
+        long oldestMillis,
         Failures failures,
         @Nullable PausePeriod pause,
         @Nullable OutageFigures outage,
