@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Delayed messages and at-least-once dead letters for a queue that is full, on their own node or on another. */
 class FullDestinationTest {
@@ -91,6 +92,21 @@ class FullDestinationTest {
         publish("", "once", 4);
 
         assertThat(figures(0, "other").ready()).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aFullTenantAcceptsAtMostOnceDeadLettersAndRefusesClients(int node) {
+        declare(node, "full", Map.of("x-queue-type", "elastic", "x-tenant-word", 1, "x-tenant-max-length", 1));
+        declare(
+                0,
+                "once",
+                Map.of("x-message-ttl", 1, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", "full"));
+
+        publish("", "once", 4);
+        publish("", "full", 2);
+
+        assertThat(figures(node, "full").ready()).isEqualTo(4);
     }
 
     @ParameterizedTest

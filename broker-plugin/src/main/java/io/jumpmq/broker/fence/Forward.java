@@ -76,8 +76,7 @@ final class Forward implements Publication.Settlement {
         open = targets.length;
         sent = new Publication[open];
         for (int i = 0; i < sent.length; i++) {
-            sent[i] = new Publication(
-                    message(), i, publication.unconfirmed(), publication.retriesRefusal(), 1, loop, this);
+            sent[i] = new Publication(message(), i, publication.unconfirmed(), publication.source(), 1, loop, this);
             sent[i].routedBy(new RouteVersion(targets[i].epoch(), version.routedAt(), version.round()));
             if (publication.isResent()) {
                 sent[i].markResent();

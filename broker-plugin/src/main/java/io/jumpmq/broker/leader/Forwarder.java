@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.port.MovePermit;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.PublishSource;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.runtime.QueueContext;
 import java.util.List;
@@ -33,7 +34,7 @@ final class Forwarder {
          */
         boolean retries(PublishOutcome outcome, @Nullable QueueRecord queue);
 
-        /** See {@link Publication#retriesRefusal}. */
+        /** Whether a message that a full queue refuses is sent again. */
         default boolean retriesRefusal() {
             return true;
         }
@@ -159,7 +160,8 @@ final class Forwarder {
         // A message for a queue on another node counts twice, because the link holds an encoded copy of it.
         long bytes = (target.isHere() ? 1L : 2L) * message.footprint();
         memory.add(bytes);
-        target.publish(loop, new Publication(message, 0, 0, retriesRefusal, 1, loop, (publication, outcome) -> {
+        PublishSource source = retriesRefusal ? PublishSource.BROKER_RETRYING : PublishSource.BROKER_ONCE;
+        target.publish(loop, new Publication(message, 0, 0, source, 1, loop, (publication, outcome) -> {
             memory.add(-bytes);
             settlement.settled(publication, outcome);
         }));

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.PublishSource;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.broker.runtime.QueueContext;
@@ -212,8 +213,8 @@ final class LocalPublishes {
         }
 
         @Override
-        public boolean retriesRefusal() {
-            return publication.retriesRefusal();
+        public PublishSource source() {
+            return publication.source();
         }
     }
 }

@@ -2,6 +2,7 @@ package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishSource;
 import io.jumpmq.broker.queue.port.RefusedRounds;
 import io.jumpmq.broker.queue.port.RouteVersion;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,8 @@ final class TransferFence {
     }
 
     private static boolean isOfTransfer(Publication publication) {
-        return publication.retriesRefusal() && publication.route().round() != RouteVersion.NO_ROUND;
+        return publication.source() == PublishSource.BROKER_RETRYING
+                && publication.route().round() != RouteVersion.NO_ROUND;
     }
 
     /** Each process counts its rounds from 1, and an origin's id is a 64-bit hash, so their sum is unique. */

@@ -15,6 +15,7 @@ import io.jumpmq.broker.queue.delivery.Feed;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.PublishSource;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import io.jumpmq.broker.queue.stats.QueueCounters;
@@ -63,10 +64,9 @@ final class Intake {
             boolean redelivered,
             @Nullable PublishTicket ticket,
             long nowMillis) {
-        // Only the broker's own publishes are retried after a refusal, which is how they are recognized here.
-        boolean isHandedOver = ticket != null && ticket.retriesRefusal();
+        PublishSource source = ticket == null ? PublishSource.CLIENT : ticket.source();
         // Honour the remaining-TTL header only if the broker itself has sent the message; see RemainingTtl.
-        long ttl = isHandedOver ? RemainingTtl.of(arriving) : QueueEntry.NEVER;
+        long ttl = source == PublishSource.BROKER_RETRYING ? RemainingTtl.of(arriving) : QueueEntry.NEVER;
         Message message = ttl == QueueEntry.NEVER ? arriving : RemainingTtl.detach(arriving);
         MessageId id = window.idOf(message);
         if (id != null && window.knows(id, message, nowMillis)) {
@@ -75,7 +75,7 @@ final class Intake {
             }
             id = null; // A duplicate that is exempt from deduplication. Its id is already recorded.
         }
-        if (wouldOverflow(settings, message) || !ready.prepare(message, isHandedOver)) {
+        if (wouldOverflow(settings, message) || !ready.prepare(message, source != PublishSource.CLIENT)) {
             refuse(settings, message, ticket, nowMillis);
             return false;
         }
@@ -145,7 +145,8 @@ final class Intake {
 
     private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {
         counters.countRefusal();
-        if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX && (ticket == null || !ticket.retriesRefusal())) {
+        if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX
+                && (ticket == null || ticket.source() != PublishSource.BROKER_RETRYING)) {
             // The dead letter gets no stamp. A later leader that found one in the log would conclude that the queue had
             // accepted this publish.
             deadLetters.refused(newEntry(message, null, QueueEntry.NEVER, nowMillis));

@@ -11,6 +11,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.PublishSource;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.broker.transfer.Transfer.Sending;
@@ -238,7 +239,7 @@ public final class QueueTarget implements Transfer.Target {
             }
             inFlight.add(this);
             for (int i = 0; i < targets.length; i++) {
-                sent[i] = new Publication(message, i, 0, /* retriesRefusal= */ true, 1, loop, this)
+                sent[i] = new Publication(message, i, 0, PublishSource.BROKER_RETRYING, 1, loop, this)
                         .routedBy(new RouteVersion(targets[i].epoch(), index, round, availability));
                 if (history.mayHaveArrived()) {
                     sent[i].markResent();

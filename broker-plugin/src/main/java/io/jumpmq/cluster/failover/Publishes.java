@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishLedger;
 import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.PublishSource;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
@@ -154,7 +155,7 @@ final class Publishes {
                 publish.message,
                 number,
                 client == null ? 0 : client.unconfirmed(),
-                client != null && client.retriesRefusal(),
+                client == null ? PublishSource.CLIENT : client.source(),
                 1,
                 owner.loop,
                 Objects.requireNonNull(answers));

@@ -1,8 +1,7 @@
 package io.jumpmq.cluster.queue;
 
-import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishSource;
 
 /**
  * Encodes in one byte whether a publisher awaits a confirm: 0 if it does not, else 1 plus the bit length of its number
@@ -11,26 +10,17 @@ import io.jumpmq.broker.queue.port.Publication;
 final class Awaited {
     static final int NOT = 0;
 
-    /**
-     * The value for a publisher that awaits a confirm and {@linkplain Publication#retriesRefusal retries a refused
-     * message}.
-     */
+    /** The value for {@link PublishSource#BROKER_RETRYING}, which always awaits a confirm. */
     static final int RETRIES_REFUSAL = 255;
 
     private Awaited() {}
 
     static int of(Publication publication) {
-        return publication.retriesRefusal() ? RETRIES_REFUSAL : of(publication.unconfirmed());
+        return publication.source() == PublishSource.BROKER_RETRYING ? RETRIES_REFUSAL : of(publication.unconfirmed());
     }
 
     static int of(int unconfirmed) {
         return 1 + Integer.SIZE - Integer.numberOfLeadingZeros(unconfirmed);
-    }
-
-    /** Creates the {@link Publication} for a received message and the byte that preceded it. */
-    static Publication publication(
-            int awaited, Message message, long number, Loop loop, Publication.Settlement answers) {
-        return new Publication(message, number, unconfirmed(awaited), awaited == RETRIES_REFUSAL, 1, loop, answers);
     }
 
     /** The publisher's number of outstanding confirms, rounded down to a power of two. */

@@ -3,6 +3,7 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishSource;
 import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
@@ -21,6 +22,9 @@ final class PublishCodec {
     /** The flag that says that the route's {@link RouteVersion#availability} follows too. */
     private static final int FENCED = 4;
 
+    /** The flag for {@link PublishSource#BROKER_ONCE}. A node that does not know it takes the publish for a client's. */
+    private static final int BROKER_ONCE = 8;
+
     private PublishCodec() {}
 
     /** @param protocol the protocol version of the receiving node */
@@ -30,7 +34,10 @@ final class PublishCodec {
         boolean isRouted = !route.equals(RouteVersion.NONE);
         boolean isFenced = route.availability() != RouteVersion.CURRENT && protocol >= 6;
         out.writeLong(publish.number())
-                .writeByte((publish.resent() ? RESENT : 0) | (isRouted ? ROUTED : 0) | (isFenced ? FENCED : 0));
+                .writeByte((publish.resent() ? RESENT : 0)
+                        | (isRouted ? ROUTED : 0)
+                        | (isFenced ? FENCED : 0)
+                        | (publication.source() == PublishSource.BROKER_ONCE ? BROKER_ONCE : 0));
         if (isRouted) {
             out.writeLong(route.epoch()).writeLong(route.routedAt()).writeLong(route.round());
         }
@@ -58,7 +65,11 @@ final class PublishCodec {
                         in.readLong(),
                         (flags & FENCED) == 0 ? RouteVersion.CURRENT : in.readLong());
         int awaited = in.readUnsignedByte();
-        Publication publication = Awaited.publication(awaited, messages.read(in), number, loop, answers);
+        PublishSource source = awaited == Awaited.RETRIES_REFUSAL
+                ? PublishSource.BROKER_RETRYING
+                : (flags & BROKER_ONCE) != 0 ? PublishSource.BROKER_ONCE : PublishSource.CLIENT;
+        Publication publication =
+                new Publication(messages.read(in), number, Awaited.unconfirmed(awaited), source, 1, loop, answers);
         return new NumberedPublish(
                 origin, number, (flags & RESENT) != 0, awaited != Awaited.NOT, false, publication.routedBy(route));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishSource;
 import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
@@ -23,7 +24,7 @@ class TransferFenceTest {
         RouteVersion route = new RouteVersion(RouteVersion.CURRENT, RouteVersion.CURRENT, 1, availability);
         return fence.refuses(
                 origin,
-                new Publication(message, 0, 0, /* retriesRefusal= */ true, 1, null, (sent, outcome) -> {})
+                new Publication(message, 0, 0, PublishSource.BROKER_RETRYING, 1, null, (sent, outcome) -> {})
                         .routedBy(route));
     }
 

@@ -46,8 +46,8 @@ public interface Backlog {
      * Prepares for a published message before it gets its position, because the log may need a record of its tenant first.
      * Returns false if the tenant's length limit refuses the message. Otherwise a call of {@link #newEntry} must follow.
      *
-     * @param isHandedOver whether the broker passes the message on from another queue, and would retry a refusal. The
-     *     tenant's limit then does not apply, because all other tenants' messages would wait behind this one
+     * @param isHandedOver whether the broker passes the message on from another queue. The tenant's limit then does not
+     *     apply, because a refusal would lose the message, or make all other tenants' messages wait behind it
      */
     default boolean prepare(Message message, boolean isHandedOver) {
         return true;

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.log;
 
+import io.jumpmq.broker.queue.port.PublishSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,9 +22,8 @@ public interface PublishTicket {
         return 0;
     }
 
-    /** Whether the sender keeps a refused message and sends it again; see {@code Publication.retriesRefusal}. */
-    default boolean retriesRefusal() {
-        return false;
+    default PublishSource source() {
+        return PublishSource.CLIENT;
     }
 
     /** Accepts the publish, if it has a ticket. */

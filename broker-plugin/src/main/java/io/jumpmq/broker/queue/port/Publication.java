@@ -28,7 +28,7 @@ public final class Publication {
     private final Message message;
     private final long sequenceNumber;
     private final int unconfirmed;
-    private final boolean retriesRefusal;
+    private final PublishSource source;
     private final Loop publisherLoop;
     private final Settlement settlement;
     private RouteVersion route = RouteVersion.NONE;
@@ -54,20 +54,20 @@ public final class Publication {
             int queues,
             Loop publisherLoop,
             Settlement settlement) {
-        this(message, sequenceNumber, unconfirmed, false, queues, publisherLoop, settlement);
+        this(message, sequenceNumber, unconfirmed, PublishSource.CLIENT, queues, publisherLoop, settlement);
     }
 
-    /** A publication whose sender may {@linkplain #retriesRefusal retry a refusal}. */
+    /** A publication whose sender need not be a client. */
     public Publication(
             Message message,
             long sequenceNumber,
             int unconfirmed,
-            boolean retriesRefusal,
+            PublishSource source,
             int queues,
             Loop publisherLoop,
             Settlement settlement) {
         this.message = message;
-        this.retriesRefusal = retriesRefusal;
+        this.source = source;
         this.unconfirmed = unconfirmed;
         this.sequenceNumber = sequenceNumber;
         this.open = queues;
@@ -95,9 +95,8 @@ public final class Publication {
         return unconfirmed;
     }
 
-    /** Whether the sender keeps a refused message and sends it again. A full queue then must not dead-letter it. */
-    public boolean retriesRefusal() {
-        return retriesRefusal;
+    public PublishSource source() {
+        return source;
     }
 
     /** The state of the catalog by which the message was routed. It may change between attempts. */
