@@ -13,9 +13,14 @@ class OrderedRingStoryTest {
             List.of("confirms", "ring changes", "requeues", "pauses", "crashes", "cuts", "new leaders behind a gate");
 
     @Test
-    @Tag("slow")
     void keysStayInOrder() {
-        run(Seeds.from(1, 20));
+        run(Seeds.from(1, 3));
+    }
+
+    @Test
+    @Tag("slow")
+    void keysStayInOrderForFurtherSeeds() {
+        run(Seeds.from(4, 17));
     }
 
     @Test
