@@ -181,8 +181,7 @@ class ClientsIT {
     }
 
     private static String runOnNode(String library, String program) throws Exception {
-        String modules = System.getProperty("clients.node.modules", "target/node_modules");
-        Path folderOfModules = Path.of(modules).toAbsolutePath();
+        Path folderOfModules = Installed.nodeModules();
         need(
                 "Node.js, and " + library + " into " + folderOfModules,
                 "node",

@@ -63,7 +63,7 @@ class ElasticClientsIT {
     void nothingIsLostAndEveryKeyStaysInOrder(@TempDir Path folder) throws Exception {
         assumeTrue(Installed.has("pika and Qpid Proton", Installed.python(), "-c", "import pika, proton"));
         assumeTrue(Installed.has(
-                "amqplib", "node", "-e", "require('" + ElasticConsumer.NODE_MODULES.resolve("amqplib") + "')"));
+                "amqplib", "node", "-e", "require('" + Installed.nodeModules().resolve("amqplib") + "')"));
         System.out.println("-Delastic.seed=" + seed);
         log = new ProcessingLog(folder.resolve("processed"));
         NodeProcess.startThree(folder, nodes);

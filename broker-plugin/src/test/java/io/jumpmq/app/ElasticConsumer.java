@@ -19,9 +19,6 @@ import org.springframework.amqp.rabbit.listener.api.ChannelAwareMessageListener;
 
 /** One consumer of {@link ElasticClientsIT}, with its own connection. */
 final class ElasticConsumer {
-    static final Path NODE_MODULES = Path.of(System.getProperty("clients.node.modules", "target/node_modules"))
-            .toAbsolutePath();
-
     private static final Path PROGRAMS = Path.of("src", "test", "resources", "clients");
     private static final int PREFETCH = 20;
 
@@ -130,7 +127,7 @@ final class ElasticConsumer {
         List<String> command = new ArrayList<>(List.of(program));
         command.addAll(List.of(Integer.toString(node.amqpPort()), queue, name, log.file.toString()));
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
-        builder.environment().put("NODE_PATH", NODE_MODULES.toString());
+        builder.environment().put("NODE_PATH", Installed.nodeModules().toString());
         Process process = builder.start();
         return () -> process.destroyForcibly().waitFor();
     }

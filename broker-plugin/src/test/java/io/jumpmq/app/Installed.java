@@ -20,6 +20,12 @@ public final class Installed {
         return Files.isExecutable(Path.of("/usr/bin/python3")) ? "/usr/bin/python3" : "python3";
     }
 
+    /** The directory that has the clients for Node.js. */
+    public static Path nodeModules() {
+        return Path.of(System.getProperty("clients.node.modules", "target/node_modules"))
+                .toAbsolutePath();
+    }
+
     /** Whether a client is installed, judged by the exit code of a probe command. */
     public static boolean has(String what, String... probe) throws InterruptedException {
         boolean there;
