@@ -77,7 +77,7 @@ class TutorialIT {
         processes.add(worker);
         Runnable reader = () -> worker.inputReader(UTF_8)
                 .lines()
-                .filter(line -> !line.contains(" DEBUG ") && !line.contains("Picked up "))
+                .filter(line -> !line.contains("Picked up "))
                 .forEach(workerOutput::add);
         new Thread(reader, "tutorial-worker").start();
     }
