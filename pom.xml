@@ -9,7 +9,7 @@
   <version>0.3.0</version>
   <packaging>pom</packaging>
   <name>JumpMQ</name>
-  <description>A RabbitMQ-compatible message broker around a consistent-hash exchange</description>
+  <description>A RabbitMQ-compatible message broker that keeps each key in order across consumers</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: jumpmq
-description: A RabbitMQ-compatible message broker built around the consistent-hash exchange
+description: A RabbitMQ-compatible message broker that keeps each key in order across consumers
 type: application
 version: 0.3.0
 appVersion: 0.3.0

@@ -28,7 +28,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** The root of all commands. */
 @Command(
         name = "jumpmq",
-        description = "A RabbitMQ-compatible message broker built around a consistent-hash exchange.",
+        description = "A RabbitMQ-compatible message broker that keeps each key in order across consumers.",
         mixinStandardHelpOptions = true,
         versionProvider = JumpMqCommand.Version.class,
         synopsisSubcommandLabel = "COMMAND",

@@ -15,7 +15,6 @@ final class ReadmeExample {
         channel.exchangeDeclare("orders", "x-consistent-hash");
         channel.queueBind("q1", "orders", "1");
         channel.queueBind("q2", "orders", "3");
-        channel.queueBind("q1", "orders", "2");
         // End.
     }
 

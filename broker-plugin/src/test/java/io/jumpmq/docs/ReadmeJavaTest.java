@@ -34,7 +34,7 @@ class ReadmeJavaTest {
         assertThat(blocks).isEqualTo(3);
         assertThat(readme.stream().filter(line -> line.startsWith("channel.") || line.startsWith("try (")))
                 .as("lines of Java")
-                .hasSize(7);
+                .hasSize(6);
     }
 
     @Test
@@ -51,7 +51,7 @@ class ReadmeJavaTest {
             }
             channel.waitForConfirmsOrDie(10_000);
             assertThat(channel.messageCount("q1") + channel.messageCount("q2")).isEqualTo(500);
-            assertThat(channel.messageCount("q1")).as("two shares of five").isBetween(150L, 250L);
+            assertThat(channel.messageCount("q1")).as("one share of four").isBetween(85L, 165L);
         });
     }
 }
