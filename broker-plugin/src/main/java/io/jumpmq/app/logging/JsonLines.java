@@ -1,7 +1,5 @@
 package io.jumpmq.app.logging;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import com.fasterxml.jackson.core.JsonFactory;
@@ -23,7 +21,7 @@ final class JsonLines extends LogLines {
     private final JsonFactory json = new JsonFactory();
 
     @Override
-    public byte[] encode(ILoggingEvent event) {
+    String format(ILoggingEvent event) {
         StringWriter line = new StringWriter();
         try (JsonGenerator out = json.createGenerator(line)) {
             out.writeStartObject();
@@ -43,6 +41,6 @@ final class JsonLines extends LogLines {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return line.append('\n').toString().getBytes(UTF_8);
+        return line.append('\n').toString();
     }
 }

@@ -21,10 +21,7 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
 
     @Override
     protected void append(ILoggingEvent event) {
-        keep(format.line(event));
-        if (event.getThrowableProxy() != null) {
-            format.trace(event).lines().filter(line -> !line.isEmpty()).forEach(this::keep);
-        }
+        format.text(event).lines().filter(line -> !line.isEmpty()).forEach(this::keep);
     }
 
     private void keep(String line) {

@@ -1,7 +1,5 @@
 package io.jumpmq.app.logging;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -13,8 +11,7 @@ import java.util.Locale;
  * trace. Every connection logs two lines, so this avoids the regular expressions that a pattern layout would need.
  */
 final class TextLines extends LogLines {
-    /** The separators of lines and paragraphs, and the characters that override the direction of text. */
-    private static final String LAYOUT_CONTROLS = "\u2028\u2029\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069";
+    private static final String LINE_AND_PARAGRAPH_SEPARATORS = "\u2028\u2029";
 
     private static final DateTimeFormatter SECOND =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.", Locale.ROOT).withZone(ZoneId.systemDefault());
@@ -24,12 +21,12 @@ final class TextLines extends LogLines {
     private volatile Second latest = new Second(Long.MIN_VALUE, "");
 
     @Override
-    public byte[] encode(ILoggingEvent event) {
-        return (line(event) + System.lineSeparator() + trace(event)).getBytes(UTF_8);
+    String format(ILoggingEvent event) {
+        return line(event) + System.lineSeparator() + trace(event);
     }
 
     /** An event's first line, without a line separator. */
-    String line(ILoggingEvent event) {
+    private String line(ILoggingEvent event) {
         String level = event.getLevel().toString();
         String logger = event.getLoggerName();
         return time(event.getTimeStamp()) + " " + level + (level.length() < 5 ? "  " : " ")
@@ -49,15 +46,14 @@ final class TextLines extends LogLines {
     }
 
     /**
-     * Replaces each run of control characters with a space, so that the name of a user or a queue cannot forge a line, or
-     * reverse the rest of it.
+     * Replaces each run of control characters with a space, so that the name of a user or a queue cannot forge a line.
      */
     private static String oneLine(String message) {
         char[] text = message.toCharArray();
         int length = 0;
         boolean inRun = false;
         for (char c : text) {
-            boolean isControl = Character.isISOControl(c) || LAYOUT_CONTROLS.indexOf(c) >= 0;
+            boolean isControl = Character.isISOControl(c) || LINE_AND_PARAGRAPH_SEPARATORS.indexOf(c) >= 0;
             if (!isControl || !inRun) {
                 text[length++] = isControl ? ' ' : c;
             }

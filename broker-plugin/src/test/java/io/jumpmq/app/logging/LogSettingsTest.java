@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The log's destinations and formats, tested in a separate Logback context. */
 class LogSettingsTest {
@@ -76,12 +78,24 @@ class LogSettingsTest {
     @Test
     void controlCharactersInAMessageCannotForgeALine() throws IOException {
         logger("log.console = false", "log.file = a.log")
-                .info("user '{}' logged in", "ü\n2026-01-01 00:00:00.000 INFO  audit user\u2028\u202e\u0085\u001b[31m");
+                .info("user '{}' logged in", "ü\n2026-01-01 00:00:00.000 INFO  audit user\u2028\u0085\u001b[31m");
         assertThat(Files.readAllLines(directory.resolve("a.log")))
                 .singleElement()
                 .asString()
                 .matches(
                         "\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\.\\d{3} INFO  test user 'ü 2026-01-01 00:00:00.000 INFO  audit user \\[31m' logged in");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plaintext", "json"})
+    void bidirectionalControlsAreEscapedInMessagesAndExceptions(String format) throws IOException {
+        String name = "a\u202e\u2067\u200f\u061cb";
+        logger("log.console = false", "log.file = a.log", "log.file.formatter = " + format)
+                .warn("queue '{}' failed", name, new IllegalStateException("no queue " + name));
+        String escaped = "a\\u202e\\u2067\\u200f\\u061cb";
+        assertThat(directory.resolve("a.log"))
+                .content()
+                .contains("queue '" + escaped + "' failed", "no queue " + escaped);
     }
 
     @Test
