@@ -54,7 +54,7 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
         this.broker = firehose.broker();
         this.vhost = firehose.vhost();
         this.firehose = firehose;
-        this.counters = ChannelCounters.ofChannel(broker.counters().channels(firehose.from()));
+        this.counters = broker.counters().channels(firehose.from(), vhost);
         this.publisher = broker.routers().publisher(broker, vhost, firehose.from(), expectsConfirm -> null);
         this.isCopy = isCopy;
         this.prepare = prepare;

@@ -40,12 +40,10 @@ public final class OperatorChannel {
 
     private final Broker broker;
     private final Loop ownerLoop;
-    private final ChannelCounters counters;
 
     public OperatorChannel(Broker broker) {
         this.broker = broker;
         this.ownerLoop = broker.loops().get(0);
-        this.counters = ChannelCounters.ofChannel(broker.counters().channels(ownerLoop));
     }
 
     /**
@@ -90,6 +88,7 @@ public final class OperatorChannel {
                 throw new AlarmException(alarm);
             }
             if (queues.length == 0 && ReplyAddresses.isReply(exchange, message)) {
+                ChannelCounters counters = counters(vhost);
                 counters.published(false, message.bodyBytes());
                 broker.replies().deliver(ownerLoop, message, reached -> {
                     ReplyAddresses.count(counters, exchange, reached, false);
@@ -114,6 +113,10 @@ public final class OperatorChannel {
         return done;
     }
 
+    private ChannelCounters counters(VirtualHost vhost) {
+        return broker.counters().channels(ownerLoop, vhost);
+    }
+
     private Publisher publisher(VirtualHost vhost) {
         return broker.routers().publisher(broker, vhost, ownerLoop, expectsConfirm -> null);
     }
@@ -131,6 +134,7 @@ public final class OperatorChannel {
             String user,
             Runnable unroutable,
             Publication.Settlement settlement) {
+        ChannelCounters counters = counters(vhost);
         counters.published(false, message.bodyBytes());
         if (vhost.isTraced()) {
             firehose(vhost, user).published(message, Publisher.names(queues));
@@ -256,7 +260,7 @@ public final class OperatorChannel {
                     if (deliveries.isEmpty()) {
                         fetched.requireMemory(queue.record);
                     }
-                    counters.gotNothing(queue.isQuorum());
+                    counters(firehose.vhost()).gotNothing(queue.isQuorum());
                     done.complete(this);
                     return;
                 }
@@ -276,7 +280,7 @@ public final class OperatorChannel {
             onOwnerLoop(done, () -> {
                 queue.port.settle(ownerLoop, how, deliveries);
                 for (Got got : messages) {
-                    counters.got(queue.isQuorum(), how == Settlement.ACK, got.redelivered);
+                    counters(firehose.vhost()).got(queue.isQuorum(), how == Settlement.ACK, got.redelivered);
                     if (firehose.vhost().isTraced()) {
                         firehose.delivered(queue.record, got.message, got.redelivered);
                     }

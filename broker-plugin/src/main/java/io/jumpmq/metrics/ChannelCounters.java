@@ -4,8 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The counters of one channel, or the totals of all channels on an event loop. A channel adds each count to its loop's
- * totals too. The values only grow.
+ * The counters of one channel, or the totals of an event loop's channels: of all, or of those in one virtual host. Each
+ * count also goes to the enclosing totals, which therefore include closed channels. The values only grow.
  */
 public final class ChannelCounters {
     /** The upper bounds of the message size histogram, in bytes. The last bucket has no bound. */
@@ -15,7 +15,7 @@ public final class ChannelCounters {
     private static final long[] BOUNDS =
             SIZE_BOUNDS.stream().mapToLong(Long::longValue).toArray();
 
-    private final @Nullable ChannelCounters loop;
+    private final @Nullable ChannelCounters total;
     private final DeliveryCounters classic = new DeliveryCounters();
     private final DeliveryCounters quorum = new DeliveryCounters();
     private long published;
@@ -29,8 +29,8 @@ public final class ChannelCounters {
     private long channelsOpened;
     private long channelsClosed;
 
-    private ChannelCounters(@Nullable ChannelCounters loop, int sizeClasses) {
-        this.loop = loop;
+    private ChannelCounters(@Nullable ChannelCounters total, int sizeClasses) {
+        this.total = total;
         this.sizes = new long[sizeClasses];
     }
 
@@ -39,79 +39,87 @@ public final class ChannelCounters {
         return new ChannelCounters(null, BOUNDS.length + 1);
     }
 
-    /** Creates the counters of a channel, which also count in its loop's totals. */
-    public static ChannelCounters ofChannel(ChannelCounters loop) {
-        return new ChannelCounters(loop, 0);
-    }
-
-    /** The loop's totals: for a loop, this object itself. */
-    private ChannelCounters total() {
-        return loop == null ? this : loop;
+    /** Creates counters that also count in these totals. */
+    public static ChannelCounters within(ChannelCounters total) {
+        return new ChannelCounters(total, 0);
     }
 
     /** Counts a published message. */
     public void published(boolean toConfirm, int bodyBytes) {
         published++;
-        ChannelCounters total = total();
-        total.published++;
         if (toConfirm) {
             publishedToConfirm++;
-            total.publishedToConfirm++;
+        }
+        if (total != null) {
+            total.published(toConfirm, bodyBytes);
+            return;
         }
         int size = 0;
         while (size < BOUNDS.length && bodyBytes > BOUNDS[size]) {
             size++;
         }
-        total.sizes[size]++;
-        total.bytes += bodyBytes;
+        sizes[size]++;
+        bytes += bodyBytes;
     }
 
     /** Counts a message that was routed to at least one queue. */
     public void routed() {
         routed++;
-        total().routed++;
+        if (total != null) {
+            total.routed();
+        }
     }
 
     /** Counts an unroutable message, which was returned to its publisher or dropped. */
     public void unroutable(boolean wasReturned) {
-        ChannelCounters total = total();
         if (wasReturned) {
             returned++;
-            total.returned++;
         } else {
             dropped++;
-            total.dropped++;
+        }
+        if (total != null) {
+            total.unroutable(wasReturned);
         }
     }
 
     /** Counts confirmed messages. */
     public void confirmed(long count) {
         confirmed += count;
-        total().confirmed += count;
+        if (total != null) {
+            total.confirmed(count);
+        }
     }
 
     /** Counts a delivery to a consumer. */
     public void delivered(boolean isQuorum, boolean noAck, boolean again) {
         of(isQuorum).delivered(noAck, again);
-        total().of(isQuorum).delivered(noAck, again);
+        if (total != null) {
+            total.delivered(isQuorum, noAck, again);
+        }
     }
 
     /** Counts a basic.get that returned a message. */
     public void got(boolean isQuorum, boolean noAck, boolean again) {
         of(isQuorum).got(noAck, again);
-        total().of(isQuorum).got(noAck, again);
+        if (total != null) {
+            total.got(isQuorum, noAck, again);
+        }
     }
 
     /** Counts a basic.get on an empty queue. */
     public void gotNothing(boolean isQuorum) {
         of(isQuorum).gotNothing();
-        total().of(isQuorum).gotNothing();
+        if (total != null) {
+            total.gotNothing(isQuorum);
+        }
     }
 
     /** Counts an acknowledged message. */
     public void acknowledged(boolean isQuorum) {
         of(isQuorum).acknowledged();
-        total().of(isQuorum).acknowledged();
+        if (total != null) {
+            total.acknowledged(isQuorum);
+        }
     }
 
     public void channelOpened() {

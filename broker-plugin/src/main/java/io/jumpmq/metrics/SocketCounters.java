@@ -3,18 +3,18 @@ package io.jumpmq.metrics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The traffic of one connection's socket, or the totals of all sockets on an event loop. A connection adds each count
- * to its loop's totals too, so the totals include closed connections. The values only grow.
+ * The traffic of one connection's socket, or the totals of an event loop's sockets: of all, or of those in one virtual
+ * host. Each count also goes to the enclosing totals, which therefore include closed connections. The values only grow.
  */
 public final class SocketCounters {
-    private final @Nullable SocketCounters loop;
+    private @Nullable SocketCounters total;
     private long receivedBytes;
     private long reads;
     private long sentBytes;
     private long writes;
 
-    private SocketCounters(@Nullable SocketCounters loop) {
-        this.loop = loop;
+    private SocketCounters(@Nullable SocketCounters total) {
+        this.total = total;
     }
 
     /** Creates the totals of a loop. */
@@ -22,17 +22,26 @@ public final class SocketCounters {
         return new SocketCounters(null);
     }
 
-    /** Creates the counters of a connection, which also count in its loop's totals. */
-    public static SocketCounters ofConnection(SocketCounters loop) {
-        return new SocketCounters(loop);
+    /** Creates counters that also count in these totals. */
+    public static SocketCounters within(SocketCounters total) {
+        return new SocketCounters(total);
+    }
+
+    /** Counts a connection's traffic so far, and from now on, in a virtual host's part of its loop's totals. */
+    public void enter(SocketCounters vhost) {
+        vhost.receivedBytes += receivedBytes;
+        vhost.reads += reads;
+        vhost.sentBytes += sentBytes;
+        vhost.writes += writes;
+        total = vhost;
     }
 
     /** Counts a read. */
     public void received(int bytes) {
         receivedBytes += bytes;
         reads++;
-        if (loop != null) {
-            loop.received(bytes);
+        if (total != null) {
+            total.received(bytes);
         }
     }
 
@@ -40,8 +49,8 @@ public final class SocketCounters {
     public void sent(int bytes) {
         sentBytes += bytes;
         writes++;
-        if (loop != null) {
-            loop.sent(bytes);
+        if (total != null) {
+            total.sent(bytes);
         }
     }
 

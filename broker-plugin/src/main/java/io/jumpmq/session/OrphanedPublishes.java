@@ -131,7 +131,7 @@ final class OrphanedPublishes implements Publisher.Watcher {
     }
 
     private void send(ExchangeRecord exchange, Message message, QueuePort[] queues) {
-        ChannelCounters counters = broker.counters().channels(loop);
+        ChannelCounters counters = broker.counters().channels(loop, vhost);
         counters.published(false, message.body().length);
         for (QueuePort queue : queues) {
             credit.spend(queue, message.footprint());

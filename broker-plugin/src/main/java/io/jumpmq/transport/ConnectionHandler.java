@@ -1,6 +1,7 @@
 package io.jumpmq.transport;
 
 import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
@@ -115,7 +116,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         this.loop = loop;
         this.socketLoop = socketLoop;
         this.broker = broker;
-        this.counters = SocketCounters.ofConnection(broker.counters().sockets(loop));
+        this.counters = SocketCounters.within(broker.counters().sockets(loop));
         this.authenticator = authenticator;
         this.settings = settings;
         this.properties = properties;
@@ -477,6 +478,10 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         user = newUser;
         vhost = newVhost;
         open.add(this);
+        VirtualHost entered = broker.catalog().vhost(newVhost);
+        if (entered != null) {
+            counters.enter(entered.counters().partOf(broker.counters().sockets(loop)));
+        }
         broker.counters().events().count(NodeCounters.Event.CONNECTION_OPENED);
         LOG.info("{} {} user '{}' opened vhost '{}'", id, who, newUser, newVhost);
     }

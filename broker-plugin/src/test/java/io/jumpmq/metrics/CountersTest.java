@@ -26,8 +26,8 @@ class CountersTest {
     @Test
     void aLoopsTotalsIncludeAllItsConnections() {
         SocketCounters loop = SocketCounters.ofLoop();
-        SocketCounters one = SocketCounters.ofConnection(loop);
-        SocketCounters other = SocketCounters.ofConnection(loop);
+        SocketCounters one = SocketCounters.within(loop);
+        SocketCounters other = SocketCounters.within(loop);
         one.received(10);
         one.sent(1);
         other.received(5);

@@ -7,6 +7,7 @@ import io.jumpmq.broker.message.Delay;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.metrics.VhostCounters;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.plugin.DestinationNames;
 import io.jumpmq.ring.DestinationCodec;
@@ -40,6 +41,7 @@ public final class VirtualHost {
     private final String name;
     private final RingWaits ringWaits = new RingWaits();
     private final Retirements retirements = new Retirements();
+    private final VhostCounters counters = new VhostCounters();
     private volatile Change.VhostCreated created;
     private volatile VhostLimits limits = VhostLimits.NONE;
     private volatile boolean isProtected;
@@ -55,6 +57,10 @@ public final class VirtualHost {
     VirtualHost(String name) {
         this.name = name;
         this.created = new Change.VhostCreated(name, "", Set.of());
+    }
+
+    public VhostCounters counters() {
+        return counters;
     }
 
     public Change.VhostCreated created() {

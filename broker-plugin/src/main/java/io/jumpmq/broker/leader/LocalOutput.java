@@ -55,6 +55,7 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
         this.wake = wake;
         this.delays = queue.isHolding() ? new DelayedPublisher(leader, forwarder) : null;
         this.core = new MessageQueue(queue.name(), queue.settings(), this, log, 0);
+        core.counters().countPublishesIn(context.counters().queues(loop));
         this.deletion = new QueueDeletion(leader, core);
     }
 

@@ -16,7 +16,6 @@ import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.Permission;
 import io.jumpmq.security.User;
-import io.jumpmq.session.ConnectionInfo;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,10 +60,7 @@ public final class AccessResources {
                         "/vhosts/{vhost}",
                         gathering.counted(
                                 "/vhosts/{vhost}",
-                                call -> Listing.of(
-                                        call,
-                                        document(
-                                                call.visibleVhost(), statistics.connections(), SampleRanges.of(call)))))
+                                call -> Listing.of(call, document(call.visibleVhost(), SampleRanges.of(call)))))
                 .put("/vhosts/{vhost}", Call::requireAdministrator, this::putVhost)
                 .delete("/vhosts/{vhost}", this::deleteVhost)
                 .post("/vhosts/{vhost}/deletion/protection", Call::requireAdministrator, call -> protect(call, true))
@@ -117,13 +113,11 @@ public final class AccessResources {
     // Virtual hosts.
 
     private Answer vhosts(Call call) {
-        List<ConnectionInfo> connections = statistics.connections();
         SampleRanges ranges = SampleRanges.of(call);
-        return Listing.of(call, call.visibleVhosts(), VirtualHost::name, vhost -> document(vhost, connections, ranges));
+        return Listing.of(call, call.visibleVhosts(), VirtualHost::name, vhost -> document(vhost, ranges));
     }
 
-    private Map<String, @Nullable Object> document(
-            VirtualHost vhost, List<ConnectionInfo> connections, SampleRanges ranges) {
+    private Map<String, @Nullable Object> document(VirtualHost vhost, SampleRanges ranges) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("name", vhost.name());
         map.put("description", vhost.description());
@@ -133,7 +127,7 @@ public final class AccessResources {
         map.put("protected_from_deletion", vhost.isProtected());
         map.put("tracing", vhost.isTraced());
         map.put("cluster_state", node.broker().routers().isRouter() ? Map.of() : Map.of(node.name(), "running"));
-        statistics.describe(map, vhost, connections, ranges);
+        statistics.describe(map, vhost, ranges);
         return map;
     }
 

@@ -34,6 +34,13 @@ final class LoopTotals {
         return loops.stream().map(counters::sockets).mapToLong(of).sum();
     }
 
+    /** The messages that this node's queues have accepted, including queues that it no longer has. */
+    long publishedToQueues() {
+        return loops.stream()
+                .mapToLong(loop -> counters.queues(loop).published())
+                .sum();
+    }
+
     /** The sum of a dead-letter counter. */
     long deaths(ToLongFunction<DeathCounters> of) {
         return loops.stream().map(counters::deaths).mapToLong(of).sum();

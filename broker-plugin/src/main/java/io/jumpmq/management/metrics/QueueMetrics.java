@@ -33,6 +33,10 @@ final class QueueMetrics {
 
     /** RabbitMQ's group {@code queue_metrics}, which includes the other two. */
     void addAll() {
+        addAll(sum(queue -> queue.counters().published()));
+    }
+
+    private void addAll(long published) {
         addCoarse();
         addConsumers();
         gauge("messages_bytes", "Body bytes of ready and unacknowledged messages", QueueMetrics::bytes);
@@ -40,13 +44,16 @@ final class QueueMetrics {
         gauge("messages_paged_out", "Messages paged out to disk", QueueFigures::pagedOut);
         gauge("messages_persistent", "Persistent messages", QueueFigures::persistent);
         gauge("messages_persistent_bytes", "Body bytes of persistent messages", QueueFigures::persistentBytes);
-        long published = sum(queue -> queue.counters().published());
         families.counter("queue_messages_published", "Messages published to queues", published, labels);
     }
 
-    /** Adds the totals of the whole node, including the families that single queues do not have. */
-    void addTotals() {
-        addAll();
+    /**
+     * Adds the totals of the whole node, including the families that single queues do not have.
+     *
+     * @param published the messages that the node's queues have accepted, including queues that it no longer has
+     */
+    void addTotals(long published) {
+        addAll(published);
         gauge("messages_ready_bytes", "Body bytes of ready messages", QueueFigures::readyBytes);
         gauge("messages_unacked_bytes", "Body bytes of unacknowledged messages", QueueFigures::unacknowledgedBytes);
         gauge("messages_ram", "Messages in memory", queue -> messages(queue) - queue.pagedOut());

@@ -49,7 +49,7 @@ final class TotalMetrics {
         families.gauge("channels", "Open channels", channels);
         families.gauge("consumers", "Consumers", consumers);
         families.gauge("queues", "Queues", queues.size());
-        new QueueMetrics(families, queues).addTotals();
+        new QueueMetrics(families, queues).addTotals(sums.publishedToQueues());
         families.counter("channel_messages_published", "Messages published", sums.channels(ChannelCounters::published));
         families.counter("channel_messages_confirmed", "Messages confirmed", sums.channels(ChannelCounters::confirmed));
         families.counter(

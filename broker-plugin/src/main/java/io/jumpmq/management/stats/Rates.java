@@ -48,8 +48,8 @@ final class Rates {
         }
 
         /**
-         * Records the current counters of the object with this key. A sum can fall when a channel or connection closes;
-         * its rate is then 0 instead of negative.
+         * Records the current counters of the object with this key. A queue's counters restart with each
+         * leader; their rates are then 0 instead of negative.
          */
         void add(Object key, long... values) {
             note(key, 0, values);

@@ -109,23 +109,16 @@ public final class Statistics {
             }
             noteLevels(sample, nowMillis, new Key(vhost.name(), Of.DEPTHS), inVhost);
             add(depth, inVhost);
+            note(sample, nowMillis, vhost.counters(), messages(vhost));
+            note(sample, nowMillis, new Key(vhost.counters(), Of.OCTETS), octets(vhost));
         }
-        Map<String, long[]> vhostMessages = new LinkedHashMap<>();
-        Map<String, long[]> vhostOctets = new LinkedHashMap<>();
         ConnectionSurvey.forEach(node.connections().all(), connection -> {
-            long[] octets = {
-                connection.socket().receivedBytes(), connection.socket().sentBytes()
-            };
-            note(sample, nowMillis, new Key(connection.id(), Of.OCTETS), octets);
-            add(vhostOctets.computeIfAbsent(connection.vhost(), unused -> new long[octets.length]), octets);
+            ConnectionInfo.Socket socket = connection.socket();
+            note(sample, nowMillis, new Key(connection.id(), Of.OCTETS), socket.receivedBytes(), socket.sentBytes());
             for (ChannelInfo channel : connection.channels()) {
-                long[] ofChannel = of(channel.counters());
-                note(sample, nowMillis, channel.counters(), ofChannel);
-                add(vhostMessages.computeIfAbsent(connection.vhost(), unused -> new long[ofChannel.length]), ofChannel);
+                note(sample, nowMillis, channel.counters(), of(channel.counters()));
             }
         });
-        vhostMessages.forEach((vhost, values) -> note(sample, nowMillis, new Key(vhost, Of.NODE), values));
-        vhostOctets.forEach((vhost, values) -> note(sample, nowMillis, new Key(vhost, Of.OCTETS), values));
         sample.add(Of.NODE, all);
         sample.addLevels(Of.DEPTHS, depth);
         sample.add(Of.CHURN, churn());
@@ -188,6 +181,18 @@ public final class Statistics {
         for (Loop loop : node.broker().loops()) {
             add(all, of(node.broker().counters().channels(loop)));
         }
+        return all;
+    }
+
+    private static long[] messages(VirtualHost vhost) {
+        long[] all = new long[MESSAGES.size()];
+        vhost.counters().channels().forEach(part -> add(all, of(part)));
+        return all;
+    }
+
+    private static long[] octets(VirtualHost vhost) {
+        long[] all = new long[OCTETS.size()];
+        vhost.counters().sockets().forEach(part -> add(all, new long[] {part.receivedBytes(), part.sentBytes()}));
         return all;
     }
 
@@ -286,25 +291,12 @@ public final class Statistics {
         return churn;
     }
 
-    /** Adds a virtual host's queue depths, and the traffic of its open connections and channels. */
-    public void describe(
-            Map<String, @Nullable Object> document,
-            VirtualHost vhost,
-            List<ConnectionInfo> connections,
-            SampleRanges ranges) {
+    /** Adds a virtual host's queue depths and traffic. */
+    public void describe(Map<String, @Nullable Object> document, VirtualHost vhost, SampleRanges ranges) {
         describe(document, new Key(vhost.name(), Of.DEPTHS), DEPTHS, ranges.lengths(), depths(vhost));
-        long[] octets = new long[OCTETS.size()];
-        long[] sum = new long[MESSAGES.size()];
-        for (ConnectionInfo connection : connections) {
-            if (connection.vhost().equals(vhost.name())) {
-                octets[0] += connection.socket().receivedBytes();
-                octets[1] += connection.socket().sentBytes();
-                connection.channels().forEach(channel -> add(sum, of(channel.counters())));
-            }
-        }
-        describe(document, new Key(vhost.name(), Of.OCTETS), OCTETS, ranges.octets(), octets);
+        describe(document, new Key(vhost.counters(), Of.OCTETS), OCTETS, ranges.octets(), octets(vhost));
         Map<String, @Nullable Object> stats = new LinkedHashMap<>();
-        describe(stats, new Key(vhost.name(), Of.NODE), MESSAGES, ranges.messages(), sum);
+        describe(stats, vhost.counters(), MESSAGES, ranges.messages(), messages(vhost));
         document.put("message_stats", stats);
     }
 

@@ -6,6 +6,7 @@ import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.runtime.BrokerCounters;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ChannelInfo;
@@ -45,8 +46,8 @@ final class ChannelMachine {
     ChannelMachine(int number, OpenConnection connection) {
         this.number = number;
         this.connection = connection;
-        ChannelCounters ofLoop = connection.context().broker().counters().channels(loop());
-        this.counters = ChannelCounters.ofChannel(ofLoop);
+        BrokerCounters totals = connection.context().broker().counters();
+        this.counters = ChannelCounters.within(totals.channels(loop(), connection.vhost()));
         this.content = new ContentAssembly(connection.sizeLimit(), connection.memory());
         this.replies = new DirectReplies(connection.context().broker().replies());
         this.topology = new ChannelTopology(this, connection);
@@ -54,7 +55,7 @@ final class ChannelMachine {
         this.publishing = new ChannelPublishing(this, connection, replies, writer, counters);
         this.settling = new ChannelSettling(this, connection, prefetch, writer, counters);
         this.consuming = new ChannelConsuming(this, connection, settling, replies, prefetch, writer, counters);
-        ofLoop.channelOpened();
+        totals.channels(loop()).channelOpened();
     }
 
     int number() {

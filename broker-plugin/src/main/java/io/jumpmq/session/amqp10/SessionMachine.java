@@ -72,8 +72,8 @@ final class SessionMachine {
         this.number = number;
         this.session = session;
         this.connection = connection;
-        this.counters = ChannelCounters.ofChannel(
-                connection.context().broker().counters().channels(loop()));
+        this.counters =
+                ChannelCounters.within(connection.context().broker().counters().channels(loop(), connection.vhost()));
         this.declarations = new ImplicitDeclarations(connection);
         session.setContext(this);
     }

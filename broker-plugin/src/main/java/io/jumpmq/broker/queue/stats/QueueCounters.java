@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.stats;
 
 import io.jumpmq.broker.queue.stored.DeathReason;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A queue's cumulative counters. The queue's loop writes them. Any thread may read them, and may see slightly stale
@@ -10,6 +11,7 @@ import java.util.Arrays;
 public final class QueueCounters {
     private static final int NUMBERS = 17;
 
+    private @Nullable QueueCounters total;
     private long published;
     private long refused;
     private long delivered;
@@ -77,8 +79,16 @@ public final class QueueCounters {
         };
     }
 
+    /** Counts the accepted messages also in a loop's totals, which outlive the queue. */
+    public void countPublishesIn(QueueCounters loop) {
+        total = loop;
+    }
+
     public void countPublish() {
         published++;
+        if (total != null) {
+            total.published++;
+        }
     }
 
     public void countRefusal() {
