@@ -9,6 +9,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.GetResponse;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.testing.Timeouts;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -315,5 +316,46 @@ class QueueOperationsTest extends KeyScenario {
         assertThat(result.path("unacknowledged").asInt()).isOne();
         channel.basicAck(held.getEnvelope().getDeliveryTag(), false);
         assertThat(drain("work")).containsExactly("k new");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void stuckKeysAreSearchedPagedAndRetriedBySearch(boolean isElastic) throws Exception {
+        declareRetrying(isElastic);
+        publishToEach(keys(25), "");
+        fail(25);
+        List<String> paged = IntStream.of(0, 10, 20)
+                .mapToObj(offset ->
+                        api.get(KEYS + "stuck?count=10&offset=" + offset).json())
+                .flatMap(page -> page.findValuesAsText("key").stream())
+                .toList();
+        assertThat(paged).containsExactlyInAnyOrderElementsOf(keys(25));
+
+        JsonNode found = api.get(KEYS + "stuck?search=K2&offset=4").json();
+        assertThat(found.path("total").asInt()).isEqualTo(6);
+        assertThat(found.findValuesAsText("key")).hasSize(2).allMatch(key -> key.startsWith("k2"));
+        assertThat(api.get(KEYS + "stuck/skip?search=k24").json().findValuesAsText("key"))
+                .containsExactly("k24");
+        api.get(KEYS + "stuck?count=1001").expect(400);
+        api.get(KEYS + "stuck?search=" + "k".repeat(2049)).expect(400);
+        api.post(KEYS + "stuck/retry?search=k2", "{}").expect(400);
+
+        assertThat(api.post(KEYS + "stuck/retry", "{\"search\":\"k2\"}")
+                        .json()
+                        .path("total")
+                        .asInt())
+                .isEqualTo(6);
+        assertThat(drain("work")).containsExactlyInAnyOrder("k2", "k20", "k21", "k22", "k23", "k24");
+    }
+
+    @Test
+    void theLongestLinesNameTheirKeysToThoseWhoMayReadThem() throws Exception {
+        declare("work", Map.of("x-elastic", true, "x-elastic-buckets", 16));
+        channel.queueBind("work", "amq.fanout", "");
+        publishToEach(keys(100), "");
+        publishToEach(Collections.nCopies(40, "acme"), "");
+        assertThat(api.get(QUEUE + "/members").json().at("/longest_lines/0/key").asText())
+                .isEqualTo("acme");
+        assertThat(user("", "").get(QUEUE + "/members").expect(200).text()).doesNotContain("acme", "61636d65");
     }
 }

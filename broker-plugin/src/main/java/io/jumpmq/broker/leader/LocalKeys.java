@@ -15,6 +15,7 @@ import io.jumpmq.broker.queue.stats.StuckKeys;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.List;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 
 /**
  * Passes operators' requests about keys to a local queue's loop.
@@ -22,6 +23,11 @@ import java.util.function.IntConsumer;
  * @param purged receives the number of messages that each purge has dropped
  */
 record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer purged) implements KeyOperations {
+    @Override
+    public KeyOperations matching(Predicate<byte[]> selection) {
+        return new LocalKeys(keys.matching(selection), loop, requests, purged);
+    }
+
     @Override
     public void stuck(Loop from, long minAgeMillis, int limit, Receiver<QueueReply<StuckKeys>> answer) {
         requests.describe(from, answer, () -> keys.stuck(minAgeMillis, limit, loop.nowMillis()));
@@ -125,5 +131,10 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer
     @Override
     public StuckFigures figures() {
         return keys.figures();
+    }
+
+    @Override
+    public long failedAttempts() {
+        return keys.failedAttempts();
     }
 }

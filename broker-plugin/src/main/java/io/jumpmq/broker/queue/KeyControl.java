@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,9 @@ public final class KeyControl {
     /** Null unless the queue is elastic. */
     private final @Nullable KeyLookup elastic;
 
+    /** The keys that listings and actions on all keys see. */
+    private final Predicate<byte[]> selection;
+
     KeyControl(
             Backlog ready,
             UnackedMessages unacked,
@@ -60,6 +64,33 @@ public final class KeyControl {
         this.overdue = overdue;
         this.storage = storage;
         this.elastic = ready instanceof BucketBacklog buckets ? new KeyLookup(buckets) : null;
+        this.selection = key -> true;
+    }
+
+    private KeyControl(KeyControl all, Predicate<byte[]> selection) {
+        this.ready = all.ready;
+        this.unacked = all.unacked;
+        this.deliveries = all.deliveries;
+        this.retries = all.retries;
+        this.overdue = all.overdue;
+        this.storage = all.storage;
+        this.elastic = all.elastic;
+        this.selection = selection;
+    }
+
+    /** See {@link KeyOperations#matching}. Any thread may call it. */
+    public KeyControl matching(Predicate<byte[]> selected) {
+        return new KeyControl(this, selected);
+    }
+
+    private Stream<KeyState> selectedFailing() {
+        return retries.stuck().values().stream().filter(state -> selection.test(state.key()));
+    }
+
+    private List<QueueEntry> selectedOverdue(long minAgeMillis, long nowMillis) {
+        return overdue.find(minAgeMillis, nowMillis).stream()
+                .filter(entry -> selection.test(KeyState.shortened(ready.keyOf(entry.message()))))
+                .toList();
     }
 
     // Actions.
@@ -110,7 +141,7 @@ public final class KeyControl {
     }
 
     private Stream<KeyState> affected(Action action) {
-        return retries.stuck().values().stream().filter(state -> switch (action) {
+        return selectedFailing().filter(state -> switch (action) {
             case RETRY -> state.awaitsRetry();
             case RESUME -> state.isPaused();
             case SKIP -> state.position() != KeyState.NO_MESSAGE;
@@ -272,12 +303,17 @@ public final class KeyControl {
         return overdue.addTo(retries.figures());
     }
 
+    /** See {@link KeyOperations#failedAttempts}. */
+    public long failedAttempts() {
+        return retries.failures().attempts();
+    }
+
     /** See {@link KeyOperations#stuck}. */
     public StuckKeys stuck(long minAgeMillis, int limit, long nowMillis) {
-        Map<Long, KeyState> failing = retries.stuck();
-        List<QueueEntry> held = overdue.find(minAgeMillis, nowMillis);
+        List<Long> failing = selectedFailing().map(KeyState::id).toList();
+        List<QueueEntry> held = selectedOverdue(minAgeMillis, nowMillis);
         List<Long> ids = Stream.concat(
-                        failing.keySet().stream().limit(limit),
+                        failing.stream().limit(limit),
                         held.stream().limit(limit).map(this::idOf))
                 .toList();
         List<StuckKey> oldest = describe(ids, nowMillis)
@@ -290,7 +326,7 @@ public final class KeyControl {
     /** See {@link KeyOperations#affected}. */
     public StuckKeys affected(Action action, int offset, int limit, long nowMillis) {
         List<QueueEntry> held =
-                action == Action.SKIP ? overdue.find(KeyOperations.OVERDUE_MILLIS, nowMillis) : List.of();
+                action == Action.SKIP ? selectedOverdue(KeyOperations.OVERDUE_MILLIS, nowMillis) : List.of();
         List<Long> ids = Stream.concat(
                         affected(action).map(KeyState::id), held.stream().map(this::idOf))
                 .toList();

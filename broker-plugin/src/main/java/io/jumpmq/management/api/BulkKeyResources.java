@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 
 /**
  * {@code /queues/VHOST/NAME/keys/stuck/ACTION}: a GET lists the stuck keys that the action applies to, and a POST
- * retries, resumes or skips them. A skip names each message, so that it takes none that the operator has not seen.
+ * retries, resumes or skips them. A {@link KeySearch} narrows the list, a retry and a resume. A skip names each message, so that it takes none that the operator has not seen.
  */
 final class BulkKeyResources {
     private static final String FEATURE = "acting on all stuck keys";
@@ -55,19 +55,23 @@ final class BulkKeyResources {
     private Answer list(Call call, QueueRecord queue, Action action) {
         QueueSelection.requireReadable(call);
         int offset = (int) call.number("offset", 0, 0, Integer.MAX_VALUE);
+        KeySearch search = KeySearch.of(call.query(KeySearch.NAME));
         StuckKeys keys = leaders.ask(
                 queue,
-                (leader, loop, reply) -> leader.keys().affected(loop, action, offset, KeyResources.MAX_LISTED, reply));
+                (leader, loop, reply) ->
+                        search.in(leader).affected(loop, action, offset, KeyResources.MAX_LISTED, reply));
         return Answer.of(KeyResources.document(queue, keys));
     }
 
     private Answer act(Call call, QueueRecord queue, Action action) {
-        if (action == Action.SKIP) {
+        if (call.query(KeySearch.NAME) != null) {
+            throw HttpError.badRequest("a POST takes no search in its query: retry and resume take it in the body");
+        } else if (action == Action.SKIP) {
             return skip(call, queue);
         }
-        call.json().only();
+        KeySearch search = KeySearch.of(call.json().only(KeySearch.NAME).text(KeySearch.NAME));
         int total = leaders.<Integer>ask(
-                queue, (leader, loop, reply) -> leader.keys().actOnAll(loop, action, reply));
+                queue, (leader, loop, reply) -> search.in(leader).actOnAll(loop, action, reply));
         return Answer.of(Map.of("total", total));
     }
 

@@ -44,7 +44,13 @@ final class KeyResources {
     }
 
     void addTo(Routes routes) {
-        routes.get(KEYS + "stuck", leaders.route("keys/stuck", this::stuck));
+        Function<Call, Answer> stuck = leaders.route("keys/stuck", this::stuck);
+        routes.get(KEYS + "stuck", call -> {
+            if (call.query(KeySearch.NAME) != null || call.query("offset") != null) {
+                leaders.requireUpgraded("searching and paging stuck keys");
+            }
+            return stuck.apply(call);
+        });
         for (Action action : Action.values()) {
             String verb = action.name().toLowerCase(Locale.ROOT);
             Function<Call, Answer> onLeader = leaders.route("keys/" + verb, (call, queue) -> act(call, queue, action));
@@ -59,10 +65,14 @@ final class KeyResources {
 
     private Answer stuck(Call call, QueueRecord queue) {
         QueueSelection.requireReadable(call);
+        KeySearch search = KeySearch.of(call.query(KeySearch.NAME));
+        int offset = (int) call.number("offset", 0, 0, Integer.MAX_VALUE - MAX_LISTED);
+        int end = offset + (int) call.number("count", MAX_LISTED, 1, MAX_LISTED);
         StuckKeys stuck = leaders.ask(
                 queue,
-                (leader, loop, reply) -> leader.keys().stuck(loop, KeyOperations.OVERDUE_MILLIS, MAX_LISTED, reply));
-        return Answer.of(document(queue, stuck));
+                (leader, loop, reply) -> search.in(leader).stuck(loop, KeyOperations.OVERDUE_MILLIS, end, reply));
+        List<StuckKey> page = stuck.oldestFirst().stream().skip(offset).toList();
+        return Answer.of(document(queue, new StuckKeys(stuck.total(), page)));
     }
 
     static Map<String, Object> document(QueueRecord queue, StuckKeys stuck) {

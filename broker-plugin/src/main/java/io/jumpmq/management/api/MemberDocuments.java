@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -22,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 /** Builds the JSON documents of an elastic queue's members and buckets. */
 final class MemberDocuments {
     private static final int MAX_HAND_OVERS = 100;
-    private static final int LONGEST_LINES = 10;
 
     private MemberDocuments() {}
 
@@ -50,11 +50,13 @@ final class MemberDocuments {
                 "hand_overs",
                 waiting.stream()
                         .limit(MAX_HAND_OVERS)
-                        .map(MemberDocuments::bucket)
+                        .map(bucket -> named(bucket, now.handOverKeys()))
                         .toList());
         map.put(
                 "longest_lines",
-                now.longest(LONGEST_LINES).stream().map(MemberDocuments::bucket).toList());
+                now.longest(ElasticSnapshot.LONGEST_LINES).stream()
+                        .map(bucket -> named(bucket, now.lineKeys()))
+                        .toList());
         map.put(
                 "hot_keys",
                 now.load().hotKeys().stream()
@@ -121,6 +123,14 @@ final class MemberDocuments {
         map.put("key", key == null ? KeyFields.HIDDEN : new String(key, UTF_8));
         map.put("share", hot.share());
         map.put("bucket", hot.bucket());
+        return map;
+    }
+
+    private static Map<String, @Nullable Object> named(ElasticSnapshot.Bucket bucket, Map<Integer, byte[]> keys) {
+        byte[] key = keys.get(bucket.number());
+        Map<String, @Nullable Object> map = bucket(bucket);
+        map.put("key", key == null ? null : KeyFields.text(key));
+        map.put("hex", key == null ? null : HexFormat.of().formatHex(key));
         return map;
     }
 

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.runtime.QueueActivity;
 import io.jumpmq.broker.runtime.QueueRegistry;
 import java.util.Arrays;
@@ -29,7 +30,9 @@ final class QueueSamples {
             "redeliver",
             "ack",
             "deliver_get",
-            "get_empty");
+            "get_empty",
+            "fail",
+            "give_up");
 
     /**
      * Identifies the time series of a queue's depths. The series of its counters is identified by the {@link
@@ -89,7 +92,7 @@ final class QueueSamples {
         if (before != null) {
             count(before, -1);
         }
-        long[] counters = counters(figures.counters());
+        long[] counters = counters(queue, figures.counters());
         sample.add(queue, counters);
         histories.add(queue, nowMillis, counters);
         long[] depths = depths(figures);
@@ -132,7 +135,8 @@ final class QueueSamples {
         };
     }
 
-    private static long[] counters(QueueCounters counters) {
+    private long[] counters(QueueRecord queue, QueueCounters counters) {
+        QueueLeader leader = queues.localQueue(queue.site().id());
         return new long[] {
             counters.published(),
             counters.got(),
@@ -142,7 +146,9 @@ final class QueueSamples {
             counters.redelivered(),
             counters.acknowledged(),
             counters.got() + counters.gotNoAck() + counters.delivered() + counters.deliveredNoAck(),
-            counters.getEmpty()
+            counters.getEmpty(),
+            leader == null ? 0 : leader.keys().failedAttempts(),
+            counters.deaths(DeathReason.REJECTED) + counters.deaths(DeathReason.DELIVERY_LIMIT)
         };
     }
 
@@ -152,7 +158,7 @@ final class QueueSamples {
         rates.describe(document, key, Statistics.DEPTHS, depths(figures));
         histories.describe(document, key, Statistics.DEPTHS, ranges.lengths());
         Map<String, @Nullable Object> stats = new LinkedHashMap<>();
-        rates.describe(stats, queue, MESSAGES, counters(figures.counters()));
+        rates.describe(stats, queue, MESSAGES, counters(queue, figures.counters()));
         histories.describe(stats, queue, MESSAGES, ranges.messages());
         document.put("message_stats", stats);
     }

@@ -36,7 +36,8 @@ class VerdictDocumentTest {
         ElasticFigures figures =
                 new ElasticFigures(2, 0, 0, 0, 0, 0, -1, List.of(), verdict, 0, 0, Failures.NONE, pause, outage, null);
         ElasticLoad load = new ElasticLoad(Balance.AUTO, Traffic.none(16), Map.of(), List.of());
-        return VerdictDocument.of(new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load));
+        return VerdictDocument.of(
+                new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load, Map.of(), Map.of()));
     }
 
     @Test

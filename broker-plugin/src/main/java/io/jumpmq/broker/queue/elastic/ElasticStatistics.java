@@ -106,7 +106,9 @@ public final class ElasticStatistics {
                 members,
                 buckets,
                 figures(ready, hasStuckKeys),
-                load(ready));
+                load(ready),
+                BucketKeys.ofLongestLines(ready, unacked, buckets),
+                BucketKeys.ofHandOvers(ready, unacked, buckets));
     }
 
     private static ElasticLoad load(BucketBacklog ready) {

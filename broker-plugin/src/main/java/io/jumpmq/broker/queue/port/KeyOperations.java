@@ -5,6 +5,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKeys;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +69,13 @@ public interface KeyOperations {
      */
     record Peeked(Outcome outcome, @Nullable Delivery first) {}
 
+    /**
+     * These operations, with {@link #stuck}, {@link #affected} and {@link #actOnAll} narrowed to some keys.
+     *
+     * @param selection tests each key as it is listed, on the queue's loop
+     */
+    KeyOperations matching(Predicate<byte[]> selection);
+
     /** Lists all failing and paused keys, and those with a delivery that is unsettled for {@code minAgeMillis}. */
     void stuck(Loop from, long minAgeMillis, int limit, Receiver<QueueReply<StuckKeys>> answer);
 
@@ -111,4 +119,7 @@ public interface KeyOperations {
 
     /** Returns the statistics of stuck keys. Any thread may call it, and the values may be slightly stale. */
     StuckFigures figures();
+
+    /** How many deliveries to consumers have failed at this leader, and were requeued. Any thread may call it. */
+    long failedAttempts();
 }

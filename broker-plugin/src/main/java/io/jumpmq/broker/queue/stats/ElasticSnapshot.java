@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * @param weightScale the factor by which the members' weights are multiplied in the assignment; see {@link Weights}
  * @param members the current members, and the absent ones that the queue still remembers, the oldest first
  * @param buckets by number
+ * @param lineKeys by bucket number, the key that stands for each of the {@linkplain #longest(int) longest lines}, if the
+ *     queue has one of its messages in memory
+ * @param handOverKeys by bucket number, the key whose delivery each of the {@linkplain #waiting hand-overs} waits for
  */
 public record ElasticSnapshot(
         Assignment assignment,
@@ -27,7 +30,12 @@ public record ElasticSnapshot(
         List<Member> members,
         List<Bucket> buckets,
         ElasticFigures figures,
-        ElasticLoad load) {
+        ElasticLoad load,
+        Map<Integer, byte[]> lineKeys,
+        Map<Integer, byte[]> handOverKeys) {
+    /** How many buckets operators see as the longest lines. */
+    public static final int LONGEST_LINES = 10;
+
     private static final int MAX_REASSIGNMENTS = 50;
 
     /** Whether a member receives messages. */
@@ -112,7 +120,7 @@ public record ElasticSnapshot(
         return targets;
     }
 
-    /** A copy without the names of the hot keys, for a user who may not read the queue's messages. */
+    /** A copy without the names of keys, for a user who may not read the queue's messages. */
     public ElasticSnapshot withoutKeys() {
         List<ElasticLoad.HotKey> unnamed = load.hotKeys().stream()
                 .map(hot -> new ElasticLoad.HotKey(null, hot.bucket(), hot.share()))
@@ -123,7 +131,9 @@ public record ElasticSnapshot(
                 members,
                 buckets,
                 figures,
-                new ElasticLoad(load.balance(), load.traffic(), load.byMember(), unnamed));
+                new ElasticLoad(load.balance(), load.traffic(), load.byMember(), unnamed),
+                Map.of(),
+                Map.of());
     }
 
     /** The buckets that wait for a hand-over, the longest wait first. */
@@ -136,6 +146,11 @@ public record ElasticSnapshot(
 
     /** The buckets with the most ready messages, the longest line first. */
     public List<Bucket> longest(int limit) {
+        return longest(buckets, limit);
+    }
+
+    /** As {@link #longest(int)}, among the given buckets. */
+    public static List<Bucket> longest(List<Bucket> buckets, int limit) {
         return buckets.stream()
                 .filter(bucket -> bucket.ready > 0)
                 .sorted(Comparator.comparingInt(Bucket::ready).reversed())
