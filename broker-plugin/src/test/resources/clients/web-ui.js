@@ -407,17 +407,19 @@ const scenarios = {
 
     await window.visit('queues');
     await row('orders.region-europe.3').locator('.badge.bad', {hasText: 'down'}).waitFor();
-    assert.match(await row('orders.region-europe.3').innerText(), /n3\s+classic.*down\s+–\s+–\s+–/s);
+    assert.match(await row('orders.region-europe.3').innerText(), /classic.*down\s+–\s+–\s+–/s);
     await page.getByLabel('Filter by name').fill('europe.3');
     await page.getByText('1 of 3 queues').waitFor();
     await window.visit('connections');
     await page.getByText('1 connection', {exact: true}).waitFor();
     await window.visit('queues', '/', 'orders.region-europe.3');
     await banner('This queue is down.');
+    await unfold(page, 'Details and settings');
     await page.locator('.facts div', {hasText: /^Messages–$/}).waitFor();
     await window.visit('queues', '/', 'orders.region-europe.2');
     await banner('Under-replicated. 2 of 3 requested replicas');
     await banner('Majority in one zone. This queue is down if zone <b>a fails.');
+    await unfold(page, 'Details and settings');
     await page.getByRole('table', {name: 'Replicas'}).locator('tr', {hasText: /^n3.*<b>a$/}).waitFor();
     await page.getByRole('table', {name: 'Replicas'}).locator('tr', {hasText: /^n3followerunreachable/}).waitFor();
     await page.screenshot({path: path.join(shots, 'queue-replicas-1280.png'), fullPage: true});
@@ -513,7 +515,7 @@ const scenarios = {
     await form.getByRole('button', {name: 'Get'}).click();
     await page.locator('.message pre', {hasText: /^Grüße$/}).waitFor();
     await page.locator('.message', {hasText: 'tenant7'}).waitFor();
-    await page.locator('.facts div', {hasText: /^Messages1$/}).waitFor();
+    await page.locator('.queue-summary', {hasText: '1 ready'}).waitFor();
 
     // Moved, in their order; what no queue takes stays.
     await api('PUT', ['queues', '/', 'archive'], {durable: true});
@@ -592,6 +594,7 @@ const scenarios = {
       await page.screenshot({path: path.join(shots, `${list}-named-1280.png`)});
     }
     await window.visit('queues', '/', 'shared');
+    await unfold(page, /^Consumers$/);
     await page.getByRole('table', {name: 'Consumers'}).getByText('order-service').waitFor();
     await window.visit('connections');
     await page.locator('tr', {hasText: 'order-service'}).getByRole('link').click();
@@ -919,6 +922,7 @@ const scenarios = {
     await page.getByText('Policy tighter saved.').waitFor();
     await api('PUT', ['queues', '/', 'short-1'], {});
     await window.visit('queues', '/', 'short-1');
+    await unfold(page, 'Details and settings');
     await page.locator('.facts div', {hasText: /^Policyshort$/}).waitFor();
     await page.locator('.facts div', {hasText: /^Operator policytighter$/}).waitFor();
     await page.locator('.facts .pairs', {hasText: 'max-length5'}).waitFor();
@@ -1123,6 +1127,7 @@ const scenarios = {
     for (const [name, route] of Object.entries(pages)) {
       await window.visit(...route);
       await page.getByText('Loading…').waitFor({state: 'detached'});
+      await page.evaluate(() => document.querySelectorAll('details.folded').forEach(part => { part.open = true; }));
       await page.locator('#content').getByText(expected[name] ?? /./).filter({visible: true}).first().waitFor();
       await page.evaluate(() => document.querySelectorAll('details.folded').forEach(part => { part.open = true; }));
       if (name === 'ring') {
@@ -1240,6 +1245,7 @@ const scenarios = {
       await page.getByRole('heading', {name: 'Overview'}).waitFor();
       await window.visit('queues', '/', 'orders');
       await page.getByText('Nearly all messages fall into one bucket.').waitFor();
+      await unfold(page, 'Shares, hand-overs');
       const rows = caption => page.locator(`.scroll[aria-label="${caption}"] tbody tr`).allInnerTexts();
       const members = await rows('Members');
       assert.strictEqual(members.length, 4);
@@ -1248,8 +1254,8 @@ const scenarios = {
       assert.match(members[3], /^<img src=x/);
       assert.strictEqual(await page.locator('.ring .sector').count(), 3);
       const waiting = await rows('Hand-overs that wait');
-      assert.ok(waiting.length > 0 && waiting.every(row => row.includes('<img src=x')), `${waiting}`);
-      assert.match((await rows('Longest lines'))[0], /2,999$/);
+      assert.ok(waiting.length > 0 && waiting.every(row => /^(customer-\d+|\(none\))\s.*<img src=x/s.test(row)), `${waiting}`);
+      assert.match((await rows('Longest lines'))[0], /^\(none\)\s.*2,999$/s);
       await page.getByLabel('Key', {exact: true}).fill('customer-1');
       await page.getByRole('button', {name: 'Locate'}).click();
       await page.locator('.located .bucket').waitFor();
@@ -1272,6 +1278,8 @@ const scenarios = {
     assert.strictEqual(await page.locator('.banner', {hasText: 'will not help'}).count(), 0, 'only the verdict gives advice');
     assert.match((await rows('Hot keys'))[0], /^<b>acme\s+worker-/);
     assert.strictEqual((await rows('Members')).filter(row => /6\d\.\d %\s+\/ 25\.0 %/.test(row)).length, 1);
+    assert.match((await rows('Longest lines'))[0], /^<b>acme\s+worker-/);
+    await unfold(page, 'Shares, hand-overs');
     await page.screenshot({path: path.join(shots, 'hot-keys.png'), fullPage: true});
     await api('PUT', ['policies', '/', 'free'], {pattern: 'orders', definition: {balance: 'free'}});
     await page.getByText('Buckets have no owners').waitFor();
@@ -1317,7 +1325,7 @@ const scenarios = {
     await pause.getByLabel('Key to pause').fill('customer-7');
     await press(pause, 'Pause the key');
     await press(row('customer-7'), 'Resume');
-    await page.locator('.badge.good', {hasText: 'running'}).waitFor();
+    await page.locator('.badge.good', {hasText: 'keeps up'}).waitFor();
 
     const weight = await unfold(page, 'Set a member’s weight');
     await weight.getByLabel('Member id').fill('worker-0');
@@ -1373,7 +1381,118 @@ const scenarios = {
     await press(dialog, 'Drop');
     await page.getByText('Of 2 messages: 0 dead-lettered, 2 dropped.').waitFor();
     await press(banner, 'Resume the queue');
-    await page.locator('.badge.good', {hasText: 'running'}).waitFor();
+    await page.locator('.queue-summary .badge', {hasText: 'no consumers'}).waitFor();
+    await window.close();
+  },
+
+  async manyStuckKeys(browser) {
+    const window = await Window.open(browser);
+    const {page} = window;
+    const card = page.getByRole('region', {name: 'Stuck keys'});
+    const rows = card.locator('tbody tr');
+    const dialog = page.locator('dialog[open]');
+    const stuck = async () => (await api('GET', ['queues', '/', 'orders', 'keys', 'stuck'])).keys;
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await window.visit('queues', '/', 'orders');
+    await page.getByRole('img', {name: /^Failures: Failed attempts/}).waitFor();
+    const seen = [];
+    for (const number of [1, 2, 3]) {
+      await card.getByText(`Page ${number} of 3`).waitFor();
+      seen.push(...await rows.locator('code').allInnerTexts());
+      if (number < 3) await press(card, 'Next');
+    }
+    assert.strictEqual(new Set(seen).size, 25);
+
+    await card.getByLabel('Search keys').fill('CUSTOMER-2');
+    await card.getByText('6 matching keys').waitFor();
+    for (const key of ['customer-2', 'customer-21']) await card.getByLabel(`Select ${key}`, {exact: true}).check();
+    await press(card, 'Pause selected');
+    await page.getByText('Paused 2 keys.').waitFor();
+    assert.deepStrictEqual((await stuck()).filter(row => row.state === 'paused').map(row => row.key).sort(), ['customer-2', 'customer-21']);
+    await press(card, 'Select this page');
+    await press(card, 'Resume selected');
+    await page.getByText('Resumed 2 keys. The state of the other 4 does not allow that.').waitFor();
+
+    await card.getByLabel('Search keys').fill('customer-1');
+    await card.getByText('11 matching keys').waitFor();
+    await press(card, 'Skip all matches…');
+    await press(dialog, 'Skip');
+    await press(dialog, 'Drop');
+    await page.getByText('Of 11 messages: 0 dead-lettered, 11 dropped.').waitFor();
+    await card.getByText('No stuck key matches.').waitFor();
+    assert.strictEqual((await api('GET', ['queues', '/', 'orders'])).messages, 14);
+    await window.close();
+  },
+
+  async incidents(browser) {
+    await declareRing('shards', {'shard-0': 1, 'shard-1': 1});
+    const {destination} = await locate('shards', 'key');
+    await api('POST', ['exchanges', '/', 'shards', 'publish'], {properties: {}, routing_key: 'key', payload: '', payload_encoding: 'string'});
+    const window = await Window.open(browser);
+    const {page} = window;
+    const dialog = page.locator('dialog[open]');
+    const incident = page.locator('.incident');
+    const pressOnFirstScreen = async (queue, name) => {
+      await window.visit('queues');
+      const row = page.locator('tr', {has: page.getByRole('link', {name: queue, exact: true})});
+      await row.locator('.badge.bad, .badge.change').first().waitFor();
+      assert.strictEqual(await row.getByText(/^(running|keeps up)$/).count(), 0, `${queue} looks healthy`);
+      await row.getByRole('link').click();
+      const button = incident.getByRole('button', {name, exact: true});
+      for (const [width, height] of [[1280, 720], [390, 667]]) {
+        await page.setViewportSize({width, height});
+        const box = await button.boundingBox();
+        assert.ok(box.y + box.height <= height, `${name} ends at ${box.y + box.height} of ${height} pixels`);
+        assert.deepStrictEqual(await page.evaluate(inaccessible), []);
+        await page.screenshot({path: path.join(shots, `incident-${queue}-${width}.png`), fullPage: true});
+        assert.deepStrictEqual(await page.evaluate(clipped), []);
+      }
+      await button.click();
+    };
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+
+    window.expected.add(409);
+    await pressOnFirstScreen('hanging', 'Skip its message…');
+    await press(dialog, 'Skip');
+    await press(dialog, 'Drop');
+    await page.locator('.badge.good', {hasText: 'keeps up'}).waitFor();
+
+    await pressOnFirstScreen(destination, 'Retire from shards…');
+    await press(dialog, 'Retire');
+    await incident.waitFor({state: 'hidden'});
+    await window.close();
+  },
+
+  async directionalNames(browser) {
+    const name = 'node\u202e-\u2067hang';
+    const shown = 'node\\u202e-\\u2067hang';
+    await api('PUT', ['cluster-name'], {name});
+    await declareRing(name, {[name]: 1, other: 1});
+    const [node] = await api('GET', ['nodes']);
+    const window = await Window.open(browser);
+    const {page} = window;
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    for (const route of [['queues'], ['rings', '/', name], ['exchanges', '/', name], ['queues', '/', name]]) {
+      await window.visit(...route);
+      await page.getByText('Loading…').waitFor({state: 'detached'});
+      await page.locator('#content').getByText(shown).first().waitFor();
+      assert.doesNotMatch(await page.locator('html').textContent(), /\p{Bidi_Control}/u, route[0]);
+    }
+    await press(await unfold(page, 'Purge or delete'), 'Purge…');
+    await confirmByName(page, shown, 'Purge the queue');
+    await page.getByText(`Queue ${shown} purged.`).waitFor();
+
+    await window.visit('nodes', node.name);
+    const plugins = page.locator('.facts div', {hasText: /^Plugins/}).getByRole('listitem');
+    await plugins.first().waitFor();
+    for (const width of [390, 1280]) {
+      await page.setViewportSize({width, height: 900});
+      const broken = await plugins.evaluateAll(all => all.filter(one => one.offsetHeight > 30).map(one => one.textContent));
+      assert.deepStrictEqual(broken, [], `at ${width}`);
+    }
     await window.close();
   },
 
@@ -1396,7 +1515,7 @@ const scenarios = {
     await card.getByRole('heading', {name: 'Tenant acme'}).waitFor();
     await card.getByLabel('Pause the tenant for').selectOption('1 h');
     await press(card, 'Pause the tenant');
-    await page.locator('.banner', {hasText: 'Tenant \'acme\' is paused'}).waitFor();
+    await page.locator('.banner', {hasText: 'Tenant \'acme\' is paused'}).getByRole('button', {name: 'Resume the tenant'}).waitFor();
     for (const width of [390, 1280]) {
       await page.setViewportSize({width, height: 900});
       assert.deepStrictEqual(await page.evaluate(inaccessible), []);
@@ -1435,7 +1554,9 @@ const scenarios = {
     await page.getByText('Queue jobs declared.').waitFor();
     await api('PUT', ['policies', '/', 'even'], {pattern: '^jobs$', definition: {balance: 'load'}});
     await api('PUT', ['policies', '/', 'short'], {pattern: '^jobs$', definition: {'max-length': 5}});
+    await page.locator('tr', {hasText: /^jobs.*elastic.*keeps up/}).waitFor();
     await page.getByRole('link', {name: 'jobs', exact: true}).click();
+    await unfold(page, 'Details and settings');
     await page.locator('tr', {hasText: /balance.*load.*policy even/}).waitFor();
     await page.locator('tr', {hasText: /delayed-retry-max.*300,000 ms.*default/}).waitFor();
     await page.getByText("Policy 'even' displaces 'short' on queue 'jobs'").waitFor();
@@ -1497,7 +1618,7 @@ const scenarios = {
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await window.visit('queues', '/', 'watched');
-    const messages = count => page.locator('.facts div', {hasText: new RegExp(`^Messages${count}$`)}).waitFor();
+    const messages = count => page.locator('.queue-summary', {hasText: ` ${count} ready`}).waitFor();
     const publish = () => api('POST', ['exchanges', '/', 'amq.default', 'publish'], {
       routing_key: 'watched', payload: 'x', payload_encoding: 'string', properties: {},
     });

@@ -285,6 +285,41 @@ class WebUiIT {
     }
 
     @Test
+    void searchesPagesAndSelectsStuckKeys() throws Exception {
+        Map<String, Object> retries = Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 3_600_000);
+        try (JumpMq broker =
+                        JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+                ElasticScene scene = new ElasticScene(broker, "orders", retries);
+                Connection connection = connect(broker)) {
+            Channel channel = connection.createChannel();
+            scene.publish(
+                    1, IntStream.range(0, 25).mapToObj(i -> "customer-" + i).toArray(String[]::new));
+            await().until(() -> channel.messageCount("orders") == 25);
+            for (int key = 0; key < 25; key++) {
+                channel.basicReject(
+                        channel.basicGet("orders", false).getEnvelope().getDeliveryTag(), true);
+            }
+            play("manyStuckKeys", broker);
+        }
+    }
+
+    @Test
+    void resolvesAHangingMessageAndAnAbandonedQueueOnTheFirstScreen() throws Exception {
+        try (JumpMq broker =
+                        JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+                ElasticScene scene = new ElasticScene(broker, "hanging", Map.of())) {
+            scene.join("worker", 1);
+            scene.publish(1, "customer-13");
+            play("incidents", broker);
+        }
+    }
+
+    @Test
+    void escapesBidirectionalControlsAndKeepsPluginNamesWhole() throws Exception {
+        play("directionalNames");
+    }
+
+    @Test
     void listsOverridesPausesAndPurgesTenants() throws Exception {
         try (JumpMq broker =
                         JumpMq.builder().host("127.0.0.1").port(0).management(0).start();

@@ -6,6 +6,7 @@ const SVG = "http://www.w3.org/2000/svg";
 const HANDLERS = [
     "onclick", "oninput", "onchange", "onsubmit", "onpointerenter", "onpointerleave", "onpointermove", "onfocus", "onblur",
 ];
+const BIDI_CONTROL = /\p{Bidi_Control}/gu;
 const PROPERTIES = new Set([...HANDLERS, "value"]);
 
 /** An element: attributes by name, handlers as functions, then children: nodes, texts, or lists of them; null is nothing. */
@@ -26,7 +27,7 @@ function filled(element, attributes, children) {
         if (PROPERTIES.has(name)) {
             element[name] = value;
         } else {
-            element.setAttribute(name, value === true ? "" : value);
+            element.setAttribute(name, value === true ? "" : name === "title" ? inert(value) : value);
         }
     }
     element.append(...nodes(children));
@@ -37,7 +38,18 @@ function nodes(children) {
     return children
         .flat(Infinity)
         .filter(child => child !== null && child !== undefined && child !== false)
-        .map(child => (child instanceof Node ? child : document.createTextNode(String(child))));
+        .map(child => (child instanceof Node ? child : document.createTextNode(inert(child))));
+}
+
+/** A character as an escape, such as `\u202e`. */
+export const escaped = character => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+
+/**
+ * A text as the pages show it. A bidirectional control in a name would reorder the rest of its sentence, so it becomes
+ * an escape, as in the log and on the command line.
+ */
+export function inert(text) {
+    return String(text).replace(BIDI_CONTROL, escaped);
 }
 
 let ids = 0;

@@ -4,7 +4,8 @@ import { comparison, swatch } from "./charts.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration, percent } from "./format.js";
 import { memberWeightForm } from "./member-weights.js";
-import { badge, card, facts, folded, table, warning } from "./parts.js";
+import { shownKey } from "./messages.js";
+import { badge, card, facts, folded, shortTable, table, warning } from "./parts.js";
 import { keyOf, ringFigure, Tones } from "./ring-figure.js";
 import { KeyTester } from "./ring-keys.js";
 import { href } from "./routes.js";
@@ -34,17 +35,8 @@ function asRing({ members, bucket_count }) {
     };
 }
 
-/** The broker's diagnosis of the queue's load. A queue leader that runs an earlier release sends none. */
-function verdictBanner({ verdict }, connection) {
-    if (verdict?.kind === "paused") {
-        return null; // The page of every paused queue already has a banner.
-    }
-    if (verdict?.kind === "keeps_up") {
-        return h("p", { class: "banner", "data-key": "verdict" }, verdict.summary);
-    }
-    const where = connection ? [" The member’s connection is ", h("a", { href: href("connections", connection) }, connection), "."] : [];
-    return verdict && warning("verdict", h("bdi", null, verdict.summary), verdict.advice, ...where);
-}
+/** A bucket by the key that stands for it. There is none if its messages are on disk, or the user may not read them. */
+const bucketName = row => (typeof row.hex === "string" ? shownKey(row) : h("span", { class: "muted" }, `a key in bucket ${row.bucket}`));
 
 function skewWarning({ skewed, hash_on, messages_without_key }) {
     return (
@@ -72,7 +64,9 @@ export class ElasticMembers {
     #hotKeys = h("div");
     #handOvers = h("div");
     #lines = h("div");
-    #cards;
+    #linesCard = card("Longest lines", this.#lines);
+    #hotKeysCard = card("Hot keys", this.#hotKeys);
+    assignment;
     banner = h("div", { class: "banners" });
     element = h("div", { class: "elastic" });
 
@@ -80,38 +74,40 @@ export class ElasticMembers {
         this.#view = view;
         this.#path = ["queues", vhost, name, "members"];
         const tester = new KeyTester(view, this.#path, found => this.#location(found), found => this.#mark(found?.owner ? keyOfMember(found.owner) : null));
+        this.assignment = folded(
+            "Shares, hand-overs and where a key goes",
+            h("div", { class: "members" }, this.#shares, card("Where does a key go?", tester.element)),
+            card("Hand-overs that wait", this.#handOvers),
+        );
         const weights = folded("Set a member’s weight", memberWeightForm(view, this.#path));
-        this.#cards = [
-            h("div", { class: "members" }, this.#shares, card("Members", this.#members, weights)),
-            h("div", { class: "columns" }, card("Hot keys", this.#hotKeys), card("Hand-overs that wait", this.#handOvers)),
-            h("div", { class: "columns" }, card("Longest lines", this.#lines), card("Where does a key go?", tester.element)),
-        ];
+        this.element.append(card("Members", this.#members, weights), h("div", { class: "columns" }, this.#linesCard, this.#hotKeysCard));
+        this.element.hidden = true;
+        this.assignment.hidden = true;
     }
 
-    /** Shows the members as they are now, or nothing if the queue is not elastic or is down. */
+    /**
+     * Shows the members as they are now, and returns their document, with the `connection` of the verdict's member.
+     * Shows nothing and returns null if the queue is not elastic or is down.
+     */
     async update(isAvailable, consumers = []) {
         this.#consumers = consumers;
         this.#queue = isAvailable ? await this.#fetch() : null;
+        this.element.hidden = this.#queue === null;
+        this.assignment.hidden = this.#queue === null;
         if (this.#queue === null) {
-            this.element.replaceChildren();
             this.banner.replaceChildren();
-            return;
+            return null;
         }
-        if (!this.element.hasChildNodes()) {
-            this.element.append(...this.#cards);
-        }
-        const cause = this.#queue.members.find(member => member.id === this.#queue.verdict?.member);
-        patch(
-            this.banner,
-            verdictBanner(this.#queue, cause && this.#connection(cause)),
-            skewWarning(this.#queue),
-            this.#queue.warnings?.map(text => warning(text, "A consumer limits throughput.", text)),
-        );
+        patch(this.banner, skewWarning(this.#queue), this.#queue.warnings?.map(text => warning(text, "A consumer limits throughput.", text)));
         this.#shares.hidden = this.#queue.balance === "free";
+        this.#linesCard.hidden = this.#queue.longest_lines.length === 0;
+        this.#hotKeysCard.hidden = this.#queue.hot_keys.length === 0;
         this.#drawMembers();
         this.#drawFigure();
         this.#drawBuckets();
         this.#drawHotKeys();
+        const cause = this.#queue.members.find(member => member.id === this.#queue.verdict?.member);
+        return { ...this.#queue, connection: cause && this.#connection(cause) };
     }
 
     async #fetch() {
@@ -198,7 +194,7 @@ export class ElasticMembers {
         ];
         patch(
             this.#members,
-            table({ caption: "Members", columns, rows: members.slice(0, MOST_ROWS), empty: "No consumers. Messages wait until one subscribes." }),
+            shortTable({ caption: "Members", columns, rows: members.slice(0, MOST_ROWS), empty: "No consumers. Messages wait until one subscribes." }),
             members.length > MOST_ROWS && h("p", { class: "muted" }, `${count(members.length - MOST_ROWS)} more are listed by “jumpmq queues members”.`),
             h("p", { class: "muted" }, "Load is the share of recent messages. ", BALANCES[balance]),
         );
@@ -207,7 +203,7 @@ export class ElasticMembers {
     #drawHotKeys() {
         patch(
             this.#hotKeys,
-            table({
+            shortTable({
                 caption: "Hot keys",
                 columns: [
                     { title: "Key", cell: hot => h("bdi", null, keyName(hot)) },
@@ -215,14 +211,13 @@ export class ElasticMembers {
                     { title: "Messages", numeric: true, cell: hot => percent(hot.share) },
                 ],
                 rows: this.#queue.hot_keys,
-                empty: "No key has a large share of the messages.",
             }),
         );
     }
 
     #drawBuckets() {
         const { hand_overs, buckets_waiting, longest_lines } = this.#queue;
-        const bucket = { title: "Bucket", cell: row => String(row.bucket) };
+        const key = { title: "Key", cell: bucketName };
         const owner = { title: "Owner", cell: row => this.#name(row.owner) };
         patch(
             this.#handOvers,
@@ -236,7 +231,7 @@ export class ElasticMembers {
             table({
                 caption: "Hand-overs that wait",
                 columns: [
-                    bucket,
+                    key,
                     { title: "Holder", cell: row => this.#name(row.holder) },
                     owner,
                     { title: "Waited", numeric: true, cell: row => duration(row.waited_milliseconds) },
@@ -247,13 +242,13 @@ export class ElasticMembers {
         );
         patch(
             this.#lines,
-            table({
+            shortTable({
                 caption: "Longest lines",
-                columns: [bucket, owner, { title: "Ready", numeric: true, cell: row => count(row.messages_ready) }],
+                columns: [key, owner, { title: "Ready", numeric: true, cell: row => count(row.messages_ready) }],
                 rows: longest_lines,
                 key: row => row.bucket,
-                empty: "No messages are ready.",
             }),
+            h("p", { class: "muted" }, "Each line is named by its largest key, and also counts the other keys of its bucket."),
         );
     }
 

@@ -51,7 +51,8 @@ export function byteRate(value) {
     return given(value) ? `${bytes(value)}/s` : NONE;
 }
 
-export function duration(millis) {
+/** A time in its largest units, such as "2 min 5 s". */
+export function duration(millis, units = 2) {
     if (!given(millis)) {
         return NONE;
     }
@@ -61,7 +62,7 @@ export function duration(millis) {
     return first < 0
         ? "0 s"
         : parts
-              .slice(first, first + 2)
+              .slice(first, first + units)
               .map(([size, name], i) => `${Math.floor((i === 0 ? seconds : seconds % parts[first][0]) / size)} ${name}`)
               .join(" ");
 }

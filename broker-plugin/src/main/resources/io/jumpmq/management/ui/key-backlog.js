@@ -46,10 +46,10 @@ function purgeReport(verb, { purged, unacknowledged, unreadable }) {
 }
 
 /** Counts the messages of the key or tenant that `selection` names, asks, drops them, and reports in `result`. */
-export async function purgeAfterPreview(view, path, selection, noun, result) {
+export async function purgeAfterPreview(view, path, selection, subject, result) {
     const plan = await purge(view, path, { ...selection, dry_run: true });
     patch(result, purgeReport("Would drop", plan));
-    if (plan.purged > 0 && (await confirm({ title: `Purge this ${noun}?`, told: purgeReport("Would drop", plan), button: "Purge" }))) {
+    if (plan.purged > 0 && (await confirm({ title: ["Purge ", subject, "?"], told: purgeReport("Would drop", plan), button: "Purge" }))) {
         patch(result, purgeReport("Dropped", await purge(view, path, { ...selection, before: plan.before })));
         await view.refresh();
     }
@@ -61,7 +61,7 @@ export function keyBacklogForms(view, vhost, name) {
     const listed = keyFields("Key to list", "The messages are not delivered.", { required: true });
     const purged = keyFields("Key to purge", "Its ready messages are dropped, not dead-lettered.", { required: true });
     const show = async () => patch(result, await list(view, path, listed.value()));
-    const drop = () => purgeAfterPreview(view, path, purged.value(), "key", result);
+    const drop = () => purgeAfterPreview(view, path, purged.value(), "this key", result);
     return folded(
         "List or drop a key’s messages",
         form({ button: "List", fields: listed.elements, submit: show }),

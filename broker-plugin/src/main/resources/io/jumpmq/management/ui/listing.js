@@ -3,7 +3,7 @@
 import { ColumnChoice } from "./columns.js";
 import { h, patch } from "./dom.js";
 import { count, counted } from "./format.js";
-import { checkbox, choice, field, table, textInput } from "./parts.js";
+import { checkbox, choice, field, pager, table, textInput } from "./parts.js";
 
 const PAGE_SIZES = ["50", "100", "500"];
 
@@ -75,8 +75,7 @@ export function listing(view, { resource, byVhost = true, noun, filter: label = 
             sort: state.sort,
             sort_reverse: state.reverse,
         });
-        const step = (text, page, possible) =>
-            h("button", { type: "button", disabled: !possible, onclick: () => change({ page }) }, text);
+        const all = counted(answer.total_count, singular);
         patch(
             result,
             table({
@@ -88,20 +87,7 @@ export function listing(view, { resource, byVhost = true, noun, filter: label = 
                 empty,
                 total: answer.items.length > 1 && (answer.page_count > 1 ? "This page" : "Total"),
             }),
-            h(
-                "div",
-                { class: "pages" },
-                step("Previous", answer.page - 1, answer.page > 1),
-                h("span", null, `Page ${count(answer.page)} of ${count(answer.page_count)}`),
-                step("Next", answer.page + 1, answer.page < answer.page_count),
-                h(
-                    "span",
-                    { class: "muted", role: "status" },
-                    state.name === ""
-                        ? counted(answer.total_count, singular)
-                        : `${count(answer.filtered_count)} of ${counted(answer.total_count, singular)}`,
-                ),
-            ),
+            pager(answer.page, answer.page_count, page => change({ page }), state.name === "" ? all : `${count(answer.filtered_count)} of ${all}`),
         );
     });
 }

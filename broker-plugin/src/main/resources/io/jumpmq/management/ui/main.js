@@ -2,7 +2,7 @@
 
 import { showAlarms } from "./alarms.js";
 import { ApiError, call, forget, remember, remembered } from "./api.js";
-import { h, patch } from "./dom.js";
+import { h, inert, patch } from "./dom.js";
 import { keepTablesFitted } from "./fit.js";
 import { notice } from "./parts.js";
 import { current, href, replaceQuery } from "./routes.js";
@@ -68,7 +68,7 @@ class View {
     }
 
     title(text, ...beside) {
-        document.title = `${text} · JumpMQ`;
+        document.title = `${inert(text)} · JumpMQ`;
         this.root.append(h("div", { class: "title" }, h("h1", { tabindex: -1 }, text), beside), this.problem);
     }
 
@@ -202,8 +202,8 @@ async function loadVhosts() {
 }
 
 function showClusterName(name) {
-    element("cluster").textContent = name;
-    element("cluster").title = `Cluster ${name}`;
+    patch(element("cluster"), name);
+    element("cluster").title = `Cluster ${inert(name)}`;
 }
 
 async function enter() {
@@ -212,7 +212,7 @@ async function enter() {
     user.tags = Array.isArray(user.tags) ? user.tags : String(user.tags).split(",");
     const [cluster] = await Promise.all([call("GET", ["cluster-name"]), loadVhosts()]);
     showClusterName(cluster.name);
-    element("whoami").textContent = user.name;
+    patch(element("whoami"), user.name);
     element("navigation").replaceChildren(
         h(
             "ul",
@@ -237,7 +237,7 @@ function logout(problem = "") {
     element("notices").replaceChildren();
     element("shell").hidden = true;
     element("login").hidden = false;
-    element("login-problem").textContent = problem;
+    patch(element("login-problem"), problem);
     element("login-user").focus();
     document.title = "JumpMQ";
 }
@@ -266,7 +266,7 @@ element("login")
         } catch (error) {
             forget();
             const refused = error.status === 401 && error.error === "not_authorized";
-            element("login-problem").textContent = refused ? "Wrong username or password." : error.message;
+            patch(element("login-problem"), refused ? "Wrong username or password." : error.message);
             password.select();
         }
     });

@@ -31,6 +31,14 @@ export function whyNoMessage({ messages_ready: ready, messages_unacknowledged: u
     return unacknowledged > 0 ? "All messages are with consumers, unacknowledged." : "The queue is empty.";
 }
 
+/** A key that the API gives as `key` and `hex`. */
+export function shownKey({ key, hex }) {
+    if (key === null) {
+        return [h("code", null, hex), h("small", null, " (hex)")];
+    }
+    return key === "" ? "(none)" : h("bdi", null, h("code", null, key));
+}
+
 /** The fields for a key. `value()` returns the key in the API's format, or null if it is empty. */
 export function keyFields(label, hint, attributes) {
     const text = textInput(attributes);

@@ -144,7 +144,7 @@ export function nodePage(view) {
                 ["OS process ID", node.os_pid],
                 ["Processors", count(node.processors)],
                 ["Threads", count(node.proc_used)],
-                ["Plugins", node.enabled_plugins.join(", ")],
+                ["Plugins", h("ul", { class: "names" }, node.enabled_plugins.map(name => h("li", null, name)))],
             ]),
             node.cluster_links.length > 0 &&
                 table({ caption: "Links", columns: LINK_COLUMNS, rows: node.cluster_links, key: link => link.name }),

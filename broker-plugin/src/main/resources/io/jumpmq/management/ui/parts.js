@@ -1,6 +1,10 @@
 // What pages are put together from: tables, forms, notices, questions.
 
-import { h, newId } from "./dom.js";
+import { h, inert, newId } from "./dom.js";
+import { count } from "./format.js";
+
+// The style of `.short` has the same number.
+const SHORT_ROWS = 5;
 
 /** A part of a page under a heading. */
 export function card(title, ...children) {
@@ -66,6 +70,12 @@ export function table({ caption, columns, rows, key, sort, total, empty = "None.
     );
 }
 
+/** A table that shows only its first five rows until the user unfolds it. */
+export function shortTable(options) {
+    const rest = h("details", null, h("summary", null, `Show all ${count(options.rows.length)}`));
+    return h("div", { class: "short" }, table(options), options.rows.length > SHORT_ROWS && rest);
+}
+
 /** A column is as wide as its longest word, unless that word is so long that it has to be broken. */
 function hasLongWord(node) {
     return node instanceof Text ? /\S{21}/.test(node.data) : [...node.childNodes].some(hasLongWord);
@@ -112,6 +122,24 @@ export function badge(text, kind = "plain") {
 /** A banner about something that still works, but not as intended. */
 export function warning(key, headline, ...details) {
     return h("p", { class: "banner warning", "data-key": key }, h("strong", null, headline), " ", details);
+}
+
+/** A button that does something for the user, and tells what goes wrong. */
+export function actionButton(text, run) {
+    return h("button", { type: "button", "data-key": text, onclick: () => attempt(run) }, text);
+}
+
+/** The buttons that lead to the previous and the next page. Pages are numbered from 1. */
+export function pager(page, pages, turnTo, summary) {
+    const step = (text, to, possible) => h("button", { type: "button", disabled: !possible, onclick: () => turnTo(to) }, text);
+    return h(
+        "div",
+        { class: "pages" },
+        step("Previous", page - 1, page > 1),
+        h("span", null, `Page ${count(page)} of ${count(pages)}`),
+        step("Next", page + 1, page < pages),
+        h("span", { class: "muted", role: "status" }, summary),
+    );
 }
 
 /** A control with its label, which may have a hint. */
@@ -183,6 +211,13 @@ export function folded(title, ...children) {
     return h("details", { class: "card folded" }, h("summary", null, title), children);
 }
 
+/** Unfolds a form, and takes the user there. */
+export function reveal(details) {
+    details.open = true;
+    details.scrollIntoView();
+    details.querySelector("summary").focus({ preventScroll: true });
+}
+
 const MOST_NOTICES = 3;
 const NOTICE_MILLIS = { done: 6_000, problem: 30_000 };
 
@@ -231,11 +266,11 @@ export async function attempt(action) {
 /** Asks before something is destroyed: the name has to be typed. Resolves to whether to go on. */
 export async function confirmByName({ title, text, name, button }) {
     // A field has one line: what cannot be typed is not asked for.
-    const wanted = name.replace(/[\r\n]/g, "");
-    const input = textInput({ oninput: () => (go.disabled = input.value !== wanted) });
+    const wanted = inert(name.replace(/[\r\n]/g, ""));
+    const input = textInput({ oninput: () => (go.disabled = inert(input.value) !== wanted) });
     const go = h("button", { class: "danger", disabled: true, value: "go" }, button);
     const asked = [h("p", null, text), h("p", null, "To confirm, type ", h("code", { class: "name" }, wanted)), field("Name", input)];
-    return (await ask(title, asked, go)) && input.value === wanted;
+    return (await ask(title, asked, go)) && inert(input.value) === wanted;
 }
 
 /** Asks whether to do what is told. Resolves to whether to go on. */

@@ -2,8 +2,9 @@
 
 import { h } from "./dom.js";
 import { duration } from "./format.js";
-import { attempt, choice, field, folded, form, notice, warning } from "./parts.js";
+import { actionButton, choice, confirm, field, folded, form, notice, warning } from "./parts.js";
 
+const EFFECT = "Consumers get no more messages. Publishing continues.";
 const MINUTES = [5, 15, 60, 240, 1440];
 
 /** The field for the duration of a pause. `value()` returns it in the API's format. */
@@ -22,9 +23,23 @@ async function send(view, vhost, name, verb, body) {
     await view.refresh();
 }
 
+/** Asks for the duration of a pause. Resolves to it in the API's format, or to null if the user cancels. */
+export async function askForPause(noun, effect) {
+    const time = durationField("Pause for");
+    const told = [h("p", null, effect), time.element];
+    return (await confirm({ title: `Pause the ${noun}?`, told, button: "Pause" })) ? time.value() : null;
+}
+
+export async function pauseAfterAsking(view, vhost, name) {
+    const time = await askForPause("queue", EFFECT);
+    if (time) {
+        await send(view, vhost, name, "pause", time);
+    }
+}
+
 export function pauseForm(view, vhost, name) {
     const time = durationField("Pause the queue for");
-    const fields = [h("p", null, "Consumers get no more messages. Publishing continues."), time.element];
+    const fields = [h("p", null, EFFECT), time.element];
     const submit = () => send(view, vhost, name, "pause", time.value());
     return folded("Pause this queue", form({ button: "Pause the queue", fields, submit }));
 }
@@ -32,7 +47,6 @@ export function pauseForm(view, vhost, name) {
 /** The banner of a paused queue, with the button that resumes it. */
 export function pauseBanner(view, queue) {
     const left = queue.resumes_in_milliseconds;
-    const onclick = () => attempt(() => send(view, queue.vhost, queue.name, "resume"));
     return (
         queue.state === "paused" &&
         warning(
@@ -40,7 +54,7 @@ export function pauseBanner(view, queue) {
             "This queue is paused.",
             `It has delivered nothing for ${duration(queue.paused_milliseconds)}`,
             left === null ? ". " : `, and resumes in ${duration(left)}. `,
-            h("button", { type: "button", "data-key": "resume", onclick }, "Resume the queue"),
+            actionButton("Resume the queue", () => send(view, queue.vhost, queue.name, "resume")),
         )
     );
 }

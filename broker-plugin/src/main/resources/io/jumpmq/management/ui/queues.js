@@ -7,22 +7,23 @@ import { figures } from "./columns.js";
 import { h, newId, patch } from "./dom.js";
 import { settingsCard } from "./effective-settings.js";
 import { ElasticMembers } from "./elastic.js";
-import { bytes, count, duration, rate } from "./format.js";
+import { bytes, count, counted, duration, rate } from "./format.js";
 import { autoAckNote, conflictNotes, ignoredNotes } from "./ignored.js";
+import { Incident, ringsThatFeed, verdictBadge } from "./incident.js";
 import { keyBacklogForms } from "./key-backlog.js";
 import { QUEUE_ARGUMENTS } from "./keys.js";
 import { listing } from "./listing.js";
 import { peekForm, redriveForm, shownMessage, whyNoMessage } from "./messages.js";
-import { isDown, outageBanner, stateBadge } from "./outage.js";
-import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, notice, pairs, table, textInput } from "./parts.js";
+import { isDown, outageBanner } from "./outage.js";
+import { attempt, badges, checkbox, choice, confirmByName, facts, field, folded, form, notice, pairs, table, textInput } from "./parts.js";
 import { pauseBanner, pauseForm } from "./pause.js";
 import { publishForm } from "./publish.js";
 import { replicaBanners, replicaCount, replicasCard } from "./replicas.js";
 import { waitNotes } from "./ring-order.js";
 import { href } from "./routes.js";
-import { stuckBadge, StuckKeys } from "./stuck.js";
+import { StuckKeys } from "./stuck.js";
 import { Tenants } from "./tenants.js";
-import { chartsCard, messageRates, QUEUED_MESSAGES } from "./traffic.js";
+import { chartsCard, FAILURES, messageRates, QUEUED_MESSAGES } from "./traffic.js";
 import { vhostChoice } from "./vhosts.js";
 
 /** The badges for settings that remove messages or queues, by their policy keys. */
@@ -33,10 +34,13 @@ const MARKS = {
     DLX: ["dead-letter-exchange"],
 };
 
+/** The type that was declared. A node of an earlier release sends only the type under which the queue is stored. */
+const typeOf = queue => queue.queue_type ?? queue.type;
+
 function features(queue) {
     const isSet = key => (queue.arguments?.[`x-${key}`] ?? queue.effective_policy_definition?.[key]) !== undefined;
     return badges([
-        queue.elastic && "elastic",
+        queue.elastic && typeOf(queue) !== "elastic" && "elastic",
         queue.durable && "durable",
         queue.auto_delete && "auto-delete",
         queue.exclusive && "exclusive",
@@ -45,8 +49,6 @@ function features(queue) {
         queue.operator_policy && `operator ${queue.operator_policy}`,
     ]);
 }
-
-const state = queue => (queue.state === "running" && stuckBadge(queue.stuck_keys)) || stateBadge(queue.state);
 
 /** A queue's counts; none while it is down, when the broker repeats the last ones that it received. */
 const current = queue => (isDown(queue) ? {} : queue);
@@ -73,21 +75,23 @@ function banners(queue) {
 const COLUMNS = [
     { title: "Name", sort: "name", cell: q => h("a", { href: href("queues", q.vhost, q.name) }, q.name) },
     { title: "Virtual host", sort: "vhost", minor: true, cell: q => q.vhost },
-    { title: "Node", sort: "node", minor: true, cell: q => q.node },
-    { title: "Type", sort: "type", wide: true, cell: q => q.type },
+    { title: "Node", sort: "node", extra: true, cell: q => q.node },
+    { title: "Type", sort: "queue_type", wide: true, cell: typeOf },
     { title: "Features", wide: true, cell: features },
-    { title: "State", sort: "state", cell: state },
+    { title: "State or verdict", sort: "verdict", cell: verdictBadge },
     { title: "Replicas", minor: true, cell: replicaCount },
     counts("Ready", q => q.messages_ready, count, { sort: "messages_ready" }),
     counts("Unacked", q => q.messages_unacknowledged, count, { sort: "messages_unacknowledged", minor: true }),
+    { title: "Oldest", sort: "oldest_message_milliseconds", numeric: true, cell: q => duration(current(q).oldest_message_milliseconds, 1) },
     counts("Consumers", q => q.consumers, count, { sort: "consumers", minor: true }),
-    counts("In", q => q.message_stats?.publish_details?.rate, rate, { sort: "message_stats.publish_details.rate" }),
-    counts("Out", q => q.message_stats?.deliver_get_details?.rate, rate, { sort: "message_stats.deliver_get_details.rate" }),
+    counts("In", q => q.message_stats?.publish_details?.rate, rate, { sort: "message_stats.publish_details.rate", minor: true }),
+    counts("Out", q => q.message_stats?.deliver_get_details?.rate, rate, { sort: "message_stats.deliver_get_details.rate", minor: true }),
     counts("Acked", q => q.message_stats?.ack_details?.rate, rate, { sort: "message_stats.ack_details.rate", extra: true }),
     counts("Redelivered", q => q.message_stats?.redeliver_details?.rate, rate, { extra: true }),
     counts("Total", q => q.messages, count, { sort: "messages", extra: true }),
     counts("Message bytes", q => q.message_bytes, bytes, { sort: "message_bytes", extra: true }),
     counts("In memory", q => q.messages_ram, count, { sort: "messages_ram", extra: true }),
+    { title: "State", sort: "state", extra: true, cell: q => q.state },
     { title: "Policy", sort: "policy", extra: true, cell: q => q.policy ?? "–" },
     { title: "Operator policy", sort: "operator_policy", extra: true, cell: q => q.operator_policy ?? "–" },
     { title: "Idle since", sort: "idle_since", extra: true, cell: q => q.idle_since ?? "–" },
@@ -160,6 +164,17 @@ function declareForm(view) {
     });
 }
 
+function backlog(queue) {
+    const age = queue.oldest_message_milliseconds;
+    const parts = [
+        `${count(queue.messages_ready)} ready,`,
+        `${count(queue.messages_unacknowledged)} unacked,`,
+        typeof age === "number" && `oldest ${duration(age, 1)},`,
+        counted(queue.consumers, "consumer"),
+    ];
+    return parts.filter(Boolean).map(part => [" ", h("span", { class: "whole" }, part)]);
+}
+
 export function queuePage(view) {
     const [vhost, name] = view.names;
     const warnings = h("div", { class: "banners" });
@@ -171,29 +186,46 @@ export function queuePage(view) {
     const tenants = new Tenants(view, vhost, name);
     const consumers = h("div");
     const bindings = h("div");
-    const charts = chartsCard(view, QUEUED_MESSAGES, messageRates("publish", "deliver_get", "ack", "redeliver"));
-    view.title(name);
+    const charts = chartsCard(view, QUEUED_MESSAGES, messageRates("publish", "deliver_get", "ack", "redeliver"), FAILURES);
+    const summary = h("p", { class: "queue-summary" });
+    const forms = {
+        move: folded("Move messages to another exchange", moveForm(view, vhost, name)),
+        purge: folded("Purge or delete this queue", purgeForm(view, vhost, name), deleteForm(view, vhost, name)),
+    };
+    const incident = new Incident(view, { stuck, tenants, forms });
+    const paused = h("div", { class: "banners" });
+    incident.element.hidden = true;
+    view.title(name, summary);
     view.add(
+        paused,
+        incident.element,
         warnings,
         members.banner,
         stuck.element,
         charts.element,
-        card("Queue", what),
         tenants.element,
         members.element,
-        replicas,
-        settings,
-        card("Consumers", consumers),
-        card("Bindings", bindings, folded("Bind to an exchange", bindFrom(view, vhost, name))),
-        folded("Publish a message", publishForm(view, vhost, "amq.default", name)),
-        folded("Peek at a message", peekForm(view, vhost, name)),
-        folded("Get messages", getForm(view, vhost, name)),
-        pauseForm(view, vhost, name),
-        stuck.pauseForm,
-        keyBacklogForms(view, vhost, name),
-        folded("Return dead letters to their origin", redriveForm(view, vhost, name)),
-        folded("Move messages to another exchange", moveForm(view, vhost, name)),
-        folded("Purge or delete this queue", purgeForm(view, vhost, name), deleteForm(view, vhost, name)),
+        h(
+            "div",
+            { class: "card folds" },
+            folded("Details and settings", what, replicas, settings),
+            folded("Consumers", consumers),
+            folded("Bindings", bindings, folded("Bind to an exchange", bindFrom(view, vhost, name))),
+            members.assignment,
+        ),
+        h(
+            "div",
+            { class: "card folds" },
+            folded("Publish a message", publishForm(view, vhost, "amq.default", name)),
+            folded("Peek at a message", peekForm(view, vhost, name)),
+            folded("Get messages", getForm(view, vhost, name)),
+            pauseForm(view, vhost, name),
+            stuck.pauseForm,
+            keyBacklogForms(view, vhost, name),
+            folded("Return dead letters to their origin", redriveForm(view, vhost, name)),
+            forms.move,
+            forms.purge,
+        ),
     );
     view.live(async () => {
         const [queue, bound] = await Promise.all([
@@ -201,17 +233,24 @@ export function queuePage(view) {
             view.get(["queues", vhost, name, "bindings"]),
         ]);
         const known = current(queue);
-        queue.stuck_keys = await stuck.update(known);
-        patch(warnings, pauseBanner(view, queue), banners(queue));
+        const [stuckKeys, ofMembers, listedTenants, rings] = await Promise.all([
+            stuck.update(known),
+            members.update(queue.elastic && !isDown(queue), queue.consumer_details),
+            tenants.update(queue),
+            ringsThatFeed(view, known, bound),
+        ]);
+        incident.update({ queue, members: ofMembers, stuck: stuckKeys, tenants: listedTenants, rings });
+        patch(summary, verdictBadge({ ...queue, verdict: ofMembers?.verdict?.kind, stuck_keys: stuckKeys.total }), !isDown(queue) && backlog(queue));
+        patch(paused, pauseBanner(view, queue));
+        patch(warnings, banners(queue));
         patch(replicas, replicasCard(queue));
         patch(settings, settingsCard(queue));
         patch(
             what,
             facts([
                 ["Virtual host", vhost],
-                ["State", state(queue)],
                 ["Features", features(queue)],
-                ["Type", queue.arguments["x-queue-type"] === "elastic" ? "elastic, stored as a quorum queue" : queue.type],
+                ["Type", typeOf(queue) === "elastic" ? "elastic, stored as a quorum queue" : queue.type],
                 ["Policy", queue.policy ? h("a", { href: href("policies") }, queue.policy) : "–"],
                 ["Operator policy", queue.operator_policy ? h("a", { href: href("policies") }, queue.operator_policy) : "–"],
                 ["Node", queue.node],
@@ -235,7 +274,6 @@ export function queuePage(view) {
             }),
         );
         patch(bindings, bindingsTable(view, { caption: "Bindings", side: "source", bindings: bound }));
-        await Promise.all([members.update(queue.elastic && !isDown(queue), queue.consumer_details), tenants.update(queue)]);
     });
 }
 

@@ -7,7 +7,8 @@ import { href } from "./routes.js";
 
 const pathOf = ring => ["rings", ring.vhost, ring.exchange];
 
-async function retire(view, ring, queue) {
+/** Retires a queue of a ring, if the user agrees after a preview. */
+export async function retire(view, ring, queue) {
     const preview = await view.send("POST", [...pathOf(ring), "preview"], { body: { weights: { [queue]: 0 } } });
     const otherShare = preview.flows.filter(flow => flow.from !== queue).reduce((sum, flow) => sum + flow.share, 0);
     const order = ring.ordered

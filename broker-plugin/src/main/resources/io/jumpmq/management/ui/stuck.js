@@ -1,37 +1,18 @@
-// Keys that make no progress, and what an operator can do about them.
+// The list of a queue's keys that make no progress, with its search, pages and selection.
 
 import { ApiError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration } from "./format.js";
-import { firstOfKey, keyFields, shownMessage } from "./messages.js";
-import { attempt, badge, card, confirm, folded, form, notice, table, warning } from "./parts.js";
+import { keyFields, shownKey, shownMessage } from "./messages.js";
+import { actionButton as button, attempt, badge, card, field, folded, form, pager, table, textInput, warning } from "./parts.js";
 import { durationField } from "./pause.js";
 import { href } from "./routes.js";
+import { KeyActions, lastOutcome } from "./stuck-actions.js";
 
-const MOST_ROWS = 20;
-const SKIPPED_AT_ONCE = 100;
-const DONE = { retry: "The key’s delay has ended.", pause: "The key is paused.", resume: "The key is resumed." };
+const PAGE_SIZE = 10;
 
-function keyName({ key, hex }) {
-    if (key === null) {
-        return [h("code", null, hex), h("small", null, " (hex)")];
-    }
-    return key === "" ? "(none)" : h("bdi", null, h("code", null, key));
-}
-
-function state(row) {
-    const color = row.state === "paused" ? "change" : "bad";
-    return [badge(row.state, color), row.note && h("div", { class: "muted" }, h("small", null, row.note))];
-}
-
-function button(text, run) {
-    return h("button", { type: "button", "data-key": text, onclick: () => attempt(run) }, text);
-}
-
-/** The badge that replaces `running` while a queue has stuck keys. */
-export function stuckBadge(keys) {
-    return keys > 0 && badge(counted(keys, "stuck key"), "bad");
-}
+const idOf = row => `${row.hex} ${row.sequence}`;
+const note = text => text && h("div", { class: "muted" }, h("small", null, text));
 
 /** The overview's banner that lists the queues with stuck keys. */
 export function stuckQueuesBanner(queues = []) {
@@ -42,53 +23,81 @@ export function stuckQueuesBanner(queues = []) {
 /** The part of a queue's page that lists its stuck keys. */
 export class StuckKeys {
     #view;
-    #vhost;
-    #name;
-    #isElastic = false;
+    #queue = {};
+    #page = 1;
+    #loads = 0;
+    #shown = { total: 0, keys: [] };
+    // Only rows of the page that is shown, so that no action takes a key that the operator cannot see.
+    #selected = new Set();
+    #search = textInput({ type: "search", maxlength: 2048, oninput: () => this.#turnTo(1) });
+    #bulk = h("div", { class: "actions" });
     #list = h("div", { class: "stuck" });
     #peeked = h("div", { "aria-live": "polite" });
-    element = card("Stuck keys", this.#list, this.#peeked);
+    element = card("Stuck keys", h("div", { class: "filter" }, field("Search keys", this.#search), this.#bulk), this.#list, this.#peeked);
+    actions;
     pauseForm;
 
     constructor(view, vhost, name) {
         this.#view = view;
-        this.#vhost = vhost;
-        this.#name = name;
+        this.actions = new KeyActions(view, vhost, name, () => {
+            this.#selected.clear();
+            patch(this.#peeked);
+        });
         const key = keyFields("Key to pause", "Its messages wait, and the other keys continue.", { required: true });
         const time = durationField("Pause the key for");
-        const submit = () => this.#act("pause", { ...key.value(), ...time.value() });
+        const submit = () => this.actions.onOne("pause", { ...key.value(), ...time.value() });
         this.pauseForm = folded("Pause a key", form({ button: "Pause the key", fields: [key.elements, time.element], submit }));
         this.element.hidden = true;
         this.pauseForm.hidden = true;
     }
 
-    /** Shows the keys as they are now, and returns their number. */
+    /** Shows the keys as they are now. Returns the `total` of all stuck keys, whatever is searched, and the `oldest`. */
     async update(queue) {
-        this.#isElastic = queue.elastic === true;
-        const { total, keys, problem } = await this.#fetch(queue);
-        const more = `These ${MOST_ROWS} of ${count(total)} are the oldest; “jumpmq queues stuck” lists more.`;
+        this.#queue = queue;
+        const isNarrowed = this.#search.value !== "" || this.#page > 1;
+        const [page, first] = await Promise.all([this.#load(), isNarrowed && this.#fetch({ count: 1 })]);
+        const { total, keys } = first || page;
+        if (total === 0) {
+            this.#search.value = "";
+        }
         this.element.hidden = total === 0;
-        this.pauseForm.hidden = !this.#isElastic;
-        patch(
-            this.#list,
-            table({
-                caption: "Stuck keys",
-                columns: this.#columns(),
-                rows: keys.slice(0, MOST_ROWS),
-                key: row => `${row.hex} ${row.sequence}`,
-                empty: problem,
-            }),
-            keys.length > MOST_ROWS && h("p", { class: "muted" }, more),
-            keys.length > 0 && this.#bulkButtons(),
-        );
-        return total;
+        this.pauseForm.hidden = !queue.elastic;
+        return { total, oldest: keys[0] };
     }
 
-    /** Fetches the full list, which alone has an elastic queue's unacknowledged keys. That needs read permission and a leader. */
-    async #fetch(queue) {
-        const known = { total: queue.stuck_keys ?? 0, keys: [] };
+    /** Takes the user to the list. */
+    reveal() {
+        this.element.scrollIntoView();
+        this.#search.focus({ preventScroll: true });
+    }
+
+    #turnTo(page) {
+        this.#page = page;
+        return attempt(() => this.#load());
+    }
+
+    async #load() {
+        const load = ++this.#loads;
+        const answer = await this.#fetch({ search: this.#search.value, offset: (this.#page - 1) * PAGE_SIZE || null, count: PAGE_SIZE });
+        const pages = Math.max(1, Math.ceil(answer.total / PAGE_SIZE));
+        if (load !== this.#loads) {
+            return answer;
+        } else if (this.#page > pages) {
+            this.#page = pages;
+            return this.#load();
+        }
+        // A queue leader that runs an earlier release ignores the count.
+        this.#shown = { ...answer, keys: answer.keys.slice(0, PAGE_SIZE), pages };
+        this.#selected = new Set(this.#shown.keys.map(idOf).filter(id => this.#selected.has(id)));
+        this.#draw();
+        return answer;
+    }
+
+    /** Only this list has an elastic queue's unacknowledged keys at once. It needs read permission and a leader. */
+    async #fetch(query) {
+        const known = { total: this.#queue.stuck_keys ?? 0, keys: [] };
         try {
-            return known.total > 0 || this.#isElastic ? await this.#view.get(this.#path("stuck")) : known;
+            return known.total > 0 || this.#queue.elastic ? await this.#view.get(this.actions.path("stuck"), query) : known;
         } catch (error) {
             if (error instanceof ApiError) {
                 return { ...known, problem: error.message };
@@ -97,132 +106,81 @@ export class StuckKeys {
         }
     }
 
-    #path(...segments) {
-        return ["queues", this.#vhost, this.#name, "keys", ...segments];
+    #draw() {
+        const { total, keys, pages, problem } = this.#shown;
+        // In an outage, all rows have the same note.
+        const common = keys.length > 1 && keys.every(row => row.note === keys[0].note) && keys[0].note;
+        const summary = counted(total, this.#search.value === "" ? "stuck key" : "matching key");
+        patch(
+            this.#list,
+            table({ caption: "Stuck keys", columns: this.#columns(!common), rows: keys, key: idOf, empty: problem ?? "No stuck key matches." }),
+            common && note(`Each key on this page: ${common}`),
+            keys.length > 0 && pager(this.#page, pages, page => this.#turnTo(page), summary),
+        );
+        for (const box of this.#list.querySelectorAll("input")) {
+            box.checked = this.#selected.has(box.closest("tr").dataset.key);
+        }
+        patch(this.#bulk, keys.length > 0 && (this.#selected.size > 0 ? this.#buttonsForSelected() : this.#buttonsForAll()));
     }
 
-    #columns() {
+    #select(rows, isSelected) {
+        rows.map(idOf).forEach(id => (isSelected ? this.#selected.add(id) : this.#selected.delete(id)));
+        this.#draw();
+    }
+
+    #columns(hasNotes) {
+        const box = row =>
+            h("input", { type: "checkbox", "aria-label": `Select ${row.key ?? row.hex}`, onchange: event => this.#select([row], event.target.checked) });
+        const waiting = row => [...new Set([row.messages_waiting, row.messages_waiting_at_most])].map(n => count(n)).join(" to ");
         return [
-            { title: "Key", cell: keyName },
-            { title: "State", cell: state },
-            { title: "Last outcome", minor: true, cell: row => row.last_outcome?.replaceAll("_", " ") ?? "–" },
+            { title: "Key", cell: row => h("label", { class: "selectable" }, box(row), h("span", null, shownKey(row))) },
+            { title: "State", cell: row => [badge(row.state, row.state === "paused" ? "change" : "bad"), hasNotes && note(row.note)] },
+            { title: "Last outcome", cell: row => lastOutcome(row) ?? "–" },
             { title: "Age", numeric: true, cell: row => duration(row.age_milliseconds) },
             { title: "Attempts", numeric: true, minor: true, cell: row => count(row.attempts) },
             { title: "Next attempt", numeric: true, minor: true, cell: row => duration(row.next_attempt_milliseconds) },
             { title: "Holder", minor: true, cell: row => h("bdi", null, row.holder ?? "–") },
-            { title: "Waiting", numeric: true, minor: true, cell: row =>
-                [...new Set([row.messages_waiting, row.messages_waiting_at_most])].map(n => count(n)).join(" to ") },
+            { title: "Waiting", numeric: true, minor: true, cell: waiting },
             { title: "Actions", cell: row => this.#buttons(row) },
         ];
     }
 
     #buttons(row) {
-        const action = (text, verb) => button(text, () => this.#act(verb, { hex: row.hex }));
+        const action = (text, verb) => button(text, () => this.actions.onOne(verb, { hex: row.hex }));
+        const peek = async () => {
+            patch(this.#peeked, shownMessage(await this.actions.first(row)));
+            this.#peeked.scrollIntoView({ block: "nearest" });
+        };
         return h(
             "div",
             { class: "actions" },
-            button("Peek", async () => patch(this.#peeked, shownMessage(await this.#first(row)))),
-            button("Skip…", () => this.#skip(row)),
-            this.#isElastic && (row.state === "paused" ? action("Resume", "resume") : action("Pause", "pause")),
+            button("Peek", peek),
+            button("Skip…", () => this.actions.skip(row)),
+            this.#queue.elastic && (row.state === "paused" ? action("Resume", "resume") : action("Pause", "pause")),
             row.state === "retrying" && action("Retry", "retry"),
         );
     }
 
-    #bulkButtons() {
-        return h(
-            "div",
-            { class: "actions", "data-key": "all" },
-            button("Retry all keys…", () => this.#actOnAll("retry", "Retry", "Retried")),
-            this.#isElastic && button("Resume all keys…", () => this.#actOnAll("resume", "Resume", "Resumed")),
-            button("Skip all keys…", () => this.#skipAll()),
-        );
-    }
-
-    /** Shows at most `most` of the keys that a verb applies to, and returns the shown ones if the operator agrees. */
-    async #confirmAll(verb, text, most, title) {
-        const { total, keys } = await this.#view.get(this.#path("stuck", verb));
-        if (total === 0) {
-            notice(`There is no key to ${verb}.`);
-            return [];
-        }
-        const rows = keys.slice(0, most);
-        const told = [
-            total > rows.length && h("p", null, `These ${count(rows.length)} of ${count(total)} are the oldest.`),
-            table({ caption: `Keys to ${verb}`, columns: this.#columns().slice(0, 3), rows }),
+    #buttonsForSelected() {
+        const rows = this.#shown.keys.filter(row => this.#selected.has(idOf(row)));
+        const withMessage = rows.filter(row => row.sequence !== null);
+        const action = (text, verb) => button(`${text} selected`, () => this.actions.onSelected(verb, rows));
+        return [
+            action("Retry", "retry"),
+            this.#queue.elastic && [action("Pause", "pause"), action("Resume", "resume")],
+            withMessage.length > 0 && button("Skip selected…", () => this.actions.skipMany(withMessage)),
+            button("Select none", () => this.#select(rows, false)),
         ];
-        return (await confirm({ title: title(total, rows.length), told, button: text })) ? rows : [];
     }
 
-    async #actOnAll(verb, text, done) {
-        if ((await this.#confirmAll(verb, text, MOST_ROWS, total => `${text} ${counted(total, "key")}?`)).length > 0) {
-            const { total } = await this.#view.send("POST", this.#path("stuck", verb));
-            await this.#finish(`${done} ${counted(total, "key")}.`);
-        }
-    }
-
-    /** Skips only the messages that the preview has shown. */
-    async #skipAll() {
-        const title = (total, shown) => `Skip the first message of ${counted(shown, "key")}?`;
-        const rows = await this.#confirmAll("skip", "Skip", Infinity, title);
-        if (rows.length === 0) {
-            return;
-        }
-        const results = await this.#sendSkips(rows, false);
-        const left = rows.filter((row, index) => results[index] === "no_dead_letter_target");
-        const told = h("p", null, "No queue would receive their dead letters, so they will be lost.");
-        if (left.length > 0 && (await confirm({ title: `Drop ${counted(left.length, "message")}?`, told, button: "Drop" }))) {
-            results.push(...(await this.#sendSkips(left, true)));
-        }
-        const [kept, dropped] = ["dead_lettered", "dropped"].map(kind => results.filter(result => result === kind).length);
-        await this.#finish(`Of ${counted(rows.length, "message")}: ${count(kept)} dead-lettered, ${count(dropped)} dropped.`);
-    }
-
-    async #sendSkips(rows, drop) {
-        const results = [];
-        while (results.length < rows.length) {
-            const keys = rows.slice(results.length, results.length + SKIPPED_AT_ONCE).map(({ hex, sequence }) => ({ hex, sequence }));
-            const answer = await this.#view.send("POST", this.#path("stuck", "skip"), { body: { keys, drop } });
-            results.push(...answer.results);
-        }
-        return results;
-    }
-
-    #first({ hex }) {
-        return firstOfKey(this.#view, this.#vhost, this.#name, { hex });
-    }
-
-    async #act(verb, body) {
-        await this.#view.send("POST", this.#path(verb), { body });
-        await this.#finish(DONE[verb]);
-    }
-
-    async #finish(text) {
-        notice(text);
-        patch(this.#peeked);
-        await this.#view.refresh();
-    }
-
-    /** Skips only the message that the operator has seen. */
-    async #skip(row) {
-        const message = await this.#first(row);
-        const send = async drop => {
-            const body = { hex: row.hex, if_sequence: message.sequence, drop };
-            const result = await this.#view.send("POST", this.#path("skip"), { body });
-            await this.#finish(`The message was ${result.dead_lettered ? "dead-lettered" : "dropped"}.`);
-        };
-        if (!(await confirm({ title: "Skip this message?", told: shownMessage(message), button: "Skip" }))) {
-            return;
-        }
-        try {
-            await send(false);
-        } catch (error) {
-            if (error.error !== "no_dead_letter_target") {
-                throw error;
-            }
-            const told = h("p", null, "No queue would receive its dead letter, so it will be lost.");
-            if (await confirm({ title: "Drop this message?", told, button: "Drop" })) {
-                await send(true);
-            }
-        }
+    #buttonsForAll() {
+        const search = this.#search.value;
+        const action = (text, verb) => button(`${text} all ${search === "" ? "keys" : "matches"}…`, () => this.actions.onAll(verb, search));
+        return [
+            action("Retry", "retry"),
+            this.#queue.elastic && action("Resume", "resume"),
+            action("Skip", "skip"),
+            button("Select this page", () => this.#select(this.#shown.keys, true)),
+        ];
     }
 }

@@ -1,11 +1,11 @@
 // The tenants of an elastic queue: their backlogs and overrides, and the actions on one of them.
 
 import { ApiError } from "./api.js";
-import { h, patch } from "./dom.js";
+import { escaped, h, patch } from "./dom.js";
 import { count, counted, duration, rate } from "./format.js";
 import { purgeAfterPreview } from "./key-backlog.js";
-import { attempt, badge, card, field, folded, form, notice, table, textInput } from "./parts.js";
-import { durationField } from "./pause.js";
+import { actionButton as button, badge, card, field, folded, form, notice, shortTable, textInput } from "./parts.js";
+import { askForPause, durationField } from "./pause.js";
 
 const MOST_ROWS = 100;
 const HOLDS = { pause: ["paused", "change"], outage: ["outage", "bad"], rate: ["rate", "plain"], max_unacked: ["max unacked", "plain"] };
@@ -16,11 +16,10 @@ const RULES = {
     max_length: ["Tenant max length", "A whole number, or unlimited."],
 };
 
-/** A name as text. Characters that cannot be seen, or that would reorder the line, are shown as escapes. */
-const visible = name => name.replace(/[\p{Cc}\p{Bidi_Control}]|^\s|\s$/gu, found => `\\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`);
+/** A name as text. Characters that cannot be seen are shown as escapes. */
+const visible = name => name.replace(/\p{Cc}|^\s|\s$/gu, escaped);
 const shown = name => (name === "" ? h("i", null, "no tenant") : h("code", null, h("bdi", null, visible(name))));
 const rules = values => Object.entries(values).map(([name, value]) => `${name.replace("_", " ")} ${value}`).join(", ");
-const button = (text, run) => h("button", { type: "button", "data-key": text, onclick: () => attempt(run) }, text);
 
 function hold(row) {
     const [text, kind] = HOLDS[row.held_by] ?? [];
@@ -45,28 +44,31 @@ export class Tenants {
         this.#path = ["queues", vhost, name, "tenants"];
         const tenant = textInput({});
         const fields = field("Tenant", tenant, "Leave empty for the messages without a tenant.");
-        const other = folded("Manage a tenant that is not listed", form({ button: "Manage…", fields, submit: () => this.#manage(tenant.value) }));
+        const other = folded("Manage a tenant that is not listed", form({ button: "Manage…", fields, submit: () => this.manage(tenant.value) }));
         this.element = card("Tenants", this.#list, this.#chosen, this.#result, other);
         this.element.hidden = true;
     }
 
-    /** Shows the tenants as they are now. That needs read permission and a leader. */
+    /** Shows the tenants as they are now, and returns those that are listed. That needs read permission and a leader. */
     async update(queue) {
         this.element.hidden = !queue.has_tenants;
         try {
-            patch(this.#list, !this.element.hidden && this.#table(await this.#view.get(this.#path)));
+            const listing = queue.has_tenants ? await this.#view.get(this.#path) : null;
+            patch(this.#list, listing && this.#table(listing));
+            return listing?.tenants ?? [];
         } catch (error) {
             if (!(error instanceof ApiError)) {
                 throw error;
             }
             patch(this.#list, h("p", { class: "empty" }, error.message));
+            return [];
         }
     }
 
     #table({ total, held_back, defaults, tenants }) {
         const actions = ({ tenant, held_by }) => [
-            held_by === "pause" && button("Resume", () => this.#send("POST", "resume", { tenant }, "Tenant resumed.")),
-            button("Manage…", () => this.#manage(tenant)),
+            held_by === "pause" && button("Resume", () => this.resume(tenant)),
+            button("Manage…", () => this.manage(tenant)),
         ];
         const columns = [
             { title: "Tenant", cell: row => shown(row.tenant) },
@@ -80,13 +82,13 @@ export class Tenants {
         ];
         return [
             h("p", { class: "muted" }, `${counted(total, "tenant")} with messages, ${count(held_back)} held back. Defaults: ${rules(defaults)}.`),
-            table({ caption: "Tenants", columns, rows: tenants.slice(0, MOST_ROWS), key: row => row.tenant, empty: "No tenant has messages." }),
+            shortTable({ caption: "Tenants", columns, rows: tenants.slice(0, MOST_ROWS), key: row => row.tenant, empty: "No tenant has messages." }),
             (total > tenants.length || tenants.length > MOST_ROWS) && h("p", { class: "muted" }, "These have the largest backlogs, or overrides; “jumpmq queues tenants” lists more."),
         ];
     }
 
-    /** Shows the forms for one tenant, filled in with its overrides. */
-    async #manage(tenant) {
+    /** Shows the forms for one tenant, filled in with its overrides, and takes the user to the field of one rule. */
+    async manage(tenant, rule = "weight") {
         const [{ overrides }] = (await this.#view.get(this.#path, new URLSearchParams({ tenant }))).tenants;
         const inputs = Object.keys(RULES).map(name => [name, textInput({ value: String(overrides[name] ?? ""), placeholder: "default" })]);
         const values = () => Object.fromEntries(inputs.map(([name, input]) => [name, input.value.trim() || null]));
@@ -99,16 +101,35 @@ export class Tenants {
                 fields: inputs.map(([name, input]) => field(RULES[name][0], input, RULES[name][1])),
                 submit: () => this.#send("PUT", "overrides", { overrides: { [tenant]: values() } }, "Overrides saved."),
             }),
-            form({ button: "Pause the tenant", fields: time.element, submit: () => this.#send("POST", "pause", { tenant, ...time.value() }, "Tenant paused.") }),
+            form({ button: "Pause the tenant", fields: time.element, submit: () => this.#pause(tenant, time.value()) }),
             h(
                 "div",
                 { class: "actions" },
-                button("Resume the tenant", () => this.#send("POST", "resume", { tenant }, "Tenant resumed.")),
-                button("Purge the tenant…", () => purgeAfterPreview(this.#view, this.#path, { tenant }, "tenant", this.#result)),
+                button("Resume the tenant", () => this.resume(tenant)),
+                button("Purge the tenant…", () => this.purge(tenant)),
                 button("Close", () => this.#chosen.replaceChildren()),
             ),
         );
-        inputs[0][1].focus();
+        new Map(inputs).get(rule).focus();
+    }
+
+    async pauseAfterAsking(tenant) {
+        const time = await askForPause("tenant", "Its messages wait, and the other tenants continue.");
+        if (time) {
+            await this.#pause(tenant, time);
+        }
+    }
+
+    #pause(tenant, time) {
+        return this.#send("POST", "pause", { tenant, ...time }, "Tenant paused.");
+    }
+
+    resume(tenant) {
+        return this.#send("POST", "resume", { tenant }, "Tenant resumed.");
+    }
+
+    purge(tenant, result = this.#result) {
+        return purgeAfterPreview(this.#view, this.#path, { tenant }, ["the tenant ", shown(tenant)], result);
     }
 
     async #send(method, verb, body, done) {

@@ -12,6 +12,8 @@ const COUNTERS = {
     ack: ["Acknowledged", 3],
     redeliver: ["Redelivered", 4],
     drop_unroutable: ["Unroutable, dropped", 5],
+    fail: ["Failed attempts", 1],
+    give_up: ["Messages given up", 3],
     publish_in: ["In", 0],
     publish_out: ["Out", 1],
 };
@@ -25,6 +27,8 @@ export function messageRates(...counters) {
             counters.map(counter => ({ name: COUNTERS[counter][0], tone: COUNTERS[counter][1], points: growth(stats?.[`${counter}_details`]) })),
     };
 }
+
+export const FAILURES = { ...messageRates("fail", "give_up"), title: "Failures" };
 
 export const CHANNEL_RATES = messageRates("publish", "confirm", "deliver_get", "ack", "redeliver", "drop_unroutable");
 
@@ -52,7 +56,7 @@ export function chartsCard(view, ...charts) {
     const span = spanChoice(() => view.refresh());
     const plots = charts.map(() => h("div", { class: "plot" }));
     return {
-        element: h("div", { class: "card" }, span.element, h("div", { class: "columns" }, plots)),
+        element: h("div", { class: "card" }, span.element, h("div", { class: "columns plots" }, plots)),
         query: span.query,
         draw: object => charts.forEach((chart, i) => drawLines(plots[i], { ...chart, series: chart.series(object) })),
     };

@@ -1,0 +1,203 @@
+// What is wrong with a queue: a badge for lists, and the banners at the top of its page, with the buttons that resolve it.
+
+import { ApiError } from "./api.js";
+import { h, patch } from "./dom.js";
+import { counted, duration } from "./format.js";
+import { purgeAfterPreview } from "./key-backlog.js";
+import { shownKey } from "./messages.js";
+import { stateBadge } from "./outage.js";
+import { actionButton as button, badge, confirm, notice, reveal, warning } from "./parts.js";
+import { askForPause, pauseAfterAsking } from "./pause.js";
+import { retire } from "./ring-retirements.js";
+import { href } from "./routes.js";
+import { lastOutcome } from "./stuck-actions.js";
+
+/** The verdicts that an operator has asked for, or that pass by themselves. */
+const MILD = ["paused", "limited", "recovering", "busy_member"];
+
+/** The verdicts in which many keys fail, so that the oldest of them is not the cause. */
+const WIDESPREAD = ["outage", "recovering", "frequent_failures", "failing_member"];
+
+/** The verdicts that end if one member's connection is closed. */
+const OF_ONE_CONSUMER = ["slow_member", "failing_member", "no_prefetch_limit", "high_prefetch"];
+
+const lacksConsumers = queue => queue.consumers === 0 && queue.messages_ready > 0;
+const buttons = (...all) => h("span", { class: "actions" }, all);
+const link = (text, ...target) => h("a", { class: "button", href: href(...target) }, text);
+
+/** A queue's state, or what troubles it while it runs. Only a queue without trouble is green. */
+export function verdictBadge(queue) {
+    const { state, verdict, stuck_keys: stuckKeys } = queue;
+    if (state !== "running") {
+        return stateBadge(state);
+    } else if (verdict && verdict !== "keeps_up" && !(verdict === "stuck_keys" && stuckKeys > 0)) {
+        return badge(verdict.replaceAll("_", " "), MILD.includes(verdict) ? "change" : "bad");
+    } else if (stuckKeys > 0) {
+        return badge(counted(stuckKeys, "stuck key"), "bad");
+    } else if (lacksConsumers(queue)) {
+        return badge("no consumers", "change");
+    }
+    return verdict ? badge("keeps up", "good") : stateBadge(state);
+}
+
+/** The rings that a queue without consumers still gets keys from, and that have another destination for them. */
+export async function ringsThatFeed(view, queue, bindings) {
+    if (!lacksConsumers(queue) || bindings.every(binding => binding.source === "")) {
+        return [];
+    }
+    try {
+        const rings = await view.get(["rings", queue.vhost]);
+        const bound = rings.filter(ring => bindings.some(binding => binding.source === ring.exchange));
+        const whole = await Promise.all(bound.map(ring => view.get(["rings", queue.vhost, ring.exchange])));
+        return whole.filter(ring => ring.destinations.length > 1);
+    } catch (error) {
+        if (error instanceof ApiError) {
+            return []; // The banner then offers no retirement.
+        }
+        throw error;
+    }
+}
+
+/** The top of a queue's page. */
+export class Incident {
+    #view;
+    #stuck;
+    #tenants;
+    #forms;
+    #banners = h("div", { class: "banners" });
+    #result = h("div", { "aria-live": "polite" });
+    element = h("div", { class: "incident" }, this.#banners, this.#result);
+
+    /** @param forms the page's folded forms to `move` and to `purge` the messages */
+    constructor(view, { stuck, tenants, forms }) {
+        this.#view = view;
+        this.#stuck = stuck;
+        this.#tenants = tenants;
+        this.#forms = forms;
+    }
+
+    /**
+     * Shows the incident as it is now.
+     *
+     * @param members the document of an elastic queue's members, with the `connection` of the verdict's member, or null
+     * @param stuck the `total` of the stuck keys, and the `oldest`
+     * @param tenants those that the user may see
+     * @param rings see {@link ringsThatFeed}
+     */
+    update({ queue, members, stuck, tenants, rings }) {
+        // A queue leader that runs an earlier release sends no verdict, and a paused queue has a banner of its own.
+        const verdict = members?.verdict?.kind === "paused" ? null : members?.verdict;
+        const namesKey = stuck.oldest && !WIDESPREAD.includes(verdict?.kind);
+        const ofTenant = this.#tenantButtons(verdict, tenants);
+        const isToldByKey = namesKey && ["keeps_up", "stuck_keys"].includes(verdict?.kind) && ofTenant.length === 0;
+        patch(
+            this.#banners,
+            verdict && !isToldByKey && this.#verdict(verdict, [...this.#remedies(queue, members, rings), ...ofTenant], members.connection),
+            !verdict && queue.state === "running" && lacksConsumers(queue) && this.#abandoned(queue, rings),
+            namesKey && this.#stuckKey(stuck),
+        );
+        this.element.hidden = !this.#banners.hasChildNodes() && !this.#result.hasChildNodes();
+    }
+
+    #verdict({ kind, summary, advice }, remedies, connection) {
+        const offered = remedies.some(Boolean) && buttons(remedies);
+        if (kind === "keeps_up") {
+            return h("p", { class: "banner", "data-key": "verdict" }, summary, offered);
+        }
+        const where = connection && [" The member’s connection is ", h("a", { href: href("connections", connection) }, connection), "."];
+        return warning("verdict", h("bdi", null, summary), offered, advice, where);
+    }
+
+    #abandoned(queue, rings) {
+        const fed = rings.length > 0 ? ", and a ring still sends it keys. Start a consumer, or retire the queue to move its keys and messages to the others." : ".";
+        return warning("abandoned", "The queue has no consumers.", buttons(this.#backlogButtons(queue, rings)), `It holds ${counted(queue.messages_ready, "message")}${fed}`);
+    }
+
+    #stuckKey({ total, oldest }) {
+        const { actions } = this.#stuck;
+        const act = (text, verb) => button(text, () => actions.onOne(verb, { hex: oldest.hex }));
+        const outcome = lastOutcome(oldest);
+        const isPaused = oldest.state === "paused";
+        return warning(
+            "stuck",
+            ["The key ", shownKey(oldest), ` has been ${isPaused ? "paused" : "stuck"} for ${duration(oldest.age_milliseconds)}.`],
+            buttons(
+                oldest.sequence !== null && button("Skip its message…", () => actions.skip(oldest)),
+                isPaused && act("Resume the key", "resume"),
+                oldest.state === "retrying" && act("Retry it now", "retry"),
+                total > 1 && button(`Show all ${counted(total, "stuck key")}`, () => this.#stuck.reveal()),
+            ),
+            oldest.state === "unacknowledged" && ["Its consumer ", h("bdi", null, oldest.holder ?? ""), " has not acknowledged its message. "],
+            outcome && `The outcome of its last attempt: ${outcome}. `,
+            oldest.sequence !== null && "A skip shows the message first, and then dead-letters it, so that the key can continue.",
+        );
+    }
+
+    #remedies(queue, { verdict, longest_lines: lines, connection }, rings) {
+        const pause = button("Pause the queue…", () => pauseAfterAsking(this.#view, queue.vhost, queue.name));
+        if (OF_ONE_CONSUMER.includes(verdict.kind)) {
+            return [connection && button("Close its connection…", () => this.#close(connection))];
+        }
+        switch (verdict.kind) {
+            case "hot_key":
+                return this.#keyButtons(lines.find(line => line.bucket === verdict.bucket));
+            case "outage":
+            case "frequent_failures":
+                return [button("Retry all keys now…", () => this.#stuck.actions.onAll("retry")), pause];
+            case "no_consumers":
+                return this.#backlogButtons(queue, rings);
+            case "limited":
+                return [this.#view.has("administrator", "policymaker") && link("Change its policy", "policies")];
+            default:
+                return [];
+        }
+    }
+
+    /** The line's `hex` is missing if the user may not read the queue. */
+    #keyButtons(line) {
+        if (typeof line?.hex !== "string") {
+            return [];
+        }
+        const { actions } = this.#stuck;
+        const pause = async () => {
+            const time = await askForPause("key", ["The messages of ", shownKey(line), " wait, and the other keys continue."]);
+            if (time) {
+                await actions.onOne("pause", { hex: line.hex, ...time });
+            }
+        };
+        const purge = () => purgeAfterPreview(this.#view, actions.path(), { hex: line.hex }, ["the key ", shownKey(line)], this.#result);
+        return [button("Pause the key…", pause), button("Purge the key…", purge)];
+    }
+
+    #tenantButtons(verdict, listed) {
+        const [flooding, limited] = [verdict?.flooding_tenant, verdict?.limited_tenant].map(name => listed.find(row => row.tenant === name));
+        const tenants = this.#tenants;
+        if (flooding) {
+            return [
+                button("Limit the tenant…", () => tenants.manage(flooding.tenant, "max_unacked")),
+                button("Pause the tenant…", () => tenants.pauseAfterAsking(flooding.tenant)),
+                button("Purge its messages…", () => tenants.purge(flooding.tenant, this.#result)),
+            ];
+        } else if (limited?.held_by === "pause") {
+            return [button("Resume the tenant", () => tenants.resume(limited.tenant))];
+        }
+        return limited ? [button("Manage the tenant…", () => tenants.manage(limited.tenant))] : [];
+    }
+
+    #backlogButtons(queue, rings) {
+        return [
+            ...rings.map(ring => button(`Retire from ${ring.exchange}…`, () => retire(this.#view, ring, queue.name))),
+            button("Move the messages…", () => reveal(this.#forms.move)),
+            button("Purge or delete…", () => reveal(this.#forms.purge)),
+        ];
+    }
+
+    async #close(connection) {
+        const told = h("p", null, "All its consumers are cancelled, and their unacknowledged messages return to their queues. The client may reconnect.");
+        if (await confirm({ title: `Close ${connection}?`, told, button: "Close the connection" })) {
+            await this.#view.send("DELETE", ["connections", connection], { headers: { "x-reason": "Closed via management UI" } });
+            notice(`Connection ${connection} closed.`);
+            await this.#view.refresh();
+        }
+    }
+}

@@ -1,0 +1,151 @@
+// What an operator can do about stuck keys: about one, the selected ones, or all that match a search.
+
+import { ApiError } from "./api.js";
+import { h } from "./dom.js";
+import { count, counted } from "./format.js";
+import { firstOfKey, shownKey, shownMessage } from "./messages.js";
+import { confirm, notice, table } from "./parts.js";
+
+const MOST_PREVIEWED = 20;
+const SKIPPED_AT_ONCE = 100;
+const NOT_APPLICABLE = ["not_parked", "paused", "no_message"];
+const VERBS = {
+    retry: { text: "Retry", past: "Retried", done: "The key’s delay has ended." },
+    pause: { text: "Pause", past: "Paused", done: "The key is paused." },
+    resume: { text: "Resume", past: "Resumed", done: "The key is resumed." },
+    skip: { text: "Skip" },
+};
+
+export const lastOutcome = row => row.last_outcome?.replaceAll("_", " ");
+
+const PREVIEW_COLUMNS = [
+    { title: "Key", cell: shownKey },
+    { title: "State", cell: row => row.state },
+    { title: "Last outcome", cell: row => lastOutcome(row) ?? "–" },
+];
+
+/** Shows some of the `total` keys that a verb applies to. Resolves to whether the operator agrees. */
+function confirmKeys(verb, title, rows, total) {
+    const told = [
+        total > rows.length && h("p", null, `These ${count(rows.length)} of ${count(total)} are the oldest.`),
+        table({ caption: `Keys to ${verb}`, columns: PREVIEW_COLUMNS, rows }),
+    ];
+    return confirm({ title, told, button: VERBS[verb].text });
+}
+
+/** The actions on the keys of one queue. A row is a stuck key as the API lists it. */
+export class KeyActions {
+    #view;
+    #vhost;
+    #name;
+    #finished;
+
+    /** @param finished called after each action that has changed something */
+    constructor(view, vhost, name, finished) {
+        this.#view = view;
+        this.#vhost = vhost;
+        this.#name = name;
+        this.#finished = finished;
+    }
+
+    path(...segments) {
+        return ["queues", this.#vhost, this.#name, "keys", ...segments];
+    }
+
+    first({ hex }) {
+        return firstOfKey(this.#view, this.#vhost, this.#name, { hex });
+    }
+
+    /** Retries, pauses or resumes the key that the body names. */
+    async onOne(verb, body) {
+        await this.#view.send("POST", this.path(verb), { body });
+        await this.#finish(VERBS[verb].done);
+    }
+
+    /** Retries, pauses or resumes these rows, and leaves out those whose state does not allow it. */
+    async onSelected(verb, rows) {
+        const keys = new Set(rows.map(row => row.hex));
+        let done = 0;
+        for (const hex of keys) {
+            try {
+                await this.#view.send("POST", this.path(verb), { body: { hex } });
+                done++;
+            } catch (error) {
+                if (!(error instanceof ApiError && NOT_APPLICABLE.includes(error.error))) {
+                    throw new Error(`${VERBS[verb].past} ${count(done)} of ${counted(keys.size, "key")}, then: ${error.message}`, { cause: error });
+                }
+            }
+        }
+        const rest = done < keys.size ? ` The state of the other ${count(keys.size - done)} does not allow that.` : "";
+        await this.#finish(`${VERBS[verb].past} ${counted(done, "key")}.${rest}`);
+    }
+
+    /** Retries, resumes or skips all stuck keys that contain a text, after a preview. */
+    async onAll(verb, search = "") {
+        const { total, keys } = await this.#view.get(this.path("stuck", verb), { search });
+        const { text, past } = VERBS[verb];
+        if (total === 0) {
+            notice(`There is no key to ${verb}.`);
+        } else if (verb === "skip") {
+            await this.skipMany(keys, total);
+        } else if (await confirmKeys(verb, `${text} ${counted(total, "key")}?`, keys.slice(0, MOST_PREVIEWED), total)) {
+            const answer = await this.#view.send("POST", this.path("stuck", verb), { body: { search } });
+            await this.#finish(`${past} ${counted(answer.total, "key")}.`);
+        }
+    }
+
+    /** Skips only the messages that the preview has shown. */
+    async skipMany(rows, total = rows.length) {
+        if (!(await confirmKeys("skip", `Skip the first message of ${counted(rows.length, "key")}?`, rows, total))) {
+            return;
+        }
+        const results = await this.#sendSkips(rows, false);
+        const left = rows.filter((row, index) => results[index] === "no_dead_letter_target");
+        const told = h("p", null, "No queue would receive their dead letters, so they will be lost.");
+        if (left.length > 0 && (await confirm({ title: `Drop ${counted(left.length, "message")}?`, told, button: "Drop" }))) {
+            results.push(...(await this.#sendSkips(left, true)));
+        }
+        const [kept, dropped] = ["dead_lettered", "dropped"].map(kind => results.filter(result => result === kind).length);
+        await this.#finish(`Of ${counted(rows.length, "message")}: ${count(kept)} dead-lettered, ${count(dropped)} dropped.`);
+    }
+
+    async #sendSkips(rows, drop) {
+        const results = [];
+        while (results.length < rows.length) {
+            const keys = rows.slice(results.length, results.length + SKIPPED_AT_ONCE).map(({ hex, sequence }) => ({ hex, sequence }));
+            const answer = await this.#view.send("POST", this.path("stuck", "skip"), { body: { keys, drop } });
+            results.push(...answer.results);
+        }
+        return results;
+    }
+
+    /** Skips only the message that the operator has seen. */
+    async skip(row) {
+        const message = await this.first(row);
+        const send = async drop => {
+            const body = { hex: row.hex, if_sequence: message.sequence, drop };
+            const result = await this.#view.send("POST", this.path("skip"), { body });
+            await this.#finish(`The message was ${result.dead_lettered ? "dead-lettered" : "dropped"}.`);
+        };
+        if (!(await confirm({ title: "Skip this message?", told: shownMessage(message), button: "Skip" }))) {
+            return;
+        }
+        try {
+            await send(false);
+        } catch (error) {
+            if (error.error !== "no_dead_letter_target") {
+                throw error;
+            }
+            const told = h("p", null, "No queue would receive its dead letter, so it will be lost.");
+            if (await confirm({ title: "Drop this message?", told, button: "Drop" })) {
+                await send(true);
+            }
+        }
+    }
+
+    async #finish(text) {
+        notice(text);
+        this.#finished();
+        await this.#view.refresh();
+    }
+}
