@@ -87,7 +87,7 @@ export class Incident {
     update({ queue, members, stuck, tenants, rings }) {
         // A queue leader that runs an earlier release sends no verdict, and a paused queue has a banner of its own.
         const verdict = members?.verdict?.kind === "paused" ? null : members?.verdict;
-        const namesKey = stuck.oldest && !WIDESPREAD.includes(verdict?.kind);
+        const namesKey = stuck.oldest && queue.state !== "paused" && !WIDESPREAD.includes(verdict?.kind);
         const ofTenant = this.#tenantButtons(verdict, tenants);
         const isToldByKey = namesKey && ["keeps_up", "stuck_keys"].includes(verdict?.kind) && ofTenant.length === 0;
         patch(
