@@ -71,6 +71,16 @@ groups:
         annotations:
           summary: "Exchange {{ $labels.exchange }} in {{ $labels.vhost }} gets messages and nothing is bound to it"
           description: "They are dropped, or returned where they are mandatory. Bind a queue, or give it an alternate exchange."
+      - alert: JumpMqRingQueueIsAbandoned
+        expr: |
+          max by (job, vhost, exchange, queue) (jumpmq_ring_unserved_messages) > 0
+            and on (job, vhost, exchange) sum by (job, vhost, exchange) (jumpmq_ring_served_queues) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Queue {{ $labels.queue }} of exchange {{ $labels.exchange }} in {{ $labels.vhost }} has {{ $value | humanize }} messages and no consumer"
+          description: "Start its consumer, or move its messages to the other queues with 'jumpmq ring drain {{ $labels.exchange }} {{ $labels.queue }} --move'."
       - alert: JumpMqOrderedRingTimedOut
         expr: sum by (job, vhost, exchange) (increase(jumpmq_ring_wait_timeouts_total[15m])) > 0
         labels:

@@ -317,3 +317,18 @@ tests:
       - expr: *firing
         eval_time: 85m
         exp_samples: [{labels: '{alertname="JumpMqMembersFlap"}', value: 1}]
+  - name: a ring's queue without a consumer alerts only while a queue of that ring has one, on any node
+    interval: 1m
+    input_series:
+      - series: jumpmq_ring_unserved_messages{job="mq", instance="n1", vhost="/", exchange="x", queue="q"}
+        values: 950x20
+      - series: jumpmq_ring_served_queues{job="mq", instance="n1", vhost="/", exchange="x"}
+        values: 0x20
+      - series: jumpmq_ring_served_queues{job="mq", instance="n2", vhost="/", exchange="x"}
+        values: 0x10 2x9
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+      - expr: *firing
+        eval_time: 17m
+        exp_samples: [{labels: '{alertname="JumpMqRingQueueIsAbandoned"}', value: 1}]

@@ -88,6 +88,7 @@ public final class JumpMqCommand {
     public static CommandLine commandLine(Console console, Map<String, Supplier<?>> more) {
         CommandLine root = new CommandLine(new JumpMqCommand())
                 .addSubcommand(new CommandLine.HelpCommand())
+                .addSubcommand(new ProblemsCommand(console))
                 .addSubcommand(RingCommands.commandLine(console))
                 .addSubcommand(new UniformityCommand(console))
                 .addSubcommand(ClusterCommands.commandLine(console))

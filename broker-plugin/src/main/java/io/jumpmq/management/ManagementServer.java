@@ -20,6 +20,7 @@ import io.jumpmq.management.http.Route;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.NodeConditions;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.Principal;
@@ -110,6 +111,7 @@ public final class ManagementServer implements AutoCloseable {
             Node node,
             Logins logins,
             Statistics statistics,
+            NodeConditions conditions,
             @Nullable HttpError stopped) {}
 
     private volatile Site site;
@@ -154,7 +156,11 @@ public final class ManagementServer implements AutoCloseable {
 
     private static Site site(Node node, Authenticator authenticator, @Nullable HttpError stopped) {
         return new Site(
-                node, new Logins(authenticator, node.broker().counters().events()), new Statistics(node), stopped);
+                node,
+                new Logins(authenticator, node.broker().counters().events()),
+                new Statistics(node),
+                new NodeConditions(node),
+                stopped);
     }
 
     private HttpHandler handler(Site its) {
@@ -237,6 +243,7 @@ public final class ManagementServer implements AutoCloseable {
             Site its = site;
             if (its.stopped == null) {
                 its.statistics.sample(its.node.clock().nowMillis());
+                its.conditions.sample(its.node.clock().nowMillis());
             }
         } catch (RuntimeException | OutOfMemoryError e) {
             // An escaping exception would silently cancel all later samples.
@@ -260,7 +267,7 @@ public final class ManagementServer implements AutoCloseable {
     private Routes routes(Site its) {
         Routes routes = new Routes(this::shell);
         if (its.stopped == null) {
-            ApiRoutes.addRunning(routes, its.node, its.statistics, control, parts, workMemory);
+            ApiRoutes.addRunning(routes, its.node, its.statistics, its.conditions, control, parts, workMemory);
             new DefinitionResources(new Definitions(its.node)).addTo(routes);
         } else {
             ApiRoutes.addStopped(routes, its.node, control);

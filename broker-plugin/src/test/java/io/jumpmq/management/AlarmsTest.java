@@ -54,6 +54,8 @@ class AlarmsTest {
                         .isEqualTo(node(api).path("name").asText());
             });
             assertThat(node(api).path("mem_alarm").asBoolean()).isTrue();
+            assertThat(looker.get("problems").json().at("/problems/0/kind").asText())
+                    .isEqualTo("memory_alarm");
             api.delete("queues/%2f/large/contents").expect(204);
             Awaitility.await()
                     .untilAsserted(() ->

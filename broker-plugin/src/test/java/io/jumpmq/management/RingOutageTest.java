@@ -140,9 +140,11 @@ class RingOutageTest {
             assertThat(run("ring show orders").out())
                     .containsPattern("q2 +n2 +running +\\d+ +3 +1\n")
                     .contains("4,000 routed, 0 unroutable", "hot key       vip: 50.0%", "the load is uneven: q2")
-                    .doesNotContain("\nWARNING", "DOWN", "incomplete");
+                    .doesNotContain("are down", "DOWN", "incomplete");
             assertThat(run("ring preview orders spare=4").err()).isEmpty();
-            assertThat(run("ring check orders").code()).isZero();
+            JsonNode check = Api.json(run("ring check orders --format json").out());
+            assertThat(check.path("verdict").asText()).isEqualTo("same");
+            assertThat(check.path("down")).isEmpty();
         }
     }
 

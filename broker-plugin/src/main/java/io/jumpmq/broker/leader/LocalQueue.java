@@ -581,6 +581,11 @@ public final class LocalQueue implements RunningQueue {
     }
 
     @Override
+    public long unusedSinceMillis() {
+        return core.unusedSinceMillis();
+    }
+
+    @Override
     public @Nullable ElasticFigures elasticFigures() {
         return core.statistics().elasticFigures();
     }

@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
  * Reports a retirement's start, progress, obstacles and end to the log and the HTTP API. It runs on the queue's loop.
  */
 final class RetirementReporter {
-    /** An obstacle is logged once it has lasted this long. */
-    private static final long WARNING_MILLIS = 10_000;
-
     private final LeaderContext leader;
     private volatile @Nullable RetirementProgress progress;
     private boolean hasWarned;
@@ -36,7 +33,7 @@ final class RetirementReporter {
      * Publishes the progress. A new deferred bind repeats the warning about a stall, because an application now waits
      * too.
      */
-    void update(Retirement retirement, RetirementProgress now, long millisWithoutProgress) {
+    void update(Retirement retirement, RetirementProgress now) {
         if (!retirement.binds().isEmpty() && !defersBind) {
             report(new QueueEvent.BindDeferred(retirement.exchange()));
             hasWarned = false;
@@ -45,7 +42,7 @@ final class RetirementReporter {
         String obstacle = now.obstacle();
         if (obstacle == null) {
             hasWarned = false;
-        } else if (millisWithoutProgress >= WARNING_MILLIS && !hasWarned) {
+        } else if (now.isBlocked() && !hasWarned) {
             hasWarned = true;
             report(new QueueEvent.RetirementStalled(retirement.exchange(), obstacle, defersBind));
         }

@@ -203,7 +203,7 @@ final class RetirementWatch {
         }
         long stalledMillis = Math.max(pace.millisWithoutProgress(now), gate.millisWithoutWaitProgress());
         String obstacle = stalledMillis >= RetirementPace.STALL_MILLIS ? obstacle(now) : null;
-        reporter.update(stored, new RetirementProgress(backlog.moved(), left, obstacle), stalledMillis);
+        reporter.update(stored, new RetirementProgress(backlog.moved(), left, obstacle, stalledMillis));
     }
 
     private String obstacle(long now) {

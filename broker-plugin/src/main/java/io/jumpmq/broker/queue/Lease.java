@@ -6,12 +6,13 @@ import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 
-/** A queue's {@code x-expires}: the time for which it may stay unused. */
+/** For how long a queue has been unused, and its {@code x-expires}: the time for which it may stay so. */
 final class Lease {
     private final Consumers consumers;
     private long durationMillis = QueueEntry.NEVER;
     private long endMillis = QueueEntry.NEVER;
     private boolean hasExpired;
+    private volatile long unusedSinceMillis = QueueEntry.NEVER;
 
     Lease(Consumers consumers) {
         this.consumers = consumers;
@@ -30,6 +31,18 @@ final class Lease {
         hasExpired = false;
         boolean isUnused = consumers.count() == 0 && !consumers.control().isPaused(DeliveryControl.Pause.OPERATOR);
         endMillis = isUnused ? QueueLimits.later(nowMillis, durationMillis) : QueueEntry.NEVER;
+        unusedSinceMillis = isUnused ? Math.min(unusedSinceMillis, nowMillis) : QueueEntry.NEVER;
+    }
+
+    /** Restarts the lease for a {@code basic.get}. Unlike a declaration, that also restarts {@link #unusedSinceMillis}. */
+    void fetched(long nowMillis) {
+        unusedSinceMillis = QueueEntry.NEVER;
+        renew(nowMillis);
+    }
+
+    /** Since when the queue has had no consumer, no {@code basic.get} and no pause. Any thread may call it. */
+    long unusedSinceMillis() {
+        return unusedSinceMillis;
     }
 
     /** Cancels the lease, so that the queue never expires. */

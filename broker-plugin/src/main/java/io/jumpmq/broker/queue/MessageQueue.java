@@ -247,7 +247,7 @@ public final class MessageQueue {
         if (isPaused()) {
             return null;
         }
-        lease.renew(nowMillis);
+        lease.fetched(nowMillis);
         Delivery delivery = deliveries.get(noAck, nowMillis);
         feed.followUp(deliveries, nowMillis);
         return delivery;
@@ -529,6 +529,11 @@ public final class MessageQueue {
     /** Null unless an operator has paused the queue. Any thread may call it. */
     public @Nullable PausePeriod pausePeriod() {
         return pause.period();
+    }
+
+    /** See {@code QueueLeader.unusedSinceMillis}. Any thread may call it. */
+    public long unusedSinceMillis() {
+        return lease.unusedSinceMillis();
     }
 
     /** Whether an operator has paused the queue. Any thread may call it. */

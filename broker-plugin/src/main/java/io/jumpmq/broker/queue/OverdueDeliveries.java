@@ -86,8 +86,10 @@ final class OverdueDeliveries {
      * oldest unacknowledged message is not counted, because it does not block other messages.
      */
     StuckFigures addTo(StuckFigures failing) {
+        int overdue = keys;
         return new StuckFigures(
-                failing.stuckKeys() + keys,
+                failing.stuckKeys() + overdue,
+                overdue,
                 failing.parkedKeys(),
                 failing.pausedKeys(),
                 failing.parkedMessages(),

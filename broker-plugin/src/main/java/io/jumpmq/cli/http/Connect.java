@@ -2,6 +2,7 @@ package io.jumpmq.cli.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.text.Shell;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.net.URI;
@@ -10,6 +11,7 @@ import java.net.URLDecoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,6 +75,22 @@ public final class Connect {
     /** Uses the node's {@link LocalLogin} if there is one, unless an option or the URI has credentials. */
     public void preferLocalLogin() {
         prefersLocalLogin = true;
+    }
+
+    /** The options that were given, quoted for a shell, for another command to the same broker. They have no password. */
+    public List<String> quotedOptions() {
+        List<String> words = new ArrayList<>();
+        addOption(words, "--uri", uri == null ? null : uri.replaceFirst("(?s)^(\\w+://)?.*@", "$1"));
+        addOption(words, "--username", credentials.username);
+        addOption(words, "--password-file", credentials.passwordFile);
+        addOption(words, "--cacert", credentials.authorities);
+        return words;
+    }
+
+    private static void addOption(List<String> words, String name, @Nullable Object value) {
+        if (value != null) {
+            words.addAll(List.of(name, Shell.quote(value.toString())));
+        }
     }
 
     /**

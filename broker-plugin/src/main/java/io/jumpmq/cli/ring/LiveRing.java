@@ -2,11 +2,11 @@ package io.jumpmq.cli.ring;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.RefusedException;
-import io.jumpmq.cli.common.Shell;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
+import io.jumpmq.text.Shell;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

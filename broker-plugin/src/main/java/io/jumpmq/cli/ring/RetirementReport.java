@@ -33,6 +33,24 @@ final class RetirementReport {
         return text.toString();
     }
 
+    /** A warning line for each abandoned queue in a ring's document, with the command that retires it. */
+    static String abandoned(JsonNode ring) {
+        StringBuilder text = new StringBuilder();
+        for (JsonNode one : ring.path("abandoned")) {
+            long messages = one.path("messages").asLong();
+            text.append(String.format(
+                    Locale.ROOT,
+                    "WARNING: the queue %s has %,d message%s, and has had no consumer for %,d s."
+                            + " Start its consumer, or retire it with: %s%n",
+                    RingReport.printable(one.path("queue").asText()),
+                    messages,
+                    messages == 1 ? "" : "s",
+                    one.path("milliseconds").asLong() / 1000,
+                    one.path("command").asText()));
+        }
+        return text.toString();
+    }
+
     static String progress(JsonNode retirement) {
         String counts = retirement.hasNonNull("messages")
                 ? String.format(

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Checks that a ring is consistent.",
             "For a file, checks the format, the limits and the digest, and exits with 2 on failure.",
-            "For an exchange, checks that the buckets match the reported digest and the binding weights, and that all nodes have the same buckets; exits with 1 on failure."
+            "For an exchange, checks that the buckets match the reported digest and the binding weights, that all nodes have the same buckets, and that no queue is abandoned by its consumer; exits with 1 on failure."
         },
         mixinStandardHelpOptions = true)
 final class RingCheckCommand implements Callable<Integer> {
@@ -59,10 +59,11 @@ final class RingCheckCommand implements Callable<Integer> {
         // Reading the state also verifies its digest.
         RingState<String> state = ring.state();
         Map<String, Integer> bindings = ring.bindings();
-        boolean isSound = bindings.equals(state.weights());
+        boolean isConsistent = bindings.equals(state.weights());
         JsonNode nodes = ring.nodes();
         boolean isSame = nodes.path("verdict").asText().equals("same");
         RingHealth health = ring.health();
+        boolean isSound = isConsistent && !health.hasAbandonedQueues();
         if (format == Format.json) {
             ObjectNode json = Json.MAPPER.createObjectNode();
             json.put("exchange", ring.title());
@@ -70,9 +71,11 @@ final class RingCheckCommand implements Callable<Integer> {
             health.addSummaryTo(json);
             json.setAll((ObjectNode) nodes);
             console.print(Json.pretty(json));
-        } else if (isSound) {
-            console.print(
-                    sound(ring.title(), state) + health.banner() + health.loadWarning() + RingReport.nodes(nodes));
+        } else if (isConsistent) {
+            String head = isSound
+                    ? sound(ring.title(), state)
+                    : ring.title() + " is not sound: nobody consumes the messages of some keys\n";
+            console.print(head + health.banner() + health.loadWarning() + RingReport.nodes(nodes));
         } else {
             console.print(ring.title() + " is not sound: its bindings have the weights " + shown(bindings)
                     + ", but its buckets have " + shown(state.weights()) + "\n");

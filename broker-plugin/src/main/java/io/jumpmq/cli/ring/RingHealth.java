@@ -41,6 +41,7 @@ final class RingHealth {
             "waiting_queues",
             "waits",
             "retirements",
+            "abandoned",
             "stranded",
             "waits_omitted",
             "full_queues",
@@ -95,7 +96,7 @@ final class RingHealth {
 
     /**
      * Warning lines for the destinations that are down or impaired, one for each kind of problem, and a line for each
-     * ignored setting and each retired queue that has messages.
+     * ignored setting and each abandoned or retired queue that has messages.
      */
     String banner() {
         StringBuilder text = new StringBuilder();
@@ -136,7 +137,12 @@ final class RingHealth {
                                     + ignored.path("reason").asText()))
                     .append(".\n");
         }
-        return text + RetirementReport.stranded(ring);
+        return text + RetirementReport.abandoned(ring) + RetirementReport.stranded(ring);
+    }
+
+    /** Whether a queue has messages and no consumer, while other queues of the ring have consumers. */
+    boolean hasAbandonedQueues() {
+        return !ring.path("abandoned").isEmpty();
     }
 
     /** A warning line if the messages are spread much less evenly than the weights intend; otherwise empty. */
@@ -223,9 +229,9 @@ final class RingHealth {
         });
     }
 
-    /** Adds the load, the stranded messages, the destinations that are down, and their share of the keys. */
+    /** Adds the load, the queues that nobody consumes, the destinations that are down, and their share of the keys. */
     void addSummaryTo(ObjectNode checked) {
-        copy(ring, List.of("load", "ignored_settings", "down_share", "stranded"), checked);
+        copy(ring, List.of("load", "ignored_settings", "down_share", "abandoned", "stranded"), checked);
         inState("down").stream().map(RingFile::shown).forEach(checked.putArray("down")::add);
     }
 

@@ -6,6 +6,7 @@ import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -39,15 +40,18 @@ final class RingListCommand implements Callable<Integer> {
         return rings.isEmpty()
                 ? "This virtual host has no consistent-hash exchanges.\n"
                 : Column.table(
-                        rings,
-                        Column.name("exchange", "exchange"),
-                        Column.number("destinations", "destinations"),
-                        Column.number("buckets", "bucket_count"),
-                        Column.share("keys down", "down_share"),
-                        new Column(
-                                "ordered", false, ring -> ring.path("ordered").asBoolean() ? "yes" : "no"),
-                        Column.name("algorithm", "algorithm"),
-                        Column.number("epoch", "epoch"),
-                        Column.name("digest", "digest"));
+                                rings,
+                                Column.name("exchange", "exchange"),
+                                Column.number("destinations", "destinations"),
+                                Column.number("buckets", "bucket_count"),
+                                Column.share("keys down", "down_share"),
+                                new Column(
+                                        "ordered",
+                                        false,
+                                        ring -> ring.path("ordered").asBoolean() ? "yes" : "no"),
+                                Column.name("algorithm", "algorithm"),
+                                Column.number("epoch", "epoch"),
+                                Column.name("digest", "digest"))
+                        + rings.valueStream().map(RetirementReport::abandoned).collect(Collectors.joining());
     }
 }

@@ -6,6 +6,7 @@ import io.jumpmq.management.http.RequestScheduler;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.NodeConditions;
 import io.jumpmq.management.stats.Statistics;
 
 /** Registers all routes of the HTTP API that this package implements. */
@@ -22,6 +23,7 @@ public final class ApiRoutes {
             Routes routes,
             Node node,
             Statistics statistics,
+            NodeConditions conditions,
             Control control,
             RequestScheduler parts,
             HttpMemory memory) {
@@ -62,7 +64,8 @@ public final class ApiRoutes {
         new RingResources(node, gathering, queues, pauses).addTo(routes);
         new RingDrainResources(node, gathering).addTo(routes);
         new ControlResources(control, node).addTo(routes.withoutQuorum());
-        new NodeResources(node, gathering, control).addTo(routes);
+        new NodeResources(node, gathering, control, conditions).addTo(routes);
+        new ProblemResources(node, gathering, conditions).addTo(routes);
         new ClusterResources(node, control, queues).addTo(routes.withoutQuorum());
         new RouterResources(node).addTo(routes);
     }

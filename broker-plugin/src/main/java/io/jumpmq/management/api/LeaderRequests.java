@@ -33,7 +33,7 @@ final class LeaderRequests {
     private static final long BATCH_MILLIS = 1_000;
 
     /** The first catalog version whose nodes can pause a queue, and act on many keys or messages at once. */
-    private static final int QUEUE_OPERATIONS = 7;
+    static final int QUEUE_OPERATIONS = 7;
 
     private final Node node;
     private final ScatterGather gathering;

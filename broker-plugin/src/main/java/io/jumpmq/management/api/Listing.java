@@ -252,6 +252,11 @@ final class Listing {
         return list == null ? List.of() : (List<Map<String, @Nullable Object>>) list;
     }
 
+    /** A document's whole number; 0 if it lacks the field. */
+    static long number(Map<String, @Nullable Object> document, String field) {
+        return document.get(field) instanceof Number number ? number.longValue() : 0;
+    }
+
     /** Responds with one document, reduced to the requested {@code columns}. */
     static Answer of(Call call, Map<String, @Nullable Object> document) {
         return Answer.of(columns(call, List.of(document)).get(0));

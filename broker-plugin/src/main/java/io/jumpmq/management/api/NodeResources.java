@@ -6,6 +6,7 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.NodeConditions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,19 +20,24 @@ import java.util.function.Supplier;
  * lines.
  */
 public final class NodeResources {
+    /** The name of a node's part of the list of alarms. */
+    static final String ALARMS = "/alarms";
+
     private final Node node;
+    private final NodeConditions conditions;
     private final ScatterGather gathering;
     private final Control control;
 
-    NodeResources(Node node, ScatterGather gathering, Control control) {
+    NodeResources(Node node, ScatterGather gathering, Control control, NodeConditions conditions) {
         this.node = node;
+        this.conditions = conditions;
         this.gathering = gathering;
         this.control = control;
     }
 
     void addTo(Routes routes) {
         // Every user may read the alarms, since they explain why publishers are blocked.
-        routes.get("/alarms", gathering.list("/alarms", call -> Answer.of(alarms()), "node", "resource"))
+        routes.get("/alarms", gathering.list(ALARMS, call -> Answer.of(alarms()), "node", "resource"))
                 .get("/nodes/{name}/settings", ofNode("/nodes/{name}/settings", this::settings))
                 .get("/nodes/{name}/log", ofNode("/nodes/{name}/log", () -> Map.of("lines", control.recentLog())));
     }
@@ -52,6 +58,7 @@ public final class NodeResources {
             map.put("resource", resource(alarm));
             map.put("value", value(node, alarm));
             map.put("limit", limit(node, alarm));
+            map.put("milliseconds", conditions.alarmMillis(alarm));
             all.add(map);
         }
         return all;

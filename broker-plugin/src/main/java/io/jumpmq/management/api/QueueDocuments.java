@@ -14,11 +14,13 @@ import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
+import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
+import io.jumpmq.management.node.RingQueue;
 import io.jumpmq.management.node.StuckQueue;
 import io.jumpmq.management.stats.SampleRanges;
 import io.jumpmq.management.stats.Statistics;
@@ -27,6 +29,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -132,8 +135,10 @@ final class QueueDocuments {
         ReplicaHealth health = new ReplicaHealth(node);
         Map<Long, QueueStat> stats = Call.await(channel.stat(
                 queues.stream().filter(queue -> !health.isDown(queue)).toList()));
+        boolean lacksConsumers = stats.values().stream().anyMatch(stat -> stat.ready() > 0 && stat.consumers() == 0);
+        Set<QueueRecord> unserved = lacksConsumers ? RingQueue.unserved(node, call.visibleVhosts()) : Set.of();
         return queues.stream()
-                .map(queue -> document(queue, stats.get(queue.id()), ranges, health))
+                .map(queue -> document(queue, stats.get(queue.id()), ranges, health, unserved.contains(queue)))
                 .toList();
     }
 
@@ -149,7 +154,11 @@ final class QueueDocuments {
     }
 
     private Map<String, @Nullable Object> document(
-            QueueRecord queue, @Nullable QueueStat stat, SampleRanges ranges, ReplicaHealth health) {
+            QueueRecord queue,
+            @Nullable QueueStat stat,
+            SampleRanges ranges,
+            ReplicaHealth health,
+            boolean isUnserved) {
         QueueFigures figures = queue.port().figures();
         Map<String, @Nullable Object> map = Documents.queue(queue);
         map.put("exclusive", queue.isExclusive());
@@ -168,7 +177,7 @@ final class QueueDocuments {
         }
         replicas(health, queue).addTo(map);
         addState(map, queue, stat, figures);
-        addVerdict(map, queue, stat, figures);
+        addVerdict(map, stat == null ? null : queue.port().elasticFigures(), figures, isUnserved);
         StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
             map.put("stuck_keys", stuck.figures().stuckKeys());
             map.put("stuck_milliseconds", stuck.oldestMillis());
@@ -228,11 +237,17 @@ final class QueueDocuments {
         map.put("resumes_in_milliseconds", pause.hasEnd() ? Math.max(0, pause.untilMillis() - now) : null);
     }
 
+    /** @param isUnserved whether it is a ring's queue whose messages nobody consumes */
     private static void addVerdict(
-            Map<String, @Nullable Object> map, QueueRecord queue, @Nullable QueueStat stat, QueueFigures figures) {
-        ElasticFigures elastic = stat == null ? null : queue.port().elasticFigures();
+            Map<String, @Nullable Object> map,
+            @Nullable ElasticFigures elastic,
+            QueueFigures figures,
+            boolean isUnserved) {
+        String ofRingQueue = isUnserved ? Verdict.Kind.NO_CONSUMERS.text() : null;
         boolean isEmpty = figures.ready() + figures.unacknowledged() == 0;
-        map.put("verdict", elastic == null ? null : elastic.verdict().kind().text());
+        map.put(
+                "verdict",
+                elastic == null ? ofRingQueue : elastic.verdict().kind().text());
         map.put("oldest_message_milliseconds", elastic == null || isEmpty ? null : elastic.oldestMillis());
     }
 

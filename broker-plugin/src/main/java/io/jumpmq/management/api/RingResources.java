@@ -45,6 +45,7 @@ final class RingResources {
     private final ReentrantLock changing = new ReentrantLock();
 
     private final Node node;
+    private final ScatterGather gathering;
     private final RingStatus status;
     private final RingOrderResources order;
     private final RingPauses pauses;
@@ -57,6 +58,7 @@ final class RingResources {
         this.pauses = pauses;
         this.order = new RingOrderResources(node, gathering, new RetirementResources(node, gathering, pauses));
         this.status = new RingStatus(node, gathering, queues, order, pauses, RingResources::router);
+        this.gathering = gathering;
         this.views = gathering.each("/rings/{vhost}/{exchange}/nodes", this::view);
     }
 
@@ -131,6 +133,9 @@ final class RingResources {
         Comparator<ExchangeRecord> order =
                 Comparator.comparing(ExchangeRecord::vhost).thenComparing(ExchangeRecord::name);
         RingReachability reachability = new RingReachability(node);
+        List<String> parts = all.isEmpty() ? List.of() : List.of(UnservedQueues.PART);
+        UnservedQueues unserved = new UnservedQueues(
+                gathering.promptly(call.withoutQuery(), parts).apply(UnservedQueues.PART));
         return Listing.of(call, all, order, ExchangeRecord::name, exchange -> {
             RingState<RingMember> state = ((ConsistentHashRouter) exchange.router()).state();
             Map<String, @Nullable Object> map = new LinkedHashMap<>();
@@ -141,6 +146,7 @@ final class RingResources {
             map.put("destinations", state.weights().size());
             map.put("ordered", exchange.ordering() != null);
             map.put("down_share", reachability.downShare(state));
+            map.put("abandoned", unserved.abandoned(exchange));
             return map;
         });
     }

@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -41,6 +42,7 @@ final class RingStatus {
     private final RingOrderResources order;
     private final RingPauses pauses;
     private final Function<Call, List<ScatterGather.Part>> counts;
+    private final Function<Call, List<ScatterGather.Part>> unserved;
 
     /** Creates the reporter of ring statuses. {@code router} finds the ring that a request names. */
     RingStatus(
@@ -54,6 +56,7 @@ final class RingStatus {
         this.queues = queues;
         this.order = order;
         this.pauses = pauses;
+        this.unserved = gathering.each(UnservedQueues.PART, call -> UnservedQueues.part(node, call));
         this.counts = gathering
                 .withRouters()
                 .each("traffic of a ring", call -> Answer.of(RingTraffic.part(router.apply(call))));
@@ -63,7 +66,11 @@ final class RingStatus {
     Map<String, @Nullable Object> document(Call call, RingState<RingMember> state) {
         Map<String, @Nullable Object> map = visible(call, withKeys(call, state), "hot_keys");
         map.putAll(pauses.document(call));
-        return Documents.ignored(map, IgnoredSettings.of(call.visibleVhost().requireExchange(call.at("exchange"))));
+        ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
+        map.put(
+                "abandoned",
+                new UnservedQueues(unserved.apply(call.withoutQuery().withoutBody())).abandoned(exchange));
+        return Documents.ignored(map, IgnoredSettings.of(exchange));
     }
 
     /**

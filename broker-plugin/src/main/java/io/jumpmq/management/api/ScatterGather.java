@@ -21,10 +21,12 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -43,6 +45,9 @@ final class ScatterGather {
     private static final int OK = 200;
     private static final int NOT_FOUND = 404;
     private static final String REASON = "X-Reason";
+
+    /** How long {@link #promptly} waits for other nodes. */
+    private static final long PROMPT_MILLIS = 1_000;
 
     private final Node node;
     private final Cluster cluster;
@@ -94,6 +99,26 @@ final class ScatterGather {
     Function<Call, List<Part>> each(String name, Function<Call, Answer> part) {
         parts.put(name, part);
         return call -> gather(name, part, call);
+    }
+
+    /**
+     * Gathers several registered parts from all nodes at once, for a response that a silent node must not hold up. A
+     * node's part has no document if it takes over a second.
+     *
+     * @return the nodes' parts by name; none for a name that was not asked for
+     */
+    Function<String, List<Part>> promptly(Call call, List<String> names) {
+        List<MemberState> members = cluster.members();
+        Map<String, Map<NodeId, CompletableFuture<Reply>>> replies = new LinkedHashMap<>();
+        for (String name : names) {
+            Map<NodeId, CompletableFuture<Reply>> ofName = scatter(name, call, members, List.of());
+            ofName.replaceAll((from, reply) -> reply.orTimeout(PROMPT_MILLIS, TimeUnit.MILLISECONDS));
+            replies.put(name, ofName);
+        }
+        Map<String, List<Part>> gathered = new LinkedHashMap<>();
+        replies.forEach((name, ofName) -> gathered.put(
+                name, collect(members, Objects.requireNonNull(parts.get(name)).apply(call), ofName)));
+        return name -> gathered.getOrDefault(name, List.of());
     }
 
     /** Returns a function that runs an action on all reachable nodes. */
@@ -275,10 +300,12 @@ final class ScatterGather {
         List<MemberState> members = cluster.members();
         List<MemberState> routers = routers();
         Map<NodeId, CompletableFuture<Reply>> replies = scatter(name, call, members, routers);
-        Answer own = part.apply(call);
+        return collect(Stream.concat(members.stream(), routers.stream()).toList(), part.apply(call), replies);
+    }
+
+    private List<Part> collect(List<MemberState> members, Answer own, Map<NodeId, CompletableFuture<Reply>> replies) {
         List<Part> all = new ArrayList<>();
-        for (MemberState member :
-                Stream.concat(members.stream(), routers.stream()).toList()) {
+        for (MemberState member : members) {
             CompletableFuture<Reply> future = replies.get(member.member().id());
             if (member.member().id().equals(cluster.self())) {
                 all.add(new Part(member, own.document()));

@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /shovels}: the status of shovels, gathered from the nodes that run them. It contains no passwords. */
 final class ShovelResources {
+    /** The name of a node's part of the list of shovels. */
+    static final String STATUSES = "shovels";
+
     private static final DateTimeFormatter TIMESTAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final String NO_NODE = "no reachable node runs it";
@@ -44,7 +47,7 @@ final class ShovelResources {
 
     ShovelResources(Node node, ScatterGather gathering) {
         this.node = node;
-        this.statuses = gathering.each("shovels", this::ownStatuses);
+        this.statuses = gathering.each(STATUSES, this::ownStatuses);
         this.pausedSources = gathering.each("paused shovel sources", this::ownPausedSources);
         this.restarts = gathering.each("restart shovel", this::restartOwn);
     }
@@ -146,6 +149,18 @@ final class ShovelResources {
 
     private List<Map<String, @Nullable Object>> documents(Call call, List<Shovel> shovels) {
         List<ScatterGather.Part> parts = shovels.isEmpty() ? List.of() : statuses.apply(call.withoutQuery());
+        Map<String, Map<String, @Nullable Object>> reported = merged(parts);
+        notePausedSources(call, reported.values());
+        State state = parts.stream().allMatch(part -> part.from().isReachable()) ? State.STARTING : State.TERMINATED;
+        Status unreported = new Status(state, NO_NODE, node.clock().nowMillis(), 0, 0, 0, 0, OptionalLong.empty());
+        return shovels.stream()
+                .map(shovel -> Objects.requireNonNullElseGet(
+                        reported.get(key(shovel.vhost(), shovel.name())), () -> document(shovel, unreported, "")))
+                .toList();
+    }
+
+    /** The documents that the nodes have reported, one for each shovel. */
+    static Map<String, Map<String, @Nullable Object>> merged(List<ScatterGather.Part> parts) {
         Map<String, Map<String, @Nullable Object>> reported = new HashMap<>();
         for (ScatterGather.Part part : parts) {
             for (Map<String, @Nullable Object> one : Listing.maps(part.document())) {
@@ -156,13 +171,13 @@ final class ShovelResources {
                         (first, second) -> "terminated".equals(first.get("state")) ? second : first);
             }
         }
-        notePausedSources(call, reported.values());
-        State state = parts.stream().allMatch(part -> part.from().isReachable()) ? State.STARTING : State.TERMINATED;
-        Status unreported = new Status(state, NO_NODE, node.clock().nowMillis(), 0, 0, 0, 0, OptionalLong.empty());
-        return shovels.stream()
-                .map(shovel -> Objects.requireNonNullElseGet(
-                        reported.get(key(shovel.vhost(), shovel.name())), () -> document(shovel, unreported, "")))
-                .toList();
+        return reported;
+    }
+
+    /** When the shovel of a document entered its state, in milliseconds since 1970. */
+    static long sinceMillis(Map<String, @Nullable Object> document) {
+        return Instant.from(TIMESTAMP.parse(String.valueOf(document.get("timestamp"))))
+                .toEpochMilli();
     }
 
     private static String key(@Nullable Object vhost, @Nullable Object name) {

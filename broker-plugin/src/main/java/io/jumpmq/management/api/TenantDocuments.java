@@ -68,7 +68,7 @@ final class TenantDocuments {
      */
     static void addToVerdict(
             Map<String, @Nullable Object> document, Verdict verdict, TenantFigures tenants, boolean showsNames) {
-        Backlog flooding = OVERLOADS.contains(verdict.kind()) ? tenants.flooding() : null;
+        Backlog flooding = floodingTenant(verdict, tenants);
         Backlog limited = limitedTenant(verdict, tenants);
         document.put("flooding_tenant", flooding == null ? null : showsNames ? flooding.tenant() : KeyFields.HIDDEN);
         document.put("limited_tenant", limited == null ? null : showsNames ? limited.tenant() : KeyFields.HIDDEN);
@@ -84,8 +84,17 @@ final class TenantDocuments {
         }
     }
 
+    static @Nullable Backlog floodingTenant(Verdict verdict, TenantFigures tenants) {
+        return OVERLOADS.contains(verdict.kind()) ? tenants.flooding() : null;
+    }
+
+    /** Replaces the characters that could break or reorder a sentence. */
+    static String printable(String text) {
+        return CONTROL.matcher(text).replaceAll("\uFFFD");
+    }
+
     /** While all tenants fail, the outage of one of them is not worth naming, and would seem to be the cause. */
-    private static @Nullable Backlog limitedTenant(Verdict verdict, TenantFigures tenants) {
+    static @Nullable Backlog limitedTenant(Verdict verdict, TenantFigures tenants) {
         Backlog limited = tenants.limited();
         return limited != null && limited.hold() == Hold.OUTAGE && verdict.kind() == Verdict.Kind.OUTAGE
                 ? null
@@ -96,7 +105,7 @@ final class TenantDocuments {
         document.put(field, (document.get(field) + " " + sentence).strip());
     }
 
-    private static String sentence(Backlog backlog, boolean showsName) {
+    static String sentence(Backlog backlog, boolean showsName) {
         Hold hold = backlog.hold();
         String state = hold == null
                 ? "floods the queue"
@@ -108,7 +117,7 @@ final class TenantDocuments {
                 };
         String name = backlog.tenant().isEmpty()
                 ? "The tenant without a name"
-                : "Tenant '" + CONTROL.matcher(backlog.tenant()).replaceAll("\uFFFD") + "'";
+                : "Tenant '" + printable(backlog.tenant()) + "'";
         return String.format(
                 Locale.ROOT,
                 "%s %s, with %,d ready message%s.",

@@ -3,6 +3,7 @@ package io.jumpmq.management.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.OutageFigures;
@@ -27,8 +28,8 @@ final class VerdictDocument {
         Verdict verdict = now.figures().verdict();
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("kind", verdict.kind().text());
-        map.put("summary", summary(verdict, now));
-        map.put("advice", advice(verdict, now));
+        map.put("summary", summary(now.figures(), member(verdict, now), hotKey(verdict, now)));
+        map.put("advice", advice(verdict, now.load().balance()));
         map.put("needed_consumers", verdict.neededConsumers());
         map.put("lag_milliseconds", verdict.lagMillis());
         map.put("member", verdict.member());
@@ -45,30 +46,37 @@ final class VerdictDocument {
         return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
-    private static String summary(Verdict verdict, ElasticSnapshot now) {
+    /** The summary without a snapshot, so without a member's consumer tag or the name of a hot key. */
+    static String summary(ElasticFigures figures) {
+        Verdict verdict = figures.verdict();
+        return summary(figures, "'" + verdict.member() + "'", unnamedKey(verdict));
+    }
+
+    private static String summary(ElasticFigures figures, String member, String hotKey) {
+        Verdict verdict = figures.verdict();
         return switch (verdict.kind()) {
             case KEEPS_UP -> "The queue keeps up.";
-            case HOT_KEY -> hotKey(verdict, now) + " is too hot for member " + member(verdict, now) + ".";
-            case SLOW_MEMBER -> "Member " + member(verdict, now) + " is too slow for its keys.";
-            case BUSY_MEMBER -> "Member " + member(verdict, now) + " has a backlog, but is not slow.";
+            case HOT_KEY -> hotKey + " is too hot for member " + member + ".";
+            case SLOW_MEMBER -> "Member " + member + " is too slow for its keys.";
+            case BUSY_MEMBER -> "Member " + member + " has a backlog, but is not slow.";
             case STUCK_KEYS -> "Some keys are stuck.";
             case NEEDS_CONSUMERS ->
                 "The queue needs about " + verdict.neededConsumers()
                         + (verdict.neededConsumers() == 1 ? " consumer." : " consumers.");
             case NO_CONSUMERS -> "The queue has no consumers.";
-            case NO_PREFETCH_LIMIT -> "Member " + member(verdict, now) + " has no prefetch limit.";
-            case HIGH_PREFETCH -> "Member " + member(verdict, now) + " has prefetched too many messages.";
-            case FAILING_MEMBER -> "Member " + member(verdict, now) + " fails every message, while others succeed.";
+            case NO_PREFETCH_LIMIT -> "Member " + member + " has no prefetch limit.";
+            case HIGH_PREFETCH -> "Member " + member + " has prefetched too many messages.";
+            case FAILING_MEMBER -> "Member " + member + " fails every message, while others succeed.";
             case FREQUENT_FAILURES ->
                 Math.round(100 * verdict.failedShare()) + " % of the recent messages failed at their first attempt.";
-            case PAUSED -> paused(Objects.requireNonNull(now.figures().pause()));
-            case OUTAGE -> outage(Objects.requireNonNull(now.figures().outage()));
+            case PAUSED -> paused(Objects.requireNonNull(figures.pause()));
+            case OUTAGE -> outage(Objects.requireNonNull(figures.outage()));
             case LIMITED -> "The queue is at its limit on deliveries.";
             case RECOVERING -> "The queue is recovering from an outage.";
         };
     }
 
-    private static String paused(PausePeriod pause) {
+    static String paused(PausePeriod pause) {
         return "The queue is paused since " + time(pause.sinceMillis())
                 + (pause.hasEnd() ? ", until " + time(pause.untilMillis()) + "." : ".");
     }
@@ -107,37 +115,46 @@ final class VerdictDocument {
                 .filter(Objects::nonNull)
                 .findFirst()
                 .map(key -> "The key '" + new String(key, UTF_8) + "'")
-                .orElse("A key in bucket " + verdict.bucket());
+                .orElse(unnamedKey(verdict));
     }
 
-    private static String advice(Verdict verdict, ElasticSnapshot now) {
-        String lag = lag(verdict);
-        String useAuto = now.load().balance() == Balance.AUTO ? "" : ", or set the policy key balance to auto";
+    private static String unnamedKey(Verdict verdict) {
+        return "A key in bucket " + verdict.bucket();
+    }
+
+    private static String advice(Verdict verdict, Balance balance) {
+        String remedy = remedy(verdict, balance);
+        return switch (verdict.kind()) {
+            case KEEPS_UP -> remedy;
+            case STUCK_KEYS -> remedy + " 'jumpmq queues stuck' lists the stuck ones.";
+            case FREQUENT_FAILURES, OUTAGE -> lag(verdict) + remedy + " 'jumpmq queues stuck' shows how the keys fail.";
+            case PAUSED -> lag(verdict) + remedy + " 'jumpmq queues resume QUEUE --all' resumes the deliveries.";
+            default -> lag(verdict) + remedy;
+        };
+    }
+
+    /** What the operator should do, without naming a command. */
+    static String remedy(Verdict verdict, Balance balance) {
+        String useAuto = balance == Balance.AUTO ? "" : ", or set the policy key balance to auto";
         return switch (verdict.kind()) {
             case KEEPS_UP -> "";
-            case HOT_KEY -> lag + "A key is never split: use a finer key or a faster consumer" + useAuto + ".";
+            case HOT_KEY -> "A key is never split: use a finer key or a faster consumer" + useAuto + ".";
             case SLOW_MEMBER ->
-                lag + "Check its consumer" + useAuto + "."
-                        + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));
-            case BUSY_MEMBER -> lag + "Wait for it to catch up" + useAuto + ".";
-            case STUCK_KEYS -> "No other key is behind. 'jumpmq queues stuck' lists the stuck ones.";
-            case NEEDS_CONSUMERS -> lag + "Add consumers, or make them faster.";
-            case NO_CONSUMERS -> lag + "Start a consumer.";
-            case NO_PREFETCH_LIMIT -> lag + prefetchAdvice(verdict) + " If it hangs, close its connection.";
+                "Check its consumer" + useAuto + "." + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));
+            case BUSY_MEMBER -> "Wait for it to catch up" + useAuto + ".";
+            case STUCK_KEYS -> "No other key is behind.";
+            case NEEDS_CONSUMERS -> "Add consumers, or make them faster.";
+            case NO_CONSUMERS -> "Start a consumer.";
+            case NO_PREFETCH_LIMIT -> prefetchAdvice(verdict) + " If it hangs, close its connection.";
             case HIGH_PREFETCH ->
-                lag + "It holds " + verdict.prefetched()
+                "It holds " + verdict.prefetched()
                         + " messages while other consumers are idle: lower the prefetch limit (basic.qos).";
-            case FAILING_MEMBER ->
-                lag + "Repair or stop its consumer. "
-                        + failingMembersKeys(now.load().balance());
-            case FREQUENT_FAILURES ->
-                lag + "Check the consumers and the service behind them. 'jumpmq queues stuck' shows how the keys fail.";
-            case PAUSED -> lag + "Publishing continues. 'jumpmq queues resume QUEUE --all' resumes the deliveries.";
-            case OUTAGE ->
-                lag + "Check the service behind the consumers; more consumers would not help."
-                        + " 'jumpmq queues stuck' shows how the keys fail.";
-            case LIMITED -> lag + "To deliver faster, raise its delivery-rate or max-unacked.";
-            case RECOVERING -> lag + "Wait for the consumers to clear the backlog.";
+            case FAILING_MEMBER -> "Repair or stop its consumer. " + failingMembersKeys(balance);
+            case FREQUENT_FAILURES -> "Check the consumers and the service behind them.";
+            case PAUSED -> "Publishing continues.";
+            case OUTAGE -> "Check the service behind the consumers; more consumers would not help.";
+            case LIMITED -> "To deliver faster, raise its delivery-rate or max-unacked.";
+            case RECOVERING -> "Wait for the consumers to clear the backlog.";
         };
     }
 

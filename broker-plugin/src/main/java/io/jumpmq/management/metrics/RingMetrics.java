@@ -10,9 +10,12 @@ import io.jumpmq.management.api.RingDocuments;
 import io.jumpmq.management.api.RingLoad;
 import io.jumpmq.management.api.RingReachability;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.RingQueue;
 import io.jumpmq.metrics.ChiSquared;
 import io.jumpmq.ring.RingState;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +62,35 @@ final class RingMetrics {
             }
         }
         families.gauge("ring_destinations_omitted", "Destinations without series of their own", omitted);
+        consumers(families);
+    }
+
+    /** The series of the ring queues that this node leads. Those that nobody consumes are the last to be omitted. */
+    private void consumers(MetricFamilies families) {
+        List<RingQueue> led = RingQueue.all(node, node.broker().catalog().vhosts());
+        Map<ExchangeRecord, Integer> served = new LinkedHashMap<>();
+        led.forEach(one -> served.merge(one.ring(), one.servesRing() ? 1 : 0, Integer::sum));
+        served.forEach((ring, count) -> families.gauge(
+                "ring_served_queues",
+                "Queues of a ring that this node leads and that have a consumer",
+                count,
+                "vhost",
+                ring.vhost(),
+                "exchange",
+                ring.name()));
+        led.stream()
+                .sorted(Comparator.comparing(one -> !one.isUnserved()))
+                .limit(MAX_MEMBERS)
+                .forEach(one -> families.gauge(
+                        "ring_unserved_messages",
+                        "Ready messages of a ring's queue that has had no consumer for 10 s",
+                        one.isUnserved() ? one.figures().ready() : 0,
+                        "vhost",
+                        one.ring().vhost(),
+                        "exchange",
+                        one.ring().name(),
+                        "queue",
+                        one.queue().name()));
     }
 
     private void ring(

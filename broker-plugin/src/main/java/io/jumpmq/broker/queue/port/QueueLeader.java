@@ -64,6 +64,12 @@ public interface QueueLeader extends LeaderPort, LogListener {
     @Nullable PausePeriod pausePeriod();
 
     /**
+     * Since when this leader has had no consumer, no {@code basic.get} and no operator's pause; {@link Long#MAX_VALUE}
+     * while it has a consumer or is paused. Any thread may call it.
+     */
+    long unusedSinceMillis();
+
+    /**
      * An upper bound for the number of ready and unsettled messages that a ring wait still waits for: those that were
      * enqueued before the ring changed. The wait is identified by the queue's epoch, which rises with each such change.
      * Any thread may call it, and the result may be slightly stale.

@@ -284,6 +284,6 @@ final class KeyTable implements Suspects.Turns {
     StuckFigures figures() {
         Backlog.Parked parked = ready.parked();
         return new StuckFigures(
-                stuck.size(), parked.keys(), pausedKeys, parked.messages(), parked.heldBuckets(), oldestSinceMillis);
+                stuck.size(), 0, parked.keys(), pausedKeys, parked.messages(), parked.heldBuckets(), oldestSinceMillis);
     }
 }

@@ -8,6 +8,14 @@ import org.jspecify.annotations.Nullable;
  * @param moved the messages that this leader has moved
  * @param left the ready and unacknowledged messages
  * @param obstacle why no message has moved for a second; null if the drain makes progress
+ * @param stalledMillis for how long it has made no progress
  */
 public record RetirementProgress(
-        long moved, long left, @Nullable String obstacle) {}
+        long moved, long left, @Nullable String obstacle, long stalledMillis) {
+    private static final long BLOCKED_MILLIS = 10_000;
+
+    /** Whether the obstacle has lasted long enough to warn an operator. */
+    public boolean isBlocked() {
+        return obstacle != null && stalledMillis >= BLOCKED_MILLIS;
+    }
+}

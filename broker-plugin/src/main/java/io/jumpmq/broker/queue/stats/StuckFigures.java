@@ -4,6 +4,7 @@ package io.jumpmq.broker.queue.stats;
  * A queue's stuck keys, for metrics. In a plain queue, each failing message counts as a key.
  *
  * @param stuckKeys the keys that are retrying, paused, redelivered or, in an elastic queue, unacknowledged for too long
+ * @param overdueKeys those of them that are unacknowledged for too long
  * @param parkedKeys the keys that wait for a retry or an operator while other keys pass them
  * @param parkedMessages the ready messages that are known to belong to parked keys
  * @param heldBuckets buckets that wait as a whole, because too many keys are parked
@@ -11,7 +12,13 @@ package io.jumpmq.broker.queue.stats;
  *     is stuck
  */
 public record StuckFigures(
-        int stuckKeys, int parkedKeys, int pausedKeys, long parkedMessages, int heldBuckets, long oldestSinceMillis) {
+        int stuckKeys,
+        int overdueKeys,
+        int parkedKeys,
+        int pausedKeys,
+        long parkedMessages,
+        int heldBuckets,
+        long oldestSinceMillis) {
     /** The age of the oldest stuck key; 0 if there is none. */
     public long oldestAgeMillis(long nowMillis) {
         return Math.max(0, nowMillis - oldestSinceMillis);

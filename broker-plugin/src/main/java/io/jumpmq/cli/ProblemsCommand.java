@@ -1,0 +1,101 @@
+package io.jumpmq.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.RefusedException;
+import io.jumpmq.cli.http.Connect;
+import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.http.ManagementException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code jumpmq problems}: lists what needs an operator in the whole cluster. */
+@Command(
+        name = "problems",
+        description = {
+            "Lists the problems of all queues, rings, shovels and nodes, each with its next step.",
+            "Exits with 0 if there is none, with 1 if there is any, and with 3 if it cannot ask the broker. See docs/problems.md."
+        },
+        mixinStandardHelpOptions = true)
+final class ProblemsCommand implements Callable<Integer> {
+    private final Console console;
+
+    @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
+    private Format format = Format.text;
+
+    @Mixin
+    private final Connect connect = new Connect();
+
+    ProblemsCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        JsonNode list = fetch(ClusterCommands.client(connect));
+        console.print(format == Format.json ? Json.pretty(list) : text(list));
+        return list.path("problems").isEmpty() ? ExitCodes.OK : ExitCodes.NO;
+    }
+
+    private static JsonNode fetch(ManagementClient client) {
+        try {
+            JsonNode list = client.get(ManagementClient.path("problems"));
+            if (list.path("problems").isArray()) {
+                return list;
+            }
+        } catch (ManagementException e) {
+            if (!e.isNotFound()) {
+                throw e;
+            }
+        }
+        throw new RefusedException(
+                client.base() + " has no list of problems: ask a node of JumpMQ 0.4.0 or later with --uri");
+    }
+
+    private String text(JsonNode list) {
+        if (list.path("problems").isEmpty()) {
+            return "No problems.\n";
+        }
+        long omitted = list.path("omitted").asLong();
+        return list.path("problems").valueStream().map(this::row).collect(Collectors.joining("\n"))
+                + (omitted == 0 ? "" : String.format(Locale.ROOT, "\nNot listed: %,d more.\n", omitted));
+    }
+
+    private String row(JsonNode problem) {
+        String type = problem.path("type").asText();
+        String vhost = problem.path("vhost").asText("/");
+        JsonNode age = problem.path("age_milliseconds");
+        String head = problem.path("severity").asText().toUpperCase(Locale.ROOT) + "  " + type + " '"
+                + problem.path("name").asText() + "'"
+                + (vhost.equals("/") || type.equals("vhost") ? "" : " in vhost '" + vhost + "'")
+                + (age.isNumber() ? ", for " + duration(Duration.ofMillis(age.asLong())) : "");
+        return head.replaceAll("\\p{Cc}", "\uFFFD") + "\n  "
+                + problem.path("cause").asText() + "\n  "
+                + problem.path("advice").asText() + "\n    "
+                + forThisBroker(problem.path("command").asText()) + "\n";
+    }
+
+    /** Inserts this command's connection options after {@code jumpmq} and the two words of the verb. */
+    private String forThisBroker(String command) {
+        List<String> words = new ArrayList<>(List.of(command.split(" ", 4)));
+        words.addAll(Math.min(3, words.size()), connect.quotedOptions());
+        return String.join(" ", words);
+    }
+
+    private static String duration(Duration age) {
+        if (age.toHours() > 0) {
+            return age.toHours() + " h " + age.toMinutesPart() + " min";
+        }
+        return (age.toMinutes() > 0 ? age.toMinutes() + " min " : "") + age.toSecondsPart() + " s";
+    }
+}

@@ -1,0 +1,74 @@
+package io.jumpmq.management.api;
+
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Builds one row of the list of problems: what is wrong with which object, since when, and what to do next. */
+final class Problem {
+    /** The most serious first. */
+    enum Severity {
+        /** Messages do not flow, or the broker cannot tell whether they do. */
+        CRITICAL,
+        /** Some messages are late. */
+        WARNING,
+        /** Messages wait for a reason that an operator has chosen, or that passes by itself. */
+        INFO;
+
+        String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private static final List<String> SEVERITIES =
+            List.of(Severity.CRITICAL.text(), Severity.WARNING.text(), Severity.INFO.text());
+
+    /** Orders rows by severity. Within one, nodes come first because they often cause the rest, and then the oldest. */
+    static final Comparator<Map<String, @Nullable Object>> ORDER = Comparator.comparingInt(
+                    (Map<String, @Nullable Object> row) -> SEVERITIES.indexOf(String.valueOf(row.get("severity"))))
+            .thenComparing(row -> !"node".equals(row.get("type")))
+            .thenComparingLong(row -> -Listing.number(row, "age_milliseconds"))
+            .thenComparing(row -> String.valueOf(row.get("name")));
+
+    private final Map<String, @Nullable Object> row = new LinkedHashMap<>();
+
+    /**
+     * @param type {@code queue}, {@code shovel}, {@code vhost} or {@code node}
+     * @param vhost null for a node
+     */
+    Problem(String type, @Nullable String vhost, String name) {
+        row.put("type", type);
+        row.put("vhost", vhost);
+        row.put("name", name);
+    }
+
+    /** @param ageMillis null if it is unknown */
+    Problem is(Severity severity, String kind, @Nullable Long ageMillis, String cause) {
+        row.put("severity", severity.text());
+        row.put("kind", kind);
+        row.put("age_milliseconds", ageMillis == null ? null : Long.valueOf(Math.max(0, ageMillis)));
+        row.put("cause", TenantDocuments.printable(cause));
+        return this;
+    }
+
+    /** Adds a value that a program needs to carry out the next step. */
+    Problem with(String field, Object value) {
+        row.put(field, value);
+        return this;
+    }
+
+    /** Adds the next step, and returns the row. */
+    Map<String, @Nullable Object> next(String advice, Object command) {
+        row.put("advice", advice);
+        row.put("command", command.toString());
+        return row;
+    }
+
+    /** A number with its noun, such as "1 key" or "2,000 keys". */
+    static String counted(long number, String noun) {
+        return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
+    }
+}

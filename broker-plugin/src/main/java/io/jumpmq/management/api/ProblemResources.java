@@ -1,0 +1,182 @@
+package io.jumpmq.management.api;
+
+import static io.jumpmq.management.api.Problem.Severity.CRITICAL;
+import static io.jumpmq.management.api.Problem.Severity.WARNING;
+import static io.jumpmq.management.api.Problem.counted;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.management.api.ScatterGather.Part;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.NodeConditions;
+import io.jumpmq.management.node.ReplicaHealth;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code /problems}: what needs an operator in the whole cluster, the most serious first. Each node reports the {@link
+ * QueueProblems} of the queues that it leads. The alarms and shovels come from the parts of their own lists, which nodes
+ * of earlier releases answer too. A node that does not report is a row, so an empty list means that all nodes are well.
+ */
+final class ProblemResources {
+    static final int MAX_ROWS = 200;
+
+    private static final String PART = "problems";
+    private static final String CLUSTER_STATUS = "jumpmq cluster status";
+    private static final double MEBIBYTE = 1 << 20;
+
+    private final Node node;
+    private final ScatterGather gathering;
+    private final NodeConditions conditions;
+
+    ProblemResources(Node node, ScatterGather gathering, NodeConditions conditions) {
+        this.node = node;
+        this.gathering = gathering;
+        this.conditions = conditions;
+        gathering.part(PART, this::own);
+    }
+
+    void addTo(Routes routes) {
+        routes.get("/problems", this::list);
+    }
+
+    private Answer list(Call call) {
+        Function<String, List<Part>> parts = gathering.promptly(
+                call.withoutQuery(),
+                call.isMonitor()
+                        ? List.of(PART, UnservedQueues.PART, NodeResources.ALARMS, ShovelResources.STATUSES)
+                        : List.of(PART, UnservedQueues.PART, NodeResources.ALARMS));
+        List<Map<String, @Nullable Object>> rows = new ArrayList<>();
+        List<String> unanswered = new ArrayList<>();
+        long omitted = 0;
+        for (Part part : parts.apply(PART)) {
+            Map<String, @Nullable Object> reported = Listing.map(part.document());
+            rows.addAll(Listing.maps(reported.get("problems")));
+            omitted += Listing.number(reported, "omitted");
+            MemberState member = part.from();
+            if (part.document() == null
+                    || !hasAnswered(member, parts.apply(UnservedQueues.PART))
+                    || !hasAnswered(member, parts.apply(NodeResources.ALARMS))
+                    || (call.isMonitor() && !hasAnswered(member, parts.apply(ShovelResources.STATUSES)))) {
+                unanswered.add(member.member().name());
+                rows.add(ofSilentNode(member, hasAnswered(member, parts.apply(NodeResources.ALARMS))));
+            }
+        }
+        parts.apply(NodeResources.ALARMS)
+                .forEach(part -> Listing.maps(part.document()).forEach(alarm -> rows.add(ofAlarm(alarm))));
+        new UnservedQueues(parts.apply(UnservedQueues.PART))
+                .all()
+                .forEach(queue -> rows.add(QueueProblems.ofUnserved(queue)));
+        ShovelResources.merged(parts.apply(ShovelResources.STATUSES)).values().stream()
+                .filter(shovel -> "terminated".equals(shovel.get("state")))
+                .forEach(shovel -> rows.add(ofShovel(shovel)));
+        ReplicaHealth health = new ReplicaHealth(node);
+        call.visibleVhosts().forEach(vhost -> addDownQueues(rows, vhost, health));
+        Map<String, Object> document = limited(rows, omitted);
+        document.put("unanswered_nodes", unanswered);
+        return Answer.of(document);
+    }
+
+    private static boolean hasAnswered(MemberState member, List<Part> parts) {
+        return parts.stream()
+                .anyMatch(
+                        part -> part.from().member().id().equals(member.member().id()) && part.document() != null);
+    }
+
+    private Answer own(Call call) {
+        List<Map<String, @Nullable Object>> rows = QueueProblems.of(node, call);
+        String whyNot = node.whyNotServing();
+        if (!whyNot.isEmpty()) {
+            boolean isDrained = node.availability().isDrained();
+            rows.add(new Problem("node", null, node.name())
+                    .is(
+                            isDrained ? WARNING : CRITICAL,
+                            "out_of_service",
+                            conditions.outOfServiceMillis(),
+                            "The node serves no clients: " + whyNot + ".")
+                    .next(isDrained ? "Revive it when the maintenance is over." : "Read its log.", CLUSTER_STATUS));
+        }
+        return Answer.of(limited(rows, 0));
+    }
+
+    /** @param omitted the number of rows that the nodes have already left out */
+    private static Map<String, Object> limited(List<Map<String, @Nullable Object>> rows, long omitted) {
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put(
+                "problems", rows.stream().sorted(Problem.ORDER).limit(MAX_ROWS).toList());
+        document.put("omitted", omitted + Math.max(0, rows.size() - MAX_ROWS));
+        return document;
+    }
+
+    /** @param answersOlderParts whether it has answered a request that all releases know */
+    private Map<String, @Nullable Object> ofSilentNode(MemberState member, boolean answersOlderParts) {
+        Problem problem = new Problem("node", null, member.member().name());
+        String unknown = "so the problems of the queues that it leads are unknown.";
+        if (!member.isReachable()) {
+            String quorum = node.cluster().hasQuorum() ? "" : " There is no quorum, so all changes are refused.";
+            long ageMillis = conditions.unreachableMillis(member.member().id());
+            return problem.is(CRITICAL, "node_absent", ageMillis, "The node is unreachable." + quorum)
+                    .next("Start it, or repair its network. If it is lost for good, forget it.", CLUSTER_STATUS);
+        } else if (answersOlderParts && !node.broker().catalog().cluster().allKnow(LeaderRequests.QUEUE_OPERATIONS)) {
+            return problem.is(WARNING, "node_outdated", null, "The node runs an earlier release, " + unknown)
+                    .next("Finish the upgrade. Until then, the queues' pages have their verdicts.", CLUSTER_STATUS);
+        }
+        return problem.is(CRITICAL, "node_unanswered", null, "The node did not answer in time, " + unknown)
+                .next("Try again. If it stays silent, check its load and its log.", CLUSTER_STATUS);
+    }
+
+    private static Map<String, @Nullable Object> ofAlarm(Map<String, @Nullable Object> alarm) {
+        boolean isMemory = "memory".equals(alarm.get("resource"));
+        String cause = String.format(
+                Locale.ROOT,
+                "Publishers are blocked: %s %,.1f MiB, and the limit is %,.1f MiB.",
+                isMemory ? "messages use" : "the free disk space is",
+                Listing.number(alarm, "value") / MEBIBYTE,
+                Listing.number(alarm, "limit") / MEBIBYTE);
+        Long ageMillis = alarm.get("milliseconds") instanceof Number age ? Long.valueOf(age.longValue()) : null;
+        return new Problem("node", null, String.valueOf(alarm.get("node")))
+                .is(CRITICAL, alarm.get("resource") + "_alarm", ageMillis, cause)
+                .next(
+                        "Consume or purge the longest queues, or "
+                                + (isMemory ? "raise vm_memory_high_watermark." : "free disk space."),
+                        "jumpmq ctl list_queues name messages message_bytes memory");
+    }
+
+    private static Map<String, @Nullable Object> ofShovel(Map<String, @Nullable Object> shovel) {
+        String vhost = String.valueOf(shovel.get("vhost"));
+        String name = String.valueOf(shovel.get("name"));
+        long ageMillis = System.currentTimeMillis() - ShovelResources.sinceMillis(shovel);
+        return new Problem("shovel", vhost, name)
+                .is(CRITICAL, "shovel_stopped", ageMillis, "The shovel has stopped: " + shovel.get("reason") + ".")
+                .next("Remove that cause, and restart the shovel.", new NextCommand("ctl restart_shovel", vhost, name));
+    }
+
+    /** Adds one row for all of a virtual host's queues that are down, because one absent node can take down thousands. */
+    private static void addDownQueues(
+            List<Map<String, @Nullable Object>> rows, VirtualHost vhost, ReplicaHealth health) {
+        List<String> down = vhost.ordinaryQueues()
+                .filter(health::isDown)
+                .map(QueueRecord::name)
+                .sorted()
+                .toList();
+        if (!down.isEmpty()) {
+            String cause = down.size() == 1
+                    ? "The queue '" + down.get(0) + "' is down."
+                    : counted(down.size(), "queue") + " are down, such as '" + down.get(0) + "'.";
+            rows.add(new Problem("vhost", vhost.name(), vhost.name())
+                    .is(CRITICAL, "queues_down", null, cause)
+                    .next(
+                            "Start the nodes that have their replicas.",
+                            new NextCommand("ctl list_queues", vhost.name(), "name", "state").with("--offline")));
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.RingQueue;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The whole cluster's {@linkplain RingQueue#isUnserved ring queues with messages that nobody consumes}. As for {@code
+ * x-retire-after}, such a queue is <i>abandoned</i> only while another queue of its ring has a consumer.
+ */
+final class UnservedQueues {
+    static final String PART = "unserved ring queues";
+
+    /** The most abandoned queues that a ring's document lists. */
+    private static final int MAX_LISTED = 100;
+
+    /** What the operator can do depends on the state. */
+    enum State {
+        ABANDONED,
+        /** The queue has left the ring, and has received messages since. */
+        RETIRED,
+        /** No queue of the ring is known to have a consumer. */
+        RING_UNSERVED
+    }
+
+    record Queue(String vhost, String exchange, String name, State state, long messages, long millis) {}
+
+    private final List<Queue> all = new ArrayList<>();
+    private final Map<List<String>, List<Queue>> abandonedByRing;
+
+    /** Merges the nodes' parts. */
+    UnservedQueues(List<ScatterGather.Part> parts) {
+        Set<List<String>> served = new HashSet<>();
+        items(parts, "served").forEach(ring -> served.add(ringOf(ring)));
+        for (Map<String, @Nullable Object> queue : items(parts, "queues")) {
+            List<String> ring = ringOf(queue);
+            State state = served.contains(ring) ? State.ABANDONED : State.RING_UNSERVED;
+            all.add(new Queue(
+                    ring.get(0),
+                    ring.get(1),
+                    String.valueOf(queue.get("queue")),
+                    Boolean.TRUE.equals(queue.get("retired")) ? State.RETIRED : state,
+                    Listing.number(queue, "messages"),
+                    Listing.number(queue, "milliseconds")));
+        }
+        all.sort(Comparator.comparing(Queue::name));
+        abandonedByRing = all.stream()
+                .filter(queue -> queue.state == State.ABANDONED)
+                .collect(Collectors.groupingBy(queue -> List.of(queue.vhost, queue.exchange)));
+    }
+
+    private static List<Map<String, @Nullable Object>> items(List<ScatterGather.Part> parts, String field) {
+        return parts.stream()
+                .flatMap(part -> Listing.maps(Listing.map(part.document()).get(field)).stream())
+                .toList();
+    }
+
+    private static List<String> ringOf(Map<String, @Nullable Object> item) {
+        return List.of(String.valueOf(item.get("vhost")), String.valueOf(item.get("exchange")));
+    }
+
+    /** This node's part: its unserved queues, and the rings for which it leads a queue with a consumer. */
+    static Answer part(Node node, Call call) {
+        List<RingQueue> own = RingQueue.all(
+                node, call.path().containsKey("vhost") ? List.of(call.visibleVhost()) : call.visibleVhosts());
+        return Answer.of(Map.of(
+                "served",
+                own.stream()
+                        .filter(RingQueue::servesRing)
+                        .map(RingQueue::ring)
+                        .distinct()
+                        .map(ring -> Map.of("vhost", ring.vhost(), "exchange", ring.name()))
+                        .toList(),
+                "queues",
+                own.stream()
+                        .filter(RingQueue::isUnserved)
+                        .map(UnservedQueues::document)
+                        .toList()));
+    }
+
+    private static Map<String, Object> document(RingQueue one) {
+        return Map.of(
+                "vhost", one.ring().vhost(),
+                "exchange", one.ring().name(),
+                "queue", one.queue().name(),
+                "retired", one.isRetired(),
+                "messages", one.figures().ready(),
+                "milliseconds", one.unusedMillis());
+    }
+
+    List<Queue> all() {
+        return all;
+    }
+
+    /** The field {@code abandoned} of a ring's document. */
+    List<Map<String, Object>> abandoned(ExchangeRecord ring) {
+        return abandonedByRing.getOrDefault(List.of(ring.vhost(), ring.name()), List.of()).stream()
+                .limit(MAX_LISTED)
+                .map(queue -> Map.<String, Object>of(
+                        "queue", queue.name,
+                        "messages", queue.messages,
+                        "milliseconds", queue.millis,
+                        "command", retirement(queue)))
+                .toList();
+    }
+
+    /** The command that moves a queue's messages to the ring's other queues. */
+    static String retirement(Queue queue) {
+        return new NextCommand("ring drain", queue.vhost, queue.exchange, queue.name)
+                .with("--move")
+                .toString();
+    }
+}

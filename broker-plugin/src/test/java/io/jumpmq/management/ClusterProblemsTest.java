@@ -1,0 +1,55 @@
+package io.jumpmq.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.app.EmbeddedCluster;
+import io.jumpmq.app.JumpMq;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The list of problems covers all nodes, and says when it cannot. */
+class ClusterProblemsTest {
+    private static List<String> rows(JsonNode list) {
+        return list.path("problems")
+                .valueStream()
+                .map(row -> row.path("kind").asText() + " " + row.path("name").asText())
+                .toList();
+    }
+
+    private static void awaitRows(Api api, String... rows) {
+        await().untilAsserted(() -> assertThat(rows(api.get("problems").json())).containsExactly(rows));
+    }
+
+    @Test
+    void aNodeListsTheProblemsOfOthersAndThenTheirAbsence(@TempDir Path folder) throws Exception {
+        List<JumpMq> nodes = EmbeddedCluster.start(
+                3,
+                folder,
+                Map.of("cluster.secret_file", folder.resolve("secret").toString(), "cluster.await", "all"));
+        try {
+            Api first = Api.of(nodes.get(0));
+            Api third = Api.of(nodes.get(2));
+            awaitRows(first);
+            third.put("queues/%2F/far", "{\"durable\": true}").expect(201);
+            third.put("queues/%2F/far/pause", "{}").expect(204);
+            awaitRows(first, "paused far");
+
+            nodes.get(2).close();
+            awaitRows(first, "node_absent n3", "queues_down /");
+            assertThat(first.get("problems").json().path("unanswered_nodes").toString())
+                    .isEqualTo("[\"n3\"]");
+            await().until(() -> first.get("problems")
+                            .json()
+                            .at("/problems/0/age_milliseconds")
+                            .asLong()
+                    > 0);
+        } finally {
+            nodes.forEach(JumpMq::close);
+        }
+    }
+}

@@ -1,0 +1,291 @@
+package io.jumpmq.management;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.DeliverCallback;
+import io.jumpmq.cli.CommandLineRun;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The list of problems of one node: each problem appears, and the command in its row resolves it. */
+class ProblemsTest extends KeyScenario {
+    private static final Map<String, String> ELASTIC = Map.of("x-queue-type", "elastic", "x-hash-header", "customer");
+
+    private volatile boolean isRepaired;
+
+    private static List<JsonNode> rows(Api user) {
+        return user.get("problems")
+                .expect(200)
+                .json()
+                .path("problems")
+                .valueStream()
+                .toList();
+    }
+
+    private static List<String> kinds(Api user) {
+        return rows(user).stream().map(row -> row.path("kind").asText()).toList();
+    }
+
+    private static JsonNode awaitRow(String kind) {
+        return await().atMost(Duration.ofMinutes(2))
+                .until(
+                        () -> rows(api).stream()
+                                .filter(row -> row.path("kind").asText().equals(kind))
+                                .findFirst()
+                                .orElse(null),
+                        Objects::nonNull);
+    }
+
+    private static void awaitNone() {
+        await().untilAsserted(() -> assertThat(rows(api)).isEmpty());
+    }
+
+    private static CommandLineRun run(String... words) {
+        List<String> all = new ArrayList<>(List.of(words));
+        all.add("--uri=" + api.base());
+        return CommandLineRun.of(all.toArray(String[]::new));
+    }
+
+    /** Lets a real shell split the command that {@code jumpmq problems} prints, and runs it. */
+    private static void paste(String verb, String... more) throws Exception {
+        String command = run("problems")
+                .out()
+                .lines()
+                .filter(line -> line.startsWith("    jumpmq " + verb))
+                .findFirst()
+                .orElseThrow();
+        Process shell = new ProcessBuilder("bash").start();
+        try (var script = shell.getOutputStream()) {
+            script.write(("jumpmq() { printf '%s\\0' \"$@\"; }\n" + command).getBytes(UTF_8));
+        }
+        String printed = new String(shell.getInputStream().readAllBytes(), UTF_8);
+        List<String> words = new ArrayList<>(
+                List.of(printed.substring(0, printed.length() - 1).split("\0", -1)));
+        words.addAll(2, List.of(more));
+        CommandLineRun run = CommandLineRun.of(words.toArray(String[]::new));
+        assertThat(run.code()).as("%s: %s%s", command, run.out(), run.err()).isZero();
+    }
+
+    private Channel consume(String queue, int prefetch) throws Exception {
+        Channel worker = connection.createChannel();
+        worker.basicQos(prefetch);
+        worker.basicConsume(queue, false, (tag, delivery) -> {}, tag -> {});
+        return worker;
+    }
+
+    @Test
+    void theExitCodeTellsNoProblemsFromProblemsAndFromNoAnswer() throws Exception {
+        publish("", "dead", Map.of(), "a plain queue needs no consumer");
+        assertThat(run("problems")).isEqualTo(new CommandLineRun(0, "No problems.\n", ""));
+
+        queues(0, "pause dead --all");
+        CommandLineRun json = run("problems", "--format", "json");
+        assertThat(json.code()).isEqualTo(1);
+        assertThat(Api.json(json.out()).at("/problems/0/command").asText())
+                .isEqualTo("jumpmq queues resume dead --all");
+
+        CommandLineRun refused = run("problems", "--username", "nobody");
+        assertThat(refused.code()).isEqualTo(3);
+        assertThat(refused.out()).isEmpty();
+    }
+
+    @Test
+    void thePrintedCommandHasTheAddressButNoPassword() {
+        queues(0, "pause dead --all");
+        String address = "127.0.0.1:" + broker.managementPort();
+        assertThat(CommandLineRun.of("problems", "--uri", "http://guest:guest@" + address)
+                        .out())
+                .contains("    jumpmq queues resume --uri http://" + address + " dead --all\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"it's $HOME; `x` *", "--dashes", "tab\tand\u202eé"})
+    void theCommandWorksForAnyName(String name) throws Exception {
+        String vhost = Api.encoded(name);
+        api.put("vhosts/" + vhost, "{}").expect(201);
+        try {
+            api.put("permissions/" + vhost + "/guest", "{\"configure\":\".*\",\"read\":\".*\",\"write\":\".*\"}");
+            api.put("queues/" + vhost + "/" + vhost, "{\"durable\":true}").expect(201);
+            api.put("queues/" + vhost + "/" + vhost + "/pause", "{}").expect(204);
+            assertThat(kinds(api)).containsExactly("paused");
+            assertThat(kinds(outsider())).isEmpty();
+
+            paste("queues resume");
+            assertThat(rows(api)).isEmpty();
+        } finally {
+            api.delete("vhosts/" + vhost);
+        }
+    }
+
+    /** A user without the tag monitoring, who has only the virtual host {@code /}. */
+    private static Api outsider() {
+        api.put("users/outsider", "{\"password\":\"p\",\"tags\":\"management\"}");
+        api.put("permissions/%2F/outsider", "{\"configure\":\"\",\"read\":\"\",\"write\":\"\"}");
+        return api.as("outsider", "p");
+    }
+
+    @Test
+    void anOutageIsOneRowUntilTheServiceReturns() throws Exception {
+        declare("work", ELASTIC);
+        for (int key = 0; key < 200; key++) {
+            publish("", "work", Map.of("customer", "k" + key), "m");
+        }
+        Channel worker = connection.createChannel();
+        DeliverCallback process = (tag, delivery) -> {
+            if (isRepaired) {
+                worker.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+            } else {
+                worker.basicNack(delivery.getEnvelope().getDeliveryTag(), false, true);
+            }
+        };
+        worker.basicConsume("work", false, process, tag -> {});
+
+        assertThat(awaitRow("outage").path("cause").asText()).startsWith("All keys fail since");
+        assertThat(kinds(api)).containsExactly("outage");
+        paste("queues stuck");
+
+        isRepaired = true;
+        awaitNone();
+    }
+
+    @Test
+    void aFloodNamesItsTenantOnlyToReadersAndItsCommandLimitsIt() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer", "x-tenant-header", "tenant"));
+        api.put("policies/%2F/few", "{\"pattern\": \"^work$\", \"definition\": {\"max-unacked\": 10}}");
+        publish("", "work", Map.of("customer", "k", "tenant", "small"), "m");
+        for (int key = 0; key < 150; key++) {
+            publish("", "work", Map.of("customer", "k" + key, "tenant", "big one"), "m");
+        }
+        consume("work", 100);
+
+        assertThat(awaitRow("flood").path("tenant").asText()).isEqualTo("big one");
+        assertThat(user("", "").get("problems").text())
+                .contains("A tenant floods")
+                .doesNotContain("big one");
+        paste("queues set-tenant");
+        api.delete("policies/%2F/few").expect(204);
+        awaitRow("tenant_limited");
+
+        assertThat(run("queues", "pause", "work", "--tenant", "big one").code()).isZero();
+        awaitRow("tenant_paused");
+        assertThat(user("", "").get("problems").text()).doesNotContain("big one");
+        paste("queues resume");
+        awaitRow("tenant_limited");
+    }
+
+    @Test
+    void aPausedKeyIsListedWithoutItsName() throws Exception {
+        declare("work", ELASTIC);
+        queues(0, "pause work secret-key");
+        assertThat(awaitRow("stuck_keys").toString()).contains("1 paused key").doesNotContain("secret-key");
+    }
+
+    @Test
+    void aStoppedShovelIsListedForMonitorsWithoutItsPassword() throws Exception {
+        String shovel = "parameters/shovel/%2F/s";
+        api.put(shovel, """
+                        {"value": {"src-uri": "amqp://", "src-queue": "dead", "dest-queue": "dead",
+                                   "dest-uri": "amqp://guest:wrong-secret@127.0.0.1:%d"}}""".formatted(broker.port())).expect(201);
+        try {
+            assertThat(awaitRow("shovel_stopped").toString()).doesNotContain("wrong-secret");
+            assertThat(kinds(outsider())).isEmpty();
+            paste("ctl restart_shovel");
+        } finally {
+            api.delete(shovel);
+        }
+    }
+
+    @Test
+    void theMostSeriousComeFirstAndTheRestIsCounted() throws Exception {
+        for (int i = 0; i < 205; i++) {
+            channel.queueDeclare("q" + i, false, false, false, null);
+            api.put("queues/%2F/q" + i + "/pause", "{}").expect(204);
+        }
+        declare("work", ELASTIC);
+        publish("", "work", Map.of("customer", "k"), "m");
+        awaitRow("no_consumers");
+
+        assertThat(kinds(api)).hasSize(200).startsWith("no_consumers", "paused");
+        assertThat(run("problems").out())
+                .startsWith("CRITICAL  queue 'work', for ")
+                .endsWith("Not listed: 6 more.\n");
+    }
+
+    @Test
+    @Tag("slow")
+    void aHangingMessageIsSkippedByItsCommand() throws Exception {
+        declare("work", ELASTIC);
+        publish("", "work", Map.of("customer", "k"), "hangs");
+        consume("work", 10);
+
+        assertThat(awaitRow("hanging").path("age_milliseconds").asLong()).isGreaterThanOrEqualTo(30_000);
+        paste("queues skip", "--yes");
+        await().untilAsserted(() -> assertThat(drain("dead")).containsExactly("hangs"));
+        await().until(() -> !kinds(api).contains("hanging"));
+    }
+
+    @Test
+    @Tag("slow")
+    void anAbandonedQueueIsReportedEverywhereUntilItsCommandHasRetiredIt() throws Exception {
+        channel.exchangeDeclare("shards", "x-consistent-hash", false, true, null);
+        for (String queue : List.of("served", "left")) {
+            declare(queue, Map.of());
+            channel.queueBind(queue, "shards", "100");
+        }
+        for (int key = 0; key < 50; key++) {
+            publish("shards", "k" + key, Map.of(), "m");
+        }
+        await().atMost(Duration.ofMinutes(1)).until(() -> kinds(api), List.of("no_consumers", "no_consumers")::equals);
+        assertThat(run("ring", "check", "shards").code()).isZero();
+
+        consume("served", 0);
+        channel.queueDeclarePassive("left"); // A declaration is no consumption.
+        assertThat(kinds(api)).containsExactly("abandoned");
+        String command = "jumpmq ring drain shards left --move";
+        CommandLineRun check = run("ring", "check", "shards");
+        assertThat(check.code()).isEqualTo(1);
+        assertThat(check.out()).contains("is not sound", command);
+        assertThat(run("ring", "show", "shards").out()).contains(command);
+        assertThat(run("ring", "list").out()).contains(command);
+        assertThat(api.get("queues/%2F/left").json().path("verdict").asText()).isEqualTo("no_consumers");
+        Scrape scrape = Scrape.of(broker.prometheusPort(), "/metrics");
+        assertThat(scrape.value(
+                        "jumpmq_ring_unserved_messages", Map.of("vhost", "/", "exchange", "shards", "queue", "left")))
+                .isPositive();
+        assertThat(scrape.value("jumpmq_ring_served_queues", Map.of("vhost", "/", "exchange", "shards")))
+                .isEqualTo(1);
+
+        paste("ring drain", "--yes");
+        awaitNone();
+        assertThat(run("ring", "check", "shards").code()).isZero();
+    }
+
+    @Test
+    @Tag("slow")
+    void aRetirementThatWaitsForAConsumerIsBlocked() throws Exception {
+        channel.exchangeDeclare("pair", "x-consistent-hash", false, true, null);
+        for (String queue : List.of("stays", "goes")) {
+            declare(queue, Map.of());
+            channel.queueBind(queue, "pair", "100");
+        }
+        publish("", "goes", Map.of(), "held", "behind");
+        consume("stays", 0);
+        Channel holder = consume("goes", 1);
+        api.post("rings/%2F/pair/retirements", "{\"queues\": [\"goes\"]}").expect(200);
+
+        assertThat(awaitRow("retirement_blocked").path("cause").asText()).contains("not acknowledged");
+        holder.close();
+        awaitNone();
+    }
+}
