@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,8 +106,8 @@ final class VerdictDocument {
     }
 
     /**
-     * Names the hot key that the verdict is about. It gives only the key's bucket number if the broker's sampling of
-     * keys has not found the key yet, or if the user may not read the queue.
+     * Names the hot key that the verdict is about. It gives only the key's bucket number if neither the broker's sampling of
+     * keys nor the bucket's line has the key, or if the user may not read the queue.
      */
     private static String hotKey(Verdict verdict, ElasticSnapshot now) {
         return now.load().hotKeys().stream()
@@ -114,6 +115,7 @@ final class VerdictDocument {
                 .map(HotKey::key)
                 .filter(Objects::nonNull)
                 .findFirst()
+                .or(() -> Optional.ofNullable(now.lineKeys().get(verdict.bucket())))
                 .map(key -> "The key '" + new String(key, UTF_8) + "'")
                 .orElse(unnamedKey(verdict));
     }

@@ -15,6 +15,7 @@ import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.Traffic;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +37,9 @@ class VerdictDocumentTest {
         ElasticFigures figures =
                 new ElasticFigures(2, 0, 0, 0, 0, 0, -1, List.of(), verdict, 0, 0, Failures.NONE, pause, outage, null);
         ElasticLoad load = new ElasticLoad(Balance.AUTO, Traffic.none(16), Map.of(), List.of());
+        Map<Integer, byte[]> lineKeys = Map.of(3, "acme".getBytes(StandardCharsets.UTF_8));
         return VerdictDocument.of(
-                new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load, Map.of(), Map.of()));
+                new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load, lineKeys, Map.of()));
     }
 
     @Test
@@ -45,6 +47,13 @@ class VerdictDocumentTest {
         assertThat(summary(Kind.SLOW_MEMBER, "amq.member-1"))
                 .isEqualTo("Member 'amq.member-1' (consumer tag 'second') is too slow for its keys.");
         assertThat(summary(Kind.BUSY_MEMBER, "worker")).isEqualTo("Member 'worker' has a backlog, but is not slow.");
+    }
+
+    @Test
+    void aHotKeyThatWasNotSampledIsNamedByItsLine() {
+        Verdict verdict = new Verdict(Kind.HOT_KEY, 2, Verdict.Age.NONE, "worker", 3, 0, 0);
+        assertThat(document(verdict, null, null))
+                .containsEntry("summary", "The key 'acme' is too hot for member 'worker'.");
     }
 
     @Test
