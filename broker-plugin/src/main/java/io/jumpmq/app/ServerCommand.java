@@ -80,8 +80,11 @@ final class ServerCommand implements Callable<Integer> {
     /** The largest share of the heap that messages may use, whatever is configured. The broker needs the rest. */
     private static final double MAX_HEAP_SHARE = 0.9;
 
-    /** Unflushed data may use at most the heap's size divided by this number. */
-    private static final int UNFLUSHED_HEAP_DIVISOR = 16;
+    /**
+     * Publishers wait for the disk once this many bytes are unflushed. Messages that wait for the store's writer stay in
+     * the heap, and the collector moves those that its survivor regions cannot hold to the old generation.
+     */
+    private static final long MAX_UNFLUSHED_BYTES = 8 << 20;
 
     @Mixin
     private ProcessOptions options = new ProcessOptions();
@@ -246,9 +249,7 @@ final class ServerCommand implements Callable<Integer> {
                         settings.get(Options.STORE_SEGMENT),
                         interval ? Duration.ofMillis(settings.get(Options.STORE_INTERVAL)) : Duration.ZERO,
                         diskFreeLimit(settings),
-                        Math.min(
-                                StoreSettings.DEFAULT.maxUnflushedBytes(),
-                                Runtime.getRuntime().maxMemory() / UNFLUSHED_HEAP_DIVISOR),
+                        MAX_UNFLUSHED_BYTES,
                         OnDamage.valueOf(settings.get(Options.STORE_ON_DAMAGE).toUpperCase(Locale.ROOT))))
                 .onStoreFailure(ServerCommand::onStoreFailure)
                 .onFatal(ServerCommand::giveUp);
