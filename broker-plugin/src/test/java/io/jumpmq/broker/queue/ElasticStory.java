@@ -123,7 +123,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private MessageQueue queue;
     private Assignment assignment = Assignment.empty(model.settings.buckets());
     private long now = QueueUnderTest.START;
-    private long keepBytes = oneOf(0, 400, 4_000, Integer.MAX_VALUE);
+    private long keepBytes = oneOf(0, 400, 4_000, 16_000, Integer.MAX_VALUE);
     private boolean hasMemory = true;
     private int lastToken;
     private int nextId;

@@ -53,12 +53,28 @@ final class BucketPaging {
         this.pager = pager;
     }
 
-    /** Puts a published or requeued message into its line. If its body is not in memory, it is paged out. */
+    /**
+     * Puts a published or requeued message into its line. It is paged out at once if its body is not in memory, or if the
+     * next {@link #pageOut} would choose it anyway.
+     */
     void add(BucketEntry entry) {
         MessageLine line = buckets.lineFor(entry, storage.log().loads());
         residentBytes += entry.footprint();
-        put(line, entry, entry.hasBody());
+        put(line, entry, entry.hasBody() && !isFarBehind(line, entry));
         buckets.changed(line);
+    }
+
+    /** Whether a message follows paged-out ones of its line, and its member has more messages than memory can hold. */
+    private boolean isFarBehind(MessageLine line, BucketEntry entry) {
+        if (entry.position() < line.pagedOut.first() || line instanceof UnsortedLine) {
+            return false;
+        }
+        ElasticMember owner = line.shared().bucket.owner;
+        return owner == null || (long) owner.ready * entry.footprint() > keepBytes(storage.keepBytes());
+    }
+
+    long residentBytes() {
+        return residentBytes;
     }
 
     /**

@@ -64,17 +64,18 @@ public final class PositionLine {
         }
 
         /**
-         * Copies positions to {@code out} from index {@code from}, stopping at index {@code to}. Returns the next free
-         * index.
+         * As {@link PositionLine#copy(long[], int, int, long)}.
          */
-        int copy(long[] out, int from, int to) {
+        int copy(long[] out, int from, int to, long below) {
             long firstBefore = first;
             int startBefore = start;
             int at = from;
-            out[at++] = first;
-            while (at < to && start < end) {
-                advance();
+            while (first < below) {
                 out[at++] = first;
+                if (at == to || start == end) {
+                    break;
+                }
+                advance();
             }
             first = firstBefore;
             start = startBefore;
@@ -108,9 +109,14 @@ public final class PositionLine {
      * free index.
      */
     public int copy(long[] out, int from, int to) {
+        return copy(out, from, to, NONE);
+    }
+
+    /** The same, for the positions below a limit. */
+    int copy(long[] out, int from, int to, long below) {
         int at = from;
-        for (Chunk chunk = head; chunk != null && at < to; chunk = chunk.next) {
-            at = chunk.copy(out, at, to);
+        for (Chunk chunk = head; chunk != null && at < to && chunk.first < below; chunk = chunk.next) {
+            at = chunk.copy(out, at, to, below);
         }
         return at;
     }
@@ -185,7 +191,7 @@ public final class PositionLine {
 
     private static long[] decode(Chunk chunk, int spare) {
         long[] positions = new long[chunk.end - chunk.start + 1];
-        return Arrays.copyOf(positions, chunk.copy(positions, 0, positions.length) + spare);
+        return Arrays.copyOf(positions, chunk.copy(positions, 0, positions.length, NONE) + spare);
     }
 
     private void rewrite(Chunk chunk, long[] positions) {
