@@ -19,6 +19,15 @@ cpu() {
         | awk -v hz="$(getconf CLK_TCK)" '{ sub(/.*\) /, ""); sum += $12 + $13 } END { printf "%d", sum * 1000 / hz }'
 }
 
+# costs CLASS ARGUMENT…: compiles and runs a client that uses Costs.java.
+costs() {
+    local class=$1 jar=$root/broker-plugin/target/jumpmq.jar sources=$root/stats-tests/src/bench/java/io/jumpmq/bench
+    shift
+    javac -proc:none -encoding UTF-8 -cp "$jar" -d "$folder/classes" "$sources/$class.java" "$sources/Costs.java"
+    java -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
+        -cp "$folder/classes:$jar" "io.jumpmq.bench.$class" "$@"
+}
+
 await_clients() {
     for _ in $(seq 60); do
         sleep 1

@@ -8,6 +8,4 @@
 . "$(dirname "$0")/brokers.sh"
 
 JUMPMQ_JAVA_OPTS=-Xmx1g begin_alone
-java -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
-    -cp "$root/broker-plugin/target/jumpmq.jar" "$root/stats-tests/src/bench/java/io/jumpmq/bench/WindowCost.java" \
-    "$(uri "$alone")" "$(cat "$folder/n$alone.pid")" "${1:-classic}" "${IDS:-5000000}" "${ROUNDS:-7}"
+costs WindowCost "$(uri "$alone")" "$(cat "$folder/n$alone.pid")" "${1:-classic}" "${IDS:-5000000}" "${ROUNDS:-7}"

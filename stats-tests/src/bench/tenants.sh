@@ -17,9 +17,7 @@ measure() {
     for node in "${@:3}"; do
         arguments+=("$(uri "$node")" "$(cat "$folder/n$node.pid")")
     done
-    java -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
-        -cp "$root/broker-plugin/target/jumpmq.jar" "$root/stats-tests/src/bench/java/io/jumpmq/bench/TenantCost.java" \
-        "${arguments[@]}"
+    costs TenantCost "${arguments[@]}"
 }
 
 case ${1:-} in

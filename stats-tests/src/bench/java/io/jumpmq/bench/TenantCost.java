@@ -1,6 +1,8 @@
 package io.jumpmq.bench;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.jumpmq.bench.Costs.cpuNanos;
+import static io.jumpmq.bench.Costs.heapBytes;
+import static io.jumpmq.bench.Costs.print;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -22,8 +24,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.IntToDoubleFunction;
-import java.util.stream.IntStream;
 
 /**
  * The client of {@code tenants.sh}. Its arguments are a mode, a number, and then the URI and the process id of each broker.
@@ -140,7 +140,7 @@ public final class TenantCost {
     }
 
     private double microsPerMessage(String queue) throws Exception {
-        long before = cpuNanos();
+        long before = cpuNanos(broker);
         for (int batch = 0; batch < ROUND_MESSAGES / BATCH; batch++) {
             for (int i = 0; i < BATCH; i++, sent++) {
                 publisher.basicPublish(queue, "k" + sent % KEYS, properties("t" + sent % 1_000), new byte[1_000]);
@@ -151,7 +151,7 @@ public final class TenantCost {
             }
         }
         awaitBatch(queue);
-        return (cpuNanos() - before) / 1000.0 / ROUND_MESSAGES;
+        return (cpuNanos(broker) - before) / 1000.0 / ROUND_MESSAGES;
     }
 
     private void awaitBatch(String queue) throws Exception {
@@ -160,26 +160,15 @@ public final class TenantCost {
         }
     }
 
-    private long cpuNanos() {
-        return broker.info().totalCpuDuration().orElseThrow().toNanos();
-    }
-
-    /** Prints the median and the range of a value over all rounds. */
-    private static void print(String what, int rounds, IntToDoubleFunction ofRound) {
-        double[] values =
-                IntStream.range(0, rounds).mapToDouble(ofRound).sorted().toArray();
-        System.out.printf(
-                Locale.ROOT, "%.2f (%.2f to %.2f) %s%n", values[rounds / 2], values[0], values[rounds - 1], what);
-    }
-
     // Memory.
 
     private void measureMemory(int messages) throws Exception {
-        long before = heapBytes(); // Only once, because the store frees a deleted queue's index in the background.
+        long before =
+                heapBytes(broker); // Only once, because the store frees a deleted queue's index in the background.
         for (String queue : List.of("without", "with")) {
             declare(queue, queue.equals("with"));
             fill(queue, messages);
-            double bytes = (heapBytes() - before) / (double) messages;
+            double bytes = (heapBytes(broker) - before) / (double) messages;
             System.out.printf(
                     Locale.ROOT, "%.1f bytes of heap for each of %,d messages %s tenants%n", bytes, messages, queue);
             publisher.queueDelete(queue);
@@ -205,13 +194,6 @@ public final class TenantCost {
             batch.writeTo(sockets.get(0).getOutputStream());
             channel.messageCount(queue);
         }
-    }
-
-    /** The broker's live objects after a full collection. */
-    private long heapBytes() throws IOException {
-        Process jcmd = new ProcessBuilder("jcmd", Long.toString(broker.pid()), "GC.class_histogram").start();
-        String histogram = new String(jcmd.getInputStream().readAllBytes(), UTF_8).strip();
-        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
     }
 
     // Failover.

@@ -1,6 +1,8 @@
 package io.jumpmq.bench;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.jumpmq.bench.Costs.cpuNanos;
+import static io.jumpmq.bench.Costs.heapBytes;
+import static io.jumpmq.bench.Costs.print;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -21,8 +23,6 @@ import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.IntToDoubleFunction;
-import java.util.stream.IntStream;
 
 /**
  * The client of {@code deduplication.sh}. It fills two deduplication windows, and then sends persistent, confirmed
@@ -75,11 +75,11 @@ public final class WindowCost {
 
     private void measureMemory(int ids) throws Exception {
         fill("small", ids / 10);
-        long before = heapBytes();
+        long before = heapBytes(broker);
         long oldestId = nextId;
         fill("large", ids);
         System.out.printf(
-                Locale.ROOT, "%,d ids: %.1f bytes of heap each%n", ids, (heapBytes() - before) / (double) ids);
+                Locale.ROOT, "%,d ids: %.1f bytes of heap each%n", ids, (heapBytes(broker) - before) / (double) ids);
         publisher.basicPublish("", "large", properties(oldestId), new byte[0]);
         publisher.waitForConfirmsOrDie(TIMEOUT_MILLIS);
         if (publisher.messageCount("large") > 0) {
@@ -105,13 +105,6 @@ public final class WindowCost {
             batch.writeTo(socket.getOutputStream());
             channel.queuePurge(queue);
         }
-    }
-
-    /** The broker's live objects after a full collection. */
-    private long heapBytes() throws IOException {
-        Process jcmd = new ProcessBuilder("jcmd", Long.toString(broker.pid()), "GC.class_histogram").start();
-        String histogram = new String(jcmd.getInputStream().readAllBytes(), UTF_8).strip();
-        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
     }
 
     private void consume(Channel consumer) throws IOException {
@@ -142,18 +135,14 @@ public final class WindowCost {
     }
 
     private double microsPerMessage(String queue) throws Exception {
-        long before = cpuNanos();
+        long before = cpuNanos(broker);
         for (int sent = 0; sent < ROUND_MESSAGES; sent += BATCH) {
             send(queue, BATCH, new byte[1_000]);
         }
         if (!arrivals.tryAcquire(ROUND_MESSAGES, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
             throw new TimeoutException("messages of queue '" + queue + "' are missing");
         }
-        return (cpuNanos() - before) / 1000.0 / ROUND_MESSAGES;
-    }
-
-    private long cpuNanos() {
-        return broker.info().totalCpuDuration().orElseThrow().toNanos();
+        return (cpuNanos(broker) - before) / 1000.0 / ROUND_MESSAGES;
     }
 
     private void send(String queue, int count, byte[] body) throws Exception {
@@ -168,13 +157,5 @@ public final class WindowCost {
                 .deliveryMode(2)
                 .messageId(new UUID(0, id).toString())
                 .build();
-    }
-
-    /** Prints the median and the range of a value over all rounds. */
-    private static void print(String what, int rounds, IntToDoubleFunction ofRound) {
-        double[] values =
-                IntStream.range(0, rounds).mapToDouble(ofRound).sorted().toArray();
-        System.out.printf(
-                Locale.ROOT, "%.2f (%.2f to %.2f) %s%n", values[rounds / 2], values[0], values[rounds - 1], what);
     }
 }
