@@ -1,5 +1,6 @@
 #!/bin/bash
-# An elastic queue beside a plain queue and beside a ring of 48 queues, on one node with a heap of 512 MB. For Linux.
+# A classic queue with x-elastic=true beside a plain classic queue and beside a ring of 48, on one node with a heap of 512 MB.
+# For Linux. The parts job and backlog of benchmarks.sh measure the queue type elastic, which is a quorum queue.
 #
 #   [ROUNDS=5] [DURATION=5] [KEYS=100000] [BACKLOG=10000000] [BACKLOG_BYTES=100] [MEMBERS=1000] \
 #       elastic.sh [rate] [movement] [stall] [reassign] [parked] [balance]
@@ -149,6 +150,7 @@ parked() {
     rm -rf "${folder:?}/n$second"
 }
 
+echo "All queues are classic queues. The elastic ones have x-elastic=true, not the queue type elastic."
 # Each part has a fresh broker.
 for part; do
     if [ -d "$folder/n$alone" ]; then
