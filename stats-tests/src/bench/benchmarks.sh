@@ -3,9 +3,11 @@
 #
 #   usage: [VARIABLE=VALUE...] benchmarks.sh PART...
 #
-#   These parts keep their samples in results/PART.tsv, and rewrite their tables and the chart:
+#   These parts keep their samples in results/PART.tsv, and rewrite their tables and the charts:
+#     job           ordered work on three nodes beside RabbitMQ, in six situations and at full rate
 #     single, tls   one node beside RabbitMQ
 #     quorum        three nodes beside RabbitMQ
+#     backlog       the queue type elastic beside a plain quorum queue, on three nodes
 #     scale         JumpMQ with ten times the queues, connections and backlog
 #     queues        thousands of queues on three nodes, beside RabbitMQ
 #     connections   thousands of connections, beside RabbitMQ
@@ -21,6 +23,7 @@
 #   WARM_UP            the seconds of a broker's first load (default 60)
 #   DURATION           the measured seconds of a load (default 3); smaller values also shorten warm-ups and counts
 #   BACKLOG            the messages in the backlog of single (default 100000)
+#   RING_QUEUES        RabbitMQ's queues in job; a multiple of its 12 workers (default 36)
 #   QUORUM_QUEUES      the sizes of queues, or none if empty (default "1000 10000")
 #   CLASSIC_QUEUES     likewise (default 50000)
 #   IDLE               the seconds for which those queues stay idle (default 30)
@@ -98,7 +101,7 @@ driver() {
     ROUNDS=${ROUNDS:-5} WARM_UP=${WARM_UP:-60} DURATION=${DURATION:-3} BACKLOG=${BACKLOG:-100000} \
         QUORUM_QUEUES=${QUORUM_QUEUES-1000 10000} CLASSIC_QUEUES=${CLASSIC_QUEUES-50000} IDLE=${IDLE:-30} \
         CONNECTIONS=${CONNECTIONS:-1000 10000} BROKERS=${BROKERS:-RabbitMQ JumpMQ} LIMIT=${LIMIT:-120} \
-        MINUTES=${MINUTES:-60} BASE=${BASE:-27200} \
+        RING_QUEUES=${RING_QUEUES:-36} MINUTES=${MINUTES:-60} BASE=${BASE:-27200} \
         java -Xms512m -Xmx2g -XX:+UseParallelGC -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 \
         -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
         -cp "$SCRATCH/classes:$libraries/*" "$@"
@@ -109,7 +112,7 @@ measured=()
 scripted=()
 for part; do
     case $part in
-        single | tls | quorum | scale | queues | connections) measured+=("$part") ;;
+        job | single | tls | quorum | backlog | scale | queues | connections) measured+=("$part") ;;
         elastic | replica | routers | ordered | delayed | deduplication | shovel | tenants | ring | soak) scripted+=("$part") ;;
         render) ;;
         *) usage ;;

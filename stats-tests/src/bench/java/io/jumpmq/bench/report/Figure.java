@@ -3,6 +3,8 @@ package io.jumpmq.bench.report;
 /** A quantity that a benchmark measures. A workload's table rows appear in this order. */
 public enum Figure {
     CPU("CPU, µs", false),
+    CPU_IN("CPU in, µs", false),
+    CPU_OUT("CPU out, µs", false),
     RATE("per second", true),
     RATE_IN("in, per second", true),
     RATE_OUT("out, per second", true),
@@ -11,6 +13,10 @@ public enum Figure {
     P99_LATENCY("p99 latency, µs", false),
     MEDIAN_CONFIRM("median confirm, µs", false),
     P99_CONFIRM("p99 confirm, µs", false),
+    HEALTHY_P99("healthy keys' p99, ms", false),
+    LATE("healthy but over 1 s, %", false),
+    LOST("lost", false),
+    OUT_OF_ORDER("out of order", false),
     PAUSE("pause, ms", false),
     IMPORT("import, s", false),
     PUBLISH_TO_ALL("publish to all, s", false),
@@ -38,7 +44,8 @@ public enum Figure {
     boolean allows(double value) {
         return switch (this) {
             case IMPORT, PUBLISH_TO_ALL, FAILOVER, CONNECT, SUBSCRIBE, RECONNECT -> value > 0;
-            case FAILED_ATTEMPTS, DECLARED_DOWN, IDLE_CPU -> value >= 0 && Double.isFinite(value);
+            case LATE, LOST, OUT_OF_ORDER, FAILED_ATTEMPTS, DECLARED_DOWN, IDLE_CPU ->
+                value >= 0 && Double.isFinite(value);
             default -> value > 0 && Double.isFinite(value);
         };
     }

@@ -11,7 +11,7 @@ import java.util.Map;
  * The result of one run of one benchmark workload.
  *
  * @param subject what was measured: a broker's name, or the size of the workload when sizes are compared
- * @param figures the measured values; empty if the run failed
+ * @param figures the measured values; empty if the run ended with an error
  */
 public record Outcome(int round, String subject, String workload, Map<Figure, Double> figures) {
     private static final String FAILED = "FAILED";
@@ -27,8 +27,9 @@ public record Outcome(int round, String subject, String workload, Map<Figure, Do
         figures = Collections.unmodifiableMap(sorted);
     }
 
+    /** Whether the run measured nothing, or lost a message. */
     public boolean failed() {
-        return figures.isEmpty();
+        return figures.isEmpty() || figures.getOrDefault(Figure.LOST, 0.0) > 0;
     }
 
     /** This outcome as a line of a results file. */
@@ -36,7 +37,7 @@ public record Outcome(int round, String subject, String workload, Map<Figure, Do
         String values = figures.entrySet().stream()
                 .map(entry -> String.format(Locale.ROOT, "%s=%.3f", entry.getKey(), entry.getValue()))
                 .collect(joining(" "));
-        return String.join("\t", Integer.toString(round), subject, workload, failed() ? FAILED : values);
+        return String.join("\t", Integer.toString(round), subject, workload, figures.isEmpty() ? FAILED : values);
     }
 
     static Outcome parse(String line) {

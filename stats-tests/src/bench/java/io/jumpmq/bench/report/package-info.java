@@ -1,4 +1,4 @@
-/** Turns the samples of the broker benchmarks into the tables and the chart of BENCHMARKS.md. Needs only the JDK. */
+/** Turns the samples of the broker benchmarks into the tables and the charts of BENCHMARKS.md. Needs only the JDK. */
 @NullMarked
 package io.jumpmq.bench.report;
 

@@ -55,17 +55,11 @@ public final class Benchmarks {
                 .map(line -> line.replaceAll(".*: |\\(R\\)|\\(TM\\)| Processor| CPU", ""))
                 .findFirst()
                 .orElse(System.getProperty("os.arch"));
-        String times = part.hasTrials()
-                ? String.format(
-                        "New brokers; %d s idle; a limit of %d s per step",
-                        part == Part.QUEUES ? Settings.idle().toSeconds() : Settings.seconds(),
-                        Settings.stepLimit().toSeconds())
-                : String.format("%d s of warm-up; %d s per load", Settings.warmUpSeconds(), Settings.seconds());
         boolean hasRabbitMq =
                 part.hasTrials() ? Settings.products().stream().anyMatch(RabbitMq.class::isInstance) : part.hasPeer();
         return String.format(
                 "%s; %d cores of %s; JDK %s;%s %s.",
-                times,
+                part.times(),
                 Runtime.getRuntime().availableProcessors(),
                 processor,
                 System.getProperty("java.version"),

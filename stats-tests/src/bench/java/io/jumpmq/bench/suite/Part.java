@@ -9,9 +9,11 @@ import java.util.Locale;
  * a section of BENCHMARKS.md.
  */
 enum Part {
+    JOB(RabbitMq.NAME, JumpMq.NAME),
     SINGLE(RabbitMq.NAME, JumpMq.NAME),
     TLS(RabbitMq.NAME, JumpMq.NAME),
     QUORUM(RabbitMq.NAME, JumpMq.NAME),
+    BACKLOG(ElasticBacklog.QUORUM, ElasticBacklog.ELASTIC),
     SCALE(Growth.SMALL, Growth.LARGE),
     QUEUES(RabbitMq.NAME, JumpMq.NAME),
     CONNECTIONS(RabbitMq.NAME, JumpMq.NAME);
@@ -26,9 +28,11 @@ enum Part {
 
     void measure(Recorder recorder) throws IOException, InterruptedException {
         switch (this) {
+            case JOB -> WholeJob.measure(recorder);
             case SINGLE -> SingleNode.plain(recorder);
             case TLS -> SingleNode.tls(recorder);
             case QUORUM -> Quorum.measure(recorder);
+            case BACKLOG -> ElasticBacklog.measure(recorder);
             case SCALE -> Growth.measure(recorder);
             case QUEUES -> ManyQueues.measure(recorder);
             case CONNECTIONS -> ManyConnections.measure(recorder);
@@ -41,6 +45,24 @@ enum Part {
      */
     boolean hasTrials() {
         return this == QUEUES || this == CONNECTIONS;
+    }
+
+    /** How long this part warms up and measures, for the sentence above its table. */
+    String times() {
+        return switch (this) {
+            case QUEUES, CONNECTIONS ->
+                String.format(
+                        "New brokers; %d s idle; a limit of %d s per step",
+                        this == QUEUES ? Settings.idle().toSeconds() : Settings.seconds(),
+                        Settings.stepLimit().toSeconds());
+            case BACKLOG -> "Half a backlog of each type as warm-up";
+            case JOB ->
+                String.format(
+                        "%d s of warm-up; %d s per run; %d queues in RabbitMQ",
+                        Settings.warmUpSeconds(), Settings.seconds(), Settings.ringQueues());
+            case SINGLE, TLS, QUORUM, SCALE ->
+                String.format("%d s of warm-up; %d s per load", Settings.warmUpSeconds(), Settings.seconds());
+        };
     }
 
     boolean hasPeer() {

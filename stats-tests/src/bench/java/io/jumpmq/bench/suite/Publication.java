@@ -1,6 +1,7 @@
 package io.jumpmq.bench.suite;
 
 import io.jumpmq.bench.report.Chart;
+import io.jumpmq.bench.report.JobChart;
 import io.jumpmq.bench.report.Page;
 import io.jumpmq.bench.report.Results;
 import io.jumpmq.bench.report.Row;
@@ -14,11 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes BENCHMARKS.md and its chart from the results files, and prints the tables. The section of a part that has no
+ * Writes BENCHMARKS.md and its charts from the results files, and prints the tables. The section of a part that has no
  * results file stays unchanged.
  */
 final class Publication {
     private static final String CHART = "results/ratios.svg";
+    private static final String JOB_CHART = "results/job.svg";
 
     private Publication() {}
 
@@ -31,10 +33,12 @@ final class Publication {
                 Results results = Results.parse(Files.readAllLines(part.file()));
                 Table table = new Table(results, part.reference, part.subject);
                 String section = table.markdown() + new ThreadTable(results).markdown();
-                page = page.with(part.id(), section);
-                if (part.hasPeer() && !part.hasTrials()) {
+                if (part == Part.JOB) {
+                    section = jobChart(table) + section;
+                } else if (part.hasPeer() && !part.hasTrials()) {
                     ratios.addAll(table.rows());
                 }
+                page = page.with(part.id(), section);
                 console.println("\n## " + part.id() + "\n\n" + section);
                 printBaseline(part, results, console);
             }
@@ -46,6 +50,16 @@ final class Publication {
                     "![JumpMQ's ratio to RabbitMQ for the rows of one node, TLS and quorum queues](" + CHART + ")\n");
         }
         Files.writeString(file, page.text());
+    }
+
+    /** Writes the chart of the whole job, and returns the Markdown that shows it; nothing if no latency was measured. */
+    private static String jobChart(Table table) throws IOException {
+        List<JobChart.Group> groups = JobChart.groups(table);
+        if (groups.isEmpty()) {
+            return "";
+        }
+        Files.writeString(Settings.output().resolve(JOB_CHART), JobChart.svg(groups));
+        return "![The healthy keys' p99 latency in each situation, for RabbitMQ and JumpMQ](" + JOB_CHART + ")\n\n";
     }
 
     private static void printBaseline(Part part, Results results, PrintStream console) {

@@ -9,6 +9,7 @@ import java.util.Map;
 /** Checks through the management API that quorum queues are replicated to every node. */
 public final class Replicas {
     static final Map<String, Object> QUORUM = Map.of("x-queue-type", "quorum");
+    static final Map<String, Object> ELASTIC = Map.of("x-queue-type", "elastic");
 
     private Replicas() {}
 

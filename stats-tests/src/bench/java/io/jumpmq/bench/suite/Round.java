@@ -43,7 +43,7 @@ record Round(int number, Recorder recorder) {
         try {
             Outcome outcome = task.get(LIMIT_MINUTES, TimeUnit.MINUTES);
             recorder.add(outcome, String.format("%.1f s", (System.nanoTime() - start) / 1e9));
-            return true;
+            return !outcome.failed();
         } catch (ExecutionException | TimeoutException e) {
             task.cancel(true);
             fail(subject, workload, e);

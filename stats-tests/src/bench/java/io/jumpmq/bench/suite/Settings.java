@@ -36,6 +36,11 @@ public final class Settings {
         return count("BACKLOG");
     }
 
+    /** The number of RabbitMQ's queues in the whole job. */
+    static int ringQueues() {
+        return count("RING_QUEUES");
+    }
+
     static List<Integer> quorumQueues() {
         return counts("QUORUM_QUEUES");
     }

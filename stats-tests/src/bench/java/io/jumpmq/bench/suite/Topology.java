@@ -8,8 +8,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
 
-/** A durable exchange with its durable queues: a direct exchange for one queue, and a ring for more. */
-record Topology(String exchange, int queues) {
+/**
+ * A durable exchange with its durable queues.
+ *
+ * @param type the exchange's type: {@code direct} or {@code fanout} for one queue, or that of a ring
+ */
+record Topology(String exchange, String type, int queues) {
+    /** A direct exchange for one queue, and a ring for more. */
+    Topology(String exchange, int queues) {
+        this(exchange, queues == 1 ? "direct" : "x-consistent-hash", queues);
+    }
+
     Topology(int queues) {
         this("load", queues);
     }
@@ -21,7 +30,7 @@ record Topology(String exchange, int queues) {
     /** The command-line options that make PerfTest or {@code jumpmq perf} use this exchange and its queues. */
     String options() {
         return "-p -e " + exchange + " --queue-pattern " + exchange + "-%d --queue-pattern-from 1 --queue-pattern-to "
-                + queues + (queues == 1 ? " -k " + queue(1) : " -K");
+                + queues + (type.equals("direct") ? " -k " + queue(1) : " -K");
     }
 
     /** Declares the queues through each node in turn, which spreads their leaders. */
@@ -29,7 +38,7 @@ record Topology(String exchange, int queues) {
         for (int node = 1; node <= broker.size(); node++) {
             try (Connection connection = broker.node(node).connect()) {
                 Channel channel = connection.createChannel();
-                channel.exchangeDeclare(exchange, queues == 1 ? "direct" : "x-consistent-hash", true);
+                channel.exchangeDeclare(exchange, type, true);
                 for (int number = node; number <= queues; number += broker.size()) {
                     channel.queueDeclare(queue(number), true, false, false, arguments);
                     channel.queueBind(queue(number), exchange, queues == 1 ? queue(1) : "1");

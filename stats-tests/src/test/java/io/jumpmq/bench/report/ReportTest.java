@@ -106,6 +106,34 @@ class ReportTest {
     }
 
     @Test
+    void theJobChartHasABarForEachBrokerOnOneScale() {
+        Results results = Results.parse(List.of(
+                "# On a test machine.",
+                "1\tOld\tA crash\tCPU=1.000 HEALTHY_P99=2000.000 LATE=3.000",
+                "1\tNew\tA crash\tCPU=1.000 HEALTHY_P99=200.000 LATE=0.000",
+                "1\tOld\tA flood\tHEALTHY_P99=9000.000 LATE=50.000",
+                "1\tNew\tA flood\tFAILED"));
+
+        assertThat(JobChart.svg(JobChart.groups(new Table(results, "Old", "New"))))
+                .containsSubsequence(">A crash<", ">RabbitMQ<", "width=\"430\"", ">2,000 ms<", ">3 %<")
+                .containsSubsequence(">JumpMQ<", "width=\"43\"", ">200 ms<", ">0 %<")
+                .doesNotContain("A flood");
+    }
+
+    @Test
+    void aLostMessageFailsItsRoundWhichKeepsItsFigures() {
+        List<String> lines = List.of("# On a test machine.", "1\tOld\tJob\tLOST=0.000", "1\tNew\tJob\tLOST=2.000");
+        Results results = Results.parse(lines);
+
+        assertThat(results.lines()).isEqualTo(lines);
+        assertThat(new Table(results, "Old", "New").markdown()).endsWith("""
+                | Job | lost | 0 | 2 |  |
+
+                **Failed** in round 1 for New: Job.
+                """);
+    }
+
+    @Test
     void theThreadTableShowsHowASingleThreadLimitsScalingButNoLimitForThreadPools() {
         List<Outcome> outcomes = new ArrayList<>(table.results().outcomes());
         outcomes.addAll(ThreadTable.outcomes(
