@@ -188,7 +188,7 @@ export class Incident {
         return [
             ...rings.map(ring => button(`Retire from ${ring.exchange}…`, () => retire(this.#view, ring, queue.name))),
             button("Move the messages…", () => reveal(this.#forms.move)),
-            button("Purge or delete…", () => reveal(this.#forms.purge)),
+            button("Discard the messages…", () => reveal(this.#forms.purge)),
         ];
     }
 

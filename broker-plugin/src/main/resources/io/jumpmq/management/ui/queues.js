@@ -164,6 +164,14 @@ function declareForm(view) {
     });
 }
 
+/** Unfolds the part around a table that has a warning. It does so once, so that the user can fold it again. */
+function unfoldForWarning(host) {
+    if (host.querySelector(".banner") && !host.dataset.wasUnfolded) {
+        host.dataset.wasUnfolded = "true";
+        host.closest("details").open = true;
+    }
+}
+
 function backlog(queue) {
     const age = queue.oldest_message_milliseconds;
     const parts = [
@@ -274,6 +282,7 @@ export function queuePage(view) {
             }),
         );
         patch(bindings, bindingsTable(view, { caption: "Bindings", side: "source", bindings: bound }));
+        [consumers, bindings].forEach(unfoldForWarning);
     });
 }
 
