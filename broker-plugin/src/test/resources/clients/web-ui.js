@@ -1294,7 +1294,7 @@ const scenarios = {
     const row = key => page.locator('.stuck tbody tr', {hasText: key});
     const dialog = page.locator('dialog[open]');
     await window.login();
-    await page.locator('.banner', {hasText: 'Queues with stuck keys'}).getByRole('link', {name: 'orders'}).click();
+    await page.locator('.problems').getByRole('link', {name: 'Show the stuck keys'}).click();
     await page.locator('.badge.bad', {hasText: '3 stuck keys'}).waitFor();
     await press(await unfold(page, 'Get messages'), 'Get');
     await page.getByText('No message can be fetched now: all 30 that are ready').waitFor();

@@ -185,6 +185,20 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
+    void aNewRingQueueHasTimeToGetAConsumer() throws Exception {
+        long start = System.nanoTime();
+        channel.exchangeDeclare("fresh", "x-consistent-hash", false, true, null);
+        channel.queueDeclare("new", false, false, false, null);
+        channel.queueBind("new", "fresh", "1");
+        publish("", "new", Map.of(), "m");
+
+        List<JsonNode> rows = rows(api);
+        if (Duration.ofNanos(System.nanoTime() - start).toSeconds() < 9) {
+            assertThat(rows).isEmpty();
+        }
+    }
+
+    @Test
     void aPausedKeyIsListedWithoutItsName() throws Exception {
         declare("work", ELASTIC);
         queues(0, "pause work secret-key");

@@ -89,6 +89,7 @@ public final class LocalQueue implements RunningQueue {
 
     private final QueueActivity activity;
     private final long storeId;
+    private final long createdMillis;
     private long activityEntry = QueueActivity.NO_ENTRY;
 
     /** True from the end of its recovery until it resigns. */
@@ -99,6 +100,7 @@ public final class LocalQueue implements RunningQueue {
             QueueContext context, QueueRecord queue, long storeId, Loop loop, Function<LogListener, MessageLog> open) {
         this.activity = context.queues().activity();
         this.storeId = storeId;
+        this.createdMillis = loop.clockMillis();
         this.context = context;
         this.queue = queue;
         this.loop = loop;
@@ -582,7 +584,7 @@ public final class LocalQueue implements RunningQueue {
 
     @Override
     public long unusedSinceMillis() {
-        return core.unusedSinceMillis();
+        return Math.max(createdMillis, core.unusedSinceMillis()); // The core is created at the time 0.
     }
 
     @Override

@@ -96,6 +96,11 @@ public final class Loop {
         return turnMillis;
     }
 
+    /** The time by the clock of {@link #nowMillis}, read anew. Any thread may call it. */
+    public long clockMillis() {
+        return thread.nowMillis();
+    }
+
     /**
      * Sets an action that must keep running while one long turn delays the loop's timers and sockets. It runs in the
      * middle of that turn's work, so it must not depend on that work's state. Call it before the loop runs.

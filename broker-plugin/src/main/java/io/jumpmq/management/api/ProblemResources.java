@@ -154,9 +154,14 @@ final class ProblemResources {
     private static Map<String, @Nullable Object> ofShovel(Map<String, @Nullable Object> shovel) {
         String vhost = String.valueOf(shovel.get("vhost"));
         String name = String.valueOf(shovel.get("name"));
+        String reason = String.valueOf(shovel.get("reason"));
         long ageMillis = System.currentTimeMillis() - ShovelResources.sinceMillis(shovel);
         return new Problem("shovel", vhost, name)
-                .is(CRITICAL, "shovel_stopped", ageMillis, "The shovel has stopped: " + shovel.get("reason") + ".")
+                .is(
+                        CRITICAL,
+                        "shovel_stopped",
+                        ageMillis,
+                        "The shovel has stopped: " + reason + (reason.endsWith(".") ? "" : "."))
                 .next("Remove that cause, and restart the shovel.", new NextCommand("ctl restart_shovel", vhost, name));
     }
 

@@ -6,8 +6,8 @@ import { count, rate } from "./format.js";
 import { nodesTable } from "./nodes.js";
 import { incomplete, ringsBanner, routersBanner } from "./outage.js";
 import { card, field, folded, form, notice, table, textInput } from "./parts.js";
+import { showProblems } from "./problems.js";
 import { href } from "./routes.js";
-import { stuckQueuesBanner } from "./stuck.js";
 import { CHANNEL_RATES, chartsCard, QUEUED_MESSAGES } from "./traffic.js";
 
 const CHURN = [
@@ -56,6 +56,7 @@ function renameForm(view) {
 export function overviewPage(view) {
     const charts = chartsCard(view, CHANNEL_RATES, QUEUED_MESSAGES);
     const identity = h("span", { class: "muted" });
+    const problems = h("div");
     const totals = h("ul", { class: "tiles" });
     const churn = h("div");
     const outage = h("div", { class: "banners" });
@@ -65,6 +66,7 @@ export function overviewPage(view) {
     const listeners = h("div");
     view.title("Overview", identity);
     view.add(
+        problems,
         outage,
         totals,
         charts.element,
@@ -80,9 +82,10 @@ export function overviewPage(view) {
             view.get(["overview"], charts.query()),
             view.get(["rings"]),
             view.has("administrator", "monitoring") ? view.get(["routers"]) : [],
+            showProblems(view, problems),
         ]);
         const dropped = overview.message_drops && Object.values(overview.message_drops).reduce((sum, total) => sum + total, 0);
-        patch(outage, ringsBanner(rings), routersBanner(routers), stuckQueuesBanner(overview.stuck_queues), incomplete(overview.unanswered_nodes));
+        patch(outage, ringsBanner(rings), routersBanner(routers), incomplete(overview.unanswered_nodes));
         patch(drops, dropTable.next(overview));
         view.showClusterName(overview.cluster_name);
         patch(identity, `${overview.product_name ?? "JumpMQ"} ${overview.product_version ?? ""}`);

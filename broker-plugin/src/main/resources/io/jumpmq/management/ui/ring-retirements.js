@@ -29,7 +29,8 @@ export async function retire(view, ring, queue) {
     }
 }
 
-async function moveLateMessages(view, ring, queue) {
+/** Moves the messages that a retired queue has received since, after a confirmation. */
+export async function moveLateMessages(view, ring, queue) {
     const sure = await confirm({
         title: `Drain ${queue}?`,
         told: [h("p", null, "Each message moves to its key's queue, where it arrives behind that key's newer messages.")],

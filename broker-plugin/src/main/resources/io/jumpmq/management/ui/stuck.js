@@ -4,21 +4,14 @@ import { ApiError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration } from "./format.js";
 import { keyFields, shownKey, shownMessage } from "./messages.js";
-import { actionButton as button, attempt, badge, card, field, folded, form, pager, table, textInput, warning } from "./parts.js";
+import { actionButton as button, attempt, badge, card, field, folded, form, pager, table, textInput } from "./parts.js";
 import { durationField } from "./pause.js";
-import { href } from "./routes.js";
 import { KeyActions, lastOutcome } from "./stuck-actions.js";
 
 const PAGE_SIZE = 10;
 
 const idOf = row => `${row.hex} ${row.sequence}`;
 const note = text => text && h("div", { class: "muted" }, h("small", null, text));
-
-/** The overview's banner that lists the queues with stuck keys. */
-export function stuckQueuesBanner(queues = []) {
-    const link = ({ vhost, name }, index) => [index > 0 && ", ", h("a", { href: href("queues", vhost, name) }, name)];
-    return queues.length > 0 && warning("stuck", "Queues with stuck keys:", queues.map(link));
-}
 
 /** The part of a queue's page that lists its stuck keys. */
 export class StuckKeys {

@@ -1,0 +1,114 @@
+// The Overview's list of problems, each with its next step.
+
+import { h, patch } from "./dom.js";
+import { count, duration } from "./format.js";
+import { actionButton, badge, card, confirm, field, notice, shortTable, textInput } from "./parts.js";
+import { moveLateMessages, retire } from "./ring-retirements.js";
+import { href } from "./routes.js";
+
+const TONES = { critical: "bad", warning: "change", info: "plain" };
+const STUCK_KINDS = new Set(["hanging", "stuck_keys", "outage", "frequent_failures"]);
+
+const queuePath = row => ["queues", row.vhost, row.name];
+const ringOf = (view, row) => view.get(["rings", row.vhost, row.exchange]);
+
+async function send(view, method, path, body, done) {
+    await view.send(method, path, { body });
+    notice(done);
+    await view.refresh();
+}
+
+async function limitTenant(view, row) {
+    const limit = textInput({ value: String(row.max_unacked), inputmode: "numeric" });
+    const told = [
+        h("p", null, "Its messages wait, and none is lost. The limit stays until you remove it on the queue's page."),
+        field("Most unacknowledged messages", limit, "Choose a number below that of your handlers."),
+    ];
+    if (await confirm({ title: `Limit the tenant “${row.tenant}”?`, told, button: "Limit" })) {
+        const overrides = { [row.tenant]: { max_unacked: limit.value.trim() } };
+        await send(view, "PUT", [...queuePath(row), "tenants", "overrides"], { overrides }, "The tenant is limited.");
+    }
+}
+
+/** The button that carries out a row's next step, if the broker can do that. */
+function remedy(view, row) {
+    const hasTenant = row.tenant !== undefined;
+    switch (row.kind) {
+        case "abandoned":
+            return actionButton("Retire the queue…", async () => retire(view, await ringOf(view, row), row.name));
+        case "stranded":
+            return actionButton("Drain the queue…", async () => moveLateMessages(view, await ringOf(view, row), row.name));
+        case "flood":
+            return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row));
+        case "paused":
+            return actionButton("Resume the queue", () => send(view, "PUT", [...queuePath(row), "resume"], undefined, "The queue is resumed."));
+        case "tenant_paused": {
+            const path = [...queuePath(row), "tenants", "resume"];
+            return hasTenant && actionButton("Resume the tenant", () => send(view, "POST", path, { tenant: row.tenant }, "The tenant is resumed."));
+        }
+        case "shovel_stopped": {
+            const path = ["shovels", "vhost", row.vhost, row.name, "restart"];
+            return actionButton("Restart the shovel", () => send(view, "DELETE", path, undefined, "The shovel is restarting."));
+        }
+        default:
+            return null;
+    }
+}
+
+/** The page of a row's object, or null if the user may not open it. */
+function pageOf(view, row) {
+    if (row.type === "node") {
+        const isSilent = row.kind === "node_absent" || row.kind === "node_unanswered";
+        return view.has("administrator", "monitoring") ? href("nodes", ...(isSilent ? [] : [row.name])) : null;
+    }
+    return { queue: href(...queuePath(row)), shovel: href("shovels"), vhost: href("queues") }[row.type];
+}
+
+function details(view, row) {
+    if (row.exchange !== undefined) {
+        return h("a", { href: href("rings", row.vhost, row.exchange) }, "Show the ring");
+    }
+    const page = pageOf(view, row);
+    const text = { queue: "Show the queue", shovel: "Show the shovels", vhost: "Show the queues", node: "Show the node" }[row.type];
+    return page && h("a", { href: page }, STUCK_KINDS.has(row.kind) ? "Show the stuck keys" : text);
+}
+
+function subject(view, row) {
+    const page = pageOf(view, row);
+    return [
+        badge(row.kind.replaceAll("_", " "), TONES[row.severity]),
+        h("div", null, page ? h("a", { href: page }, row.name) : row.name),
+        row.type !== "vhost" && row.vhost !== null && row.vhost !== "/" && h("small", { class: "muted" }, `in ${row.vhost}`),
+    ];
+}
+
+function problemsCard(view, { problems, omitted }) {
+    const nextStep = row => [
+        h("div", null, row.advice),
+        h("div", { class: "actions" }, remedy(view, row), details(view, row)),
+        h("small", { class: "muted" }, h("code", null, row.command)),
+    ];
+    const columns = [
+        { title: "Problem", cell: row => subject(view, row) },
+        { title: "Cause", cell: row => row.cause },
+        { title: "Age", numeric: true, cell: row => duration(row.age_milliseconds) },
+        { title: "Next step", cell: nextStep },
+    ];
+    const key = row => JSON.stringify([row.type, row.vhost, row.name, row.kind, row.exchange]);
+    return card(
+        `Problems (${count(problems.length + omitted)})`,
+        h("div", { class: "problems" }, shortTable({ caption: "Problems, the most serious first", columns, rows: problems, key })),
+        omitted > 0 && h("p", { class: "muted" }, `Not listed: ${count(omitted)} more.`),
+    );
+}
+
+/** Fetches the problems and shows them in `host`. If the request fails, the old list goes, since it may be wrong by now. */
+export async function showProblems(view, host) {
+    try {
+        const list = await view.get(["problems"]);
+        patch(host, list.problems.length === 0 ? h("p", { class: "verdict" }, badge("No problems", "good")) : problemsCard(view, list));
+    } catch (error) {
+        patch(host);
+        throw error;
+    }
+}
