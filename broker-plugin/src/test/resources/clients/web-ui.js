@@ -1385,6 +1385,25 @@ const scenarios = {
     await window.close();
   },
 
+  async problems(browser) {
+    const window = await Window.open(browser);
+    const {page} = window;
+    await window.login();
+    await page.getByText('No problems').waitFor();
+    await api('PUT', ['queues', '/', LONG], {durable: true});
+    await api('PUT', ['queues', '/', LONG, 'pause'], {});
+    await page.locator('.problems').getByText(`jumpmq queues resume ${LONG} --all`).waitFor();
+    for (const width of [390, 1280]) {
+      await page.setViewportSize({width, height: 900});
+      assert.deepStrictEqual(await page.evaluate(inaccessible), []);
+      await page.screenshot({path: path.join(shots, `problems-${width}.png`)});
+      assert.deepStrictEqual(await page.evaluate(clipped), []);
+    }
+    await press(page, 'Resume the queue');
+    await page.getByText('No problems').waitFor();
+    await window.close();
+  },
+
   async manyStuckKeys(browser) {
     const window = await Window.open(browser);
     const {page} = window;

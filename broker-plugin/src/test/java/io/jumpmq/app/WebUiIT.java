@@ -285,6 +285,11 @@ class WebUiIT {
     }
 
     @Test
+    void resolvesAProblemFromTheOverview() throws Exception {
+        play("problems");
+    }
+
+    @Test
     void searchesPagesAndSelectsStuckKeys() throws Exception {
         Map<String, Object> retries = Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 3_600_000);
         try (JumpMq broker =
