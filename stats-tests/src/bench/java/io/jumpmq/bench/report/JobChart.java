@@ -56,8 +56,7 @@ public final class JobChart {
                 MARGIN,
                 50,
                 "start",
-                "Three nodes, 12 consumers, each key in order. JumpMQ: one elastic queue. "
-                        + "RabbitMQ: a consistent-hash exchange with quorum queues.");
+                "Three nodes, 12 consumers, each key in order. JumpMQ: one elastic queue. RabbitMQ: hashing over quorum queues.");
         svg.text(AXIS_START, TOP - 8, "start", "p99 (shorter is better)");
         svg.text(WIDTH - MARGIN, TOP - 8, "end", "Messages over 1 s");
         for (int i = 0; i < groups.size(); i++) {

@@ -38,7 +38,7 @@ final class Job implements AutoCloseable {
     private static final int SLOWDOWN = 10;
     private static final int KEYS = 1_000;
     private static final int TENANTS = 200;
-    private static final String FAILING = "key-0";
+    private static final int FAILING_KEY = 0;
     private static final long RESTART_NANOS = SECONDS.toNanos(2);
     private static final long SECOND = SECONDS.toNanos(1);
 
@@ -63,6 +63,9 @@ final class Job implements AutoCloseable {
     private final Random random = new Random(1);
 
     private volatile Phase phase = Phase.LEAD_IN;
+
+    /** The number of the message that fails, or -1. Its key's later messages would succeed, and so show a break of order. */
+    private volatile int poison = -1;
 
     private enum Phase {
         LEAD_IN,
@@ -131,8 +134,12 @@ final class Job implements AutoCloseable {
         }
         for (long due = start; due < end; due += SECOND / PER_SECOND) {
             sleepUntil(due);
-            // Each phase begins with the key that may fail, so that it fails from the start.
-            send(due == start ? 0 : nextKey(), due, phase == Phase.MEASURED && due < end - SECOND);
+            // Each second begins with the key that may fail, so that it fails from the start and has messages to
+            // overtake.
+            send(
+                    (due - start) % SECOND == 0 ? FAILING_KEY : nextKey(),
+                    due,
+                    phase == Phase.MEASURED && due < end - SECOND);
         }
         sleepUntil(end);
     }
@@ -144,11 +151,12 @@ final class Job implements AutoCloseable {
 
     private void send(int number, long due, boolean isTimed) throws IOException {
         String key = "key-" + number;
-        publishers.send("tenant-" + number % TENANTS, key, ledger.publish(key, due, isTimed && !fails(key)));
-    }
-
-    private boolean fails(String key) {
-        return situation == Situation.FAILING_KEY && phase == Phase.MEASURED && key.equals(FAILING);
+        boolean isFailing = situation == Situation.FAILING_KEY && phase == Phase.MEASURED && number == FAILING_KEY;
+        int message = ledger.publish(key, due, isTimed && !isFailing);
+        if (isFailing && poison < 0) {
+            poison = message;
+        }
+        publishers.send("tenant-" + number % TENANTS, key, message);
     }
 
     /** Runs beside the measured phase. */
@@ -182,10 +190,11 @@ final class Job implements AutoCloseable {
 
             @Override
             public boolean commit(Delivery delivery) {
-                if (fails(delivery.getEnvelope().getRoutingKey())) {
+                int message = Publishers.number(delivery);
+                if (message == poison && phase == Phase.MEASURED) {
                     return false;
                 }
-                if (ledger.finish(Publishers.number(delivery), System.nanoTime())) {
+                if (ledger.finish(message, System.nanoTime())) {
                     window.release();
                 }
                 return true;

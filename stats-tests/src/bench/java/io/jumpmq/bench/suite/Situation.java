@@ -14,7 +14,7 @@ enum Situation {
     /** One worker's connection breaks, and the worker starts again two seconds later. */
     CRASH("A worker crashes"),
 
-    /** The handler fails for one key until the run ends. */
+    /** The handler fails for one message until the run ends. */
     FAILING_KEY("A failing key"),
 
     /** One more tenant publishes a burst, on keys of its own. */
