@@ -1429,6 +1429,7 @@ const scenarios = {
     await press(card, 'Pause selected');
     await page.getByText('Paused 2 keys.').waitFor();
     assert.deepStrictEqual((await stuck()).filter(row => row.state === 'paused').map(row => row.key).sort(), ['customer-2', 'customer-21']);
+    window.expected.add(409);
     await press(card, 'Select this page');
     await press(card, 'Resume selected');
     await page.getByText('Resumed 2 keys. The state of the other 4 does not allow that.').waitFor();
@@ -1471,6 +1472,15 @@ const scenarios = {
     };
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
+
+    await pressOnFirstScreen('outage', 'Retry all keys now…');
+    await press(dialog, 'Retry');
+    await page.getByText(/^Retried \d+ keys?\.$/).waitFor();
+
+    await pressOnFirstScreen('flood', 'Purge its messages…');
+    await dialog.getByText('Purge the tenant acme?').waitFor();
+    await press(dialog, 'Purge');
+    await incident.getByText(/^Dropped [\d,]+ messages/).waitFor();
 
     window.expected.add(409);
     await pressOnFirstScreen('hanging', 'Skip its message…');
@@ -1694,7 +1704,7 @@ const scenarios = {
     window.expected.add(404);
     await api('DELETE', ['queues', '/', 'watched']);
     await page.clock.runFor(3000);
-    await page.locator('.banner').waitFor();
+    await page.locator('.banner.problem').waitFor();
     await window.close();
   },
 

@@ -309,12 +309,28 @@ class WebUiIT {
     }
 
     @Test
-    void resolvesAHangingMessageAndAnAbandonedQueueOnTheFirstScreen() throws Exception {
+    void resolvesAnOutageAFloodAHangAndAnAbandonedQueueOnTheFirstScreen() throws Exception {
         try (JumpMq broker =
                         JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
-                ElasticScene scene = new ElasticScene(broker, "hanging", Map.of())) {
-            scene.join("worker", 1);
-            scene.publish(1, "customer-13");
+                ElasticScene outage = new ElasticScene(broker, "outage", Map.of("x-queue-type", "elastic"));
+                ElasticScene flood =
+                        new ElasticScene(broker, "flood", Map.of("x-tenant-word", 1, "x-delivery-rate", "1/s"));
+                ElasticScene hanging = new ElasticScene(broker, "hanging", Map.of());
+                Connection connection = connect(broker)) {
+            Channel channel = connection.createChannel();
+            channel.basicQos(10);
+            channel.basicConsume(
+                    "outage",
+                    (tag, got) -> channel.basicReject(got.getEnvelope().getDeliveryTag(), true),
+                    tag -> {});
+            channel.basicConsume(
+                    "flood", (tag, got) -> channel.basicAck(got.getEnvelope().getDeliveryTag(), false), tag -> {});
+            outage.publish(
+                    1, IntStream.range(0, 100).mapToObj(i -> "customer-" + i).toArray(String[]::new));
+            flood.publish(2_000, "acme.import");
+            flood.publish(1, "other.order");
+            hanging.join("worker", 1);
+            hanging.publish(1, "customer-13");
             play("incidents", broker);
         }
     }
