@@ -91,7 +91,7 @@ final class Diagnosis {
         } else if (lagging.isEmpty() && !lags(round.unowned())) {
             // A consumer with a thread pool may be able to do more than was measured, so recommend no further consumers
             // while nothing lags.
-            return verdict(Kind.KEEPS_UP, Math.min(needed, members), null, -1);
+            return verdict(round.isBlocked() ? Kind.STUCK_KEYS : Kind.KEEPS_UP, Math.min(needed, members), null, -1);
         }
         MemberLag worst = lagging.stream()
                 .max(Comparator.comparing((MemberLag lag) -> lag.isStalled).thenComparingLong(lag -> lag.millis))

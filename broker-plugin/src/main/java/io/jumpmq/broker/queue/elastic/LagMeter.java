@@ -65,6 +65,7 @@ final class LagMeter {
      * @param bucketsWithWork the number of buckets that had messages of keys that are not parked
      * @param oldest the age of the oldest message that waits for a member, or for its bucket to get an owner
      * @param isAllDelivered whether consumers hold all messages of keys that are not parked, and none has arrived lately
+     * @param isBlocked whether messages wait behind an overdue delivery, and nothing has been completed for as long
      */
     record Round(
             List<MemberLag> members,
@@ -73,7 +74,8 @@ final class LagMeter {
             double capacity,
             int bucketsWithWork,
             Age oldest,
-            boolean isAllDelivered) {}
+            boolean isAllDelivered,
+            boolean isBlocked) {}
 
     final FailingMembers failures;
     private final Buckets buckets;
@@ -97,6 +99,11 @@ final class LagMeter {
 
     private boolean hadWork;
 
+    /** Whether a message was completed in this round, and the end of the last round in which one was. */
+    private boolean hasCompleted;
+
+    private long completedMillis = Long.MIN_VALUE;
+
     LagMeter(Buckets buckets, ElasticMembers members, ArrivalTimes arrivals, Interruptions interruptions) {
         this.interruptions = interruptions;
         this.buckets = buckets;
@@ -108,6 +115,7 @@ final class LagMeter {
     void acknowledged(QueueEntry entry, long nowMillis) {
         BucketDemand demand = buckets.line(entry.bucket()).demand;
         demand.completed();
+        hasCompleted = true;
         hadWork = true;
         ElasticMember member = ElasticMember.of(entry.consumer());
         if (member != null) {
@@ -131,6 +139,7 @@ final class LagMeter {
     void sent(QueueEntry entry, @Nullable QueueConsumer consumer) {
         BucketDemand demand = buckets.line(entry.bucket()).demand;
         demand.completed();
+        hasCompleted = true;
         hadWork = true;
         ElasticMember member = ElasticMember.of(consumer);
         if (member != null) {
@@ -185,6 +194,8 @@ final class LagMeter {
             lag.member.pace.endRound(millis, decay, waited >= millis && isAwaited, isAwaited, phase == Phase.PAUSE);
         }
         updateTolerance(all, millis);
+        completedMillis = hasCompleted ? nowMillis : completedMillis;
+        hasCompleted = false;
         all.forEach(lag -> judge(lag, nowMillis));
         failures.endRound(all, phase, millis, toleranceMillis, nowMillis);
         long oldest = all.stream().mapToLong(lag -> lag.oldestPosition).reduce(unowned.oldestPosition, Math::min);
@@ -196,7 +207,18 @@ final class LagMeter {
                 capacity,
                 bucketsWithWork,
                 arrivals.age(oldest, nowMillis),
-                isAllDelivered);
+                isAllDelivered,
+                isBlocked(unacked, nowMillis));
+    }
+
+    private boolean isBlocked(UnackedMessages unacked, long nowMillis) {
+        long overdueMillis = STALL * toleranceMillis;
+        return capacity > 0
+                && completedMillis <= nowMillis - overdueMillis
+                && interruptions.uninterruptedMillis(nowMillis) >= overdueMillis
+                && unacked.entries()
+                        .anyMatch(entry -> entry.unsettledMillis(nowMillis) >= overdueMillis
+                                && buckets.line(entry.bucket()).count() > 0);
     }
 
     /** Whether a message was requeued more than once. A single requeue may only mean that its consumer disconnected. */
@@ -302,7 +324,9 @@ final class LagMeter {
         }
         double forMessages = capacity == 0 ? 0 : TOLERATED_MESSAGES * 1_000 / capacity;
         double forLatency = Double.isNaN(shortestMillis) ? 0 : TOLERATED_LATENCIES * shortestMillis;
-        toleranceMillis = Math.max(MIN_TOLERANCE_MILLIS, (long) Math.max(forMessages, forLatency));
+        long measuredMillis = Math.max(MIN_TOLERANCE_MILLIS, (long) Math.max(forMessages, forLatency));
+        // The capacity of a consumer that hangs keeps falling, so the tolerance would grow as fast as the lag.
+        toleranceMillis = hasCompleted ? measuredMillis : Math.min(toleranceMillis, measuredMillis);
     }
 
     private void judge(MemberLag lag, long nowMillis) {
