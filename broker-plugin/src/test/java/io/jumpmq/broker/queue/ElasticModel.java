@@ -106,6 +106,7 @@ final class ElasticModel {
 
     ElasticModel(ElasticSettings settings, RetryModel retries, TrialModel trials, int keys) {
         this.trials = trials;
+        trials.hasTenants = settings.tenants() != null;
         this.retries = retries;
         this.settings = settings;
         this.promisesOrder = settings.hasOneDeliveryPerKey();
@@ -409,7 +410,9 @@ final class ElasticModel {
             for (QueueConsumer consumer : active.values()) {
                 if (oldest != Long.MAX_VALUE && consumer.hasRoom() && owns(assignment, consumer, bucket)) {
                     require(
-                            !mayGet(consumer, key, oldest) || mayAwaitUnread(bucket, consumer, knownParked),
+                            !mayGet(consumer, key, oldest)
+                                    || trials.maySuspectTenantOf(key)
+                                    || mayAwaitUnread(bucket, consumer, knownParked),
                             "4: not delivered",
                             oldest);
                 }

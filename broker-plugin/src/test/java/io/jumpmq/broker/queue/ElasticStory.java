@@ -870,7 +870,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             giveCapacity();
             if (!model.unsettled.isEmpty()) {
                 settle(Settlement.ACK, List.of(model.unsettled.get(0)));
-            } else if (log.answers.isEmpty() && model.retries.keysSetAside() > 0) {
+            } else if (log.answers.isEmpty() && (model.retries.keysSetAside() > 0 || model.trials.mayTryTenant())) {
                 passTime(RetryModel.SET_ASIDE_MILLIS);
             }
         }

@@ -35,6 +35,7 @@ class ElasticStoryTest {
                     "deaths without a body",
                     "trials",
                     "failed trials",
+                    "trials of suspected tenants",
                     "trials that time out",
                     "deliveries beside a trial",
                     "consumers that prepare for a trial",

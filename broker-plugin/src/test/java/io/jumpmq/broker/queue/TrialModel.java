@@ -8,8 +8,10 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.simulation.EventCounts;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The part of {@link ElasticModel} that knows what a departure costs. A message that was unsettled at two departures is
@@ -17,6 +19,7 @@ import java.util.Map;
  * chooses the time and order of trials; this model checks its promises:
  *
  * <ul>
+ * <li>Only a suspect gets a trial, or a message of a tenant that has failed one and has had no acknowledgement since.
  * <li>No departure is a message's failure before its trial.
  * <li>At most one trial runs at a time, and its consumer has no other delivery.
  * <li>A suspect goes without a trial only after the search has found a cause, or has had five seconds.
@@ -47,6 +50,9 @@ final class TrialModel {
         /** Whether its current delivery began as a trial. */
         boolean isTried;
 
+        /** Whether its tenant may have given its latest trial a longer time limit. */
+        boolean mayHaveLongerLimit;
+
         boolean isSuspect() {
             return departures >= DEPARTURES_OF_SUSPECT;
         }
@@ -70,6 +76,9 @@ final class TrialModel {
 
     private boolean maySearchHaveEnded;
 
+    boolean hasTenants;
+    private final Set<String> suspectedTenants = new HashSet<>();
+
     TrialModel(EventCounts counts) {
         this.counts = counts;
     }
@@ -78,11 +87,17 @@ final class TrialModel {
         return histories.containsKey(item) && histories.get(item).isSuspect();
     }
 
+    /** Whether all messages of this key's tenant may be waiting for trials. */
+    boolean maySuspectTenantOf(int key) {
+        return suspectedTenants.contains(ElasticModel.tenantName(key));
+    }
+
     void advance(long nowMillis) {
         if (trial != null && trial.untilMillis <= nowMillis) {
             trial = null;
             counts.add("trials that time out");
         }
+        maySearchHaveEnded |= !suspectedTenants.isEmpty();
         maySearchHaveEnded |= histories.values().stream().anyMatch(one -> one.isOlderThanShortestLimit(nowMillis));
     }
 
@@ -92,10 +107,16 @@ final class TrialModel {
         counts.add("deliveries beside a trial", trial == null ? 0 : 1);
         History history = histories.get(item);
         if (consumer.isHeldBack()) {
+            if (maySuspectTenantOf(item.key)) {
+                history = histories.computeIfAbsent(item, unused -> new History());
+                history.departures = Math.max(history.departures, DEPARTURES_OF_SUSPECT);
+                counts.add("trials of suspected tenants");
+            }
             require(isSuspect(item), "11: a trial of a message that is no suspect", item.position);
             require(trial == null, "11: a second trial", item.position);
             require(others == 0, "11: a trial among other deliveries", item.position);
             history.isTried = true;
+            history.mayHaveLongerLimit = maySuspectTenantOf(item.key);
             history.earlierShare = history.share;
             history.share = consumer.delivered() - 1;
             trial = new Trial(item, consumer, nowMillis + history.limitMillis());
@@ -111,10 +132,14 @@ final class TrialModel {
 
     /**
      * Whether the model knows the cost of a departure. It does not for a message that has reached the most departures
-     * and was not tried alone: that fails only if the queue had waited in vain to try this very message.
+     * and was not tried alone: that fails only if the queue had waited in vain to try this very message. Nor does
+     * it for a trial that may or may not have run out of time.
      */
     boolean predictsDeparture(Unsettled one) {
         History history = histories.get(one.item());
+        if (history != null && history.isTried && history.mayHaveLongerLimit) {
+            return trial != null && trial.item == one.item();
+        }
         return history == null || history.departures < MAX_DEPARTURES || history.isTried || isFetched(one);
     }
 
@@ -133,6 +158,9 @@ final class TrialModel {
         Item item = one.item();
         boolean wasAlone = trial != null && trial.item == item;
         trial = wasAlone ? null : trial;
+        if (how == Settlement.ACK && !isFetched(one)) {
+            suspectedTenants.remove(ElasticModel.tenantName(item.key));
+        }
         if (how == Settlement.DEFER) {
             return false;
         } else if (how == Settlement.DEPARTURE) {
@@ -153,6 +181,9 @@ final class TrialModel {
             history.hasFailed = true;
             maySearchHaveEnded = true;
             counts.add("failed trials");
+            if (hasTenants) {
+                suspectedTenants.add(ElasticModel.tenantName(item.key));
+            }
             int allowed = history.share == history.earlierShare ? 16 : isLastAttempt ? 2 : 1;
             boolean isRepeated = wasAlone && history.share > 0 && history.repeats < allowed;
             history.repeats += isRepeated ? 1 : 0;
@@ -170,6 +201,7 @@ final class TrialModel {
     /** Forgets everything, as a new leader does. */
     void restart() {
         histories.clear();
+        suspectedTenants.clear();
         trial = null;
     }
 
@@ -181,7 +213,7 @@ final class TrialModel {
                 require(
                         trial == null
                                 && consumer.unacknowledged() > 0
-                                && ready.stream().anyMatch(this::isSuspect),
+                                && (ready.stream().anyMatch(this::isSuspect) || mayTryTenant()),
                         "11: held back for nothing",
                         consumer);
                 counts.add("consumers that prepare for a trial");
@@ -189,11 +221,19 @@ final class TrialModel {
         }
     }
 
+    /** Whether a tenant may be in a trial, or waiting for one. */
+    boolean mayTryTenant() {
+        return !suspectedTenants.isEmpty()
+                || histories.values().stream().anyMatch(history -> history.isTried && history.mayHaveLongerLimit);
+    }
+
     /** The time after which nothing waits for a trial, even if no consumer settles anything. */
     long longestWaitMillis() {
-        return histories.values().stream()
-                .filter(History::isSuspect)
-                .mapToLong(history -> 2 * (history.limitMillis() + RetryModel.SET_ASIDE_MILLIS))
-                .sum();
+        long ofTenants = mayTryTenant() ? (1 + suspectedTenants.size()) * LIMIT_MILLIS[LIMIT_MILLIS.length - 1] : 0;
+        return ofTenants
+                + histories.values().stream()
+                        .filter(History::isSuspect)
+                        .mapToLong(history -> 2 * (history.limitMillis() + RetryModel.SET_ASIDE_MILLIS))
+                        .sum();
     }
 }

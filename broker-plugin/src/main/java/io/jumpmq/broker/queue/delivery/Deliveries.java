@@ -66,7 +66,10 @@ public final class Deliveries implements Claimable {
 
     /** The consumer to which a new message passes straight through; null if it has to wait. */
     public @Nullable QueueConsumer passThrough(QueueEntry entry, long nowMillis) {
-        return consumers.control().mayPassThrough(nowMillis) ? feed.passThrough(entry) : null;
+        return consumers.control().mayPassThrough(nowMillis)
+                        && !retries.suspects().suspectsTenantOf(entry)
+                ? feed.passThrough(entry)
+                : null;
     }
 
     /**

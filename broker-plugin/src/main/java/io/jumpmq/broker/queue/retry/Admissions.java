@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.StuckKey.Exemption;
+import java.util.Objects;
 
 /** Decides whether a message that may end or hang its consumer goes out now, or lets other keys go first. */
 final class Admissions {
@@ -15,15 +16,17 @@ final class Admissions {
 
     private final KeyTable keys;
     private final Suspects suspects;
+    private final SuspectTenants tenants;
     private final Attempts attempts;
     private final Chance chance;
 
     /** When the queue last got a consumer after having none. */
     private long consumedSinceMillis;
 
-    Admissions(KeyTable keys, Suspects suspects, Attempts attempts, Chance chance) {
+    Admissions(KeyTable keys, Suspects suspects, SuspectTenants tenants, Attempts attempts, Chance chance) {
         this.keys = keys;
         this.suspects = suspects;
+        this.tenants = tenants;
         this.attempts = attempts;
         this.chance = chance;
     }
@@ -45,8 +48,18 @@ final class Admissions {
             setAside(entry, trialMillis, nowMillis);
             return false;
         }
+        boolean isTenantSuspected = suspects.suspectsTenantOf(entry) && !consumer.noAck();
+        if (isTenantSuspected) {
+            long restEndMillis = tenants.earliestTrialMillis(entry, consumedSinceMillis, retry.maxMillis());
+            if (restEndMillis > nowMillis) {
+                setTenantAside(entry, restEndMillis);
+                return false;
+            }
+        }
         Suspects.Admission admission = suspects.admit(consumer, entry, nowMillis);
-        if (admission == Suspects.Admission.SET_ASIDE && !entry.relayed()) {
+        if (admission != Suspects.Admission.DELIVER && isTenantSuspected) {
+            setTenantAside(entry, nowMillis + SET_ASIDE_MILLIS);
+        } else if (admission == Suspects.Admission.SET_ASIDE && !entry.relayed()) {
             keys.awaitTurn(setAside(entry, nowMillis + SET_ASIDE_MILLIS, nowMillis), consumer);
         } else if (admission == Suspects.Admission.DELIVER
                 && failing != null
@@ -54,6 +67,10 @@ final class Admissions {
             keys.forgetMessage(failing); // The key was stuck only because its message waited for a trial.
         }
         return admission == Suspects.Admission.DELIVER;
+    }
+
+    private void setTenantAside(QueueEntry entry, long dueMillis) {
+        Objects.requireNonNull(tenants.tenantOf(entry)).awaitTrial(dueMillis);
     }
 
     private KeyState setAside(QueueEntry entry, long dueMillis, long nowMillis) {

@@ -36,6 +36,7 @@ public final class Retries {
     private final QueueStorage storage;
     private final KeyTable keys;
     private final Suspects suspects;
+    private final SuspectTenants suspectTenants;
     private final Attempts attempts;
     private final Admissions admissions;
     private final Outage outage;
@@ -61,9 +62,10 @@ public final class Retries {
                 ready,
                 new PauseRecords(storage.states(), settings.durable()),
                 settings.elastic() == null ? KEY_BYTES : ELASTIC_KEY_BYTES);
-        this.suspects = new Suspects(resume, keys, chance);
+        this.suspectTenants = new SuspectTenants(ready);
+        this.suspects = new Suspects(resume, keys, suspectTenants, chance);
         this.attempts = new Attempts(output);
-        this.admissions = new Admissions(keys, suspects, attempts, chance);
+        this.admissions = new Admissions(keys, suspects, suspectTenants, attempts, chance);
         ElasticSettings elastic = settings.elastic();
         this.outage = elastic == null || elastic.tenants() == null
                 ? new Outage(gate, keys)
@@ -102,14 +104,17 @@ public final class Retries {
     public void acknowledged(QueueEntry entry, boolean isProcessed, long nowMillis) {
         KeyState state = entry.redelivered() ? keys.failureOf(entry) : null;
         if (isProcessed) {
+            suspects.acquit(entry);
             outage.succeeded(state, entry, nowMillis);
         } else {
+            suspects.forget(entry);
             outage.fetched(state, entry, nowMillis);
         }
     }
 
     /** Notes that a client has rejected a delivery without requeue. */
     public void rejected(QueueEntry entry, long nowMillis) {
+        suspects.acquit(entry);
         outage.rejected(entry, nowMillis);
     }
 
@@ -126,7 +131,7 @@ public final class Retries {
      */
     public boolean restore(QueueEntry entry, Requeue requeue, long nowMillis) {
         long chosenMillis = chosenTimes.take(entry, nowMillis);
-        if (isBlameless(entry, requeue)) {
+        if (isBlameless(entry, requeue, nowMillis)) {
             if (requeue.how().isDeparture()) {
                 // A probe that may have ended its consumer is not waiting for a full batch, so the rate must not rise.
                 outage.rejected(entry, nowMillis);
@@ -173,14 +178,21 @@ public final class Retries {
     }
 
     /** Whether a delivery returns at no cost, because the broker takes it back, or it has not caused a departure. */
-    private boolean isBlameless(QueueEntry entry, Requeue requeue) {
+    private boolean isBlameless(QueueEntry entry, Requeue requeue, long nowMillis) {
         if (requeue.how().isDeparture() && settings.isolatesFailures()) {
-            return !suspects.departed(entry, requeue);
+            boolean hasFailed = suspects.departed(entry, requeue, nowMillis);
+            if (outage.sinceMillis() != QueueEntry.NEVER) {
+                suspectTenants.forgetAll(); // The whole queue fails, so no tenant is to blame.
+            }
+            return !hasFailed;
         } else if (requeue.how() == Settlement.RELEASE) {
             suspects.released(entry);
             return true;
+        } else if (requeue.recipient() == Recipient.CONSUMER) {
+            suspects.acquit(entry);
+        } else {
+            suspects.forget(entry);
         }
-        suspects.forget(entry);
         return false;
     }
 

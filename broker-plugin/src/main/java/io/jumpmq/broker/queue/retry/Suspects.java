@@ -3,10 +3,12 @@ package io.jumpmq.broker.queue.retry;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.tenant.Tenant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Finds the message that makes consumers go away. A message that was unsettled at two departures is a <i>suspect</i>.
  * The queue gives one suspect at a time a <i>trial</i>: it waits until a consumer has settled everything else, and then
  * sends it only that message. A departure during the trial is the message's failure; no other departure is.
- * If the departure has another likely cause, the queue repeats the trial instead.
+ * If the departure has another likely cause, the queue repeats the trial instead. Either way, the other messages of its
+ * tenant become suspects; see {@link SuspectTenants}.
  *
  * <p>Trials cost throughput, and the departures may have had another cause. So a trial, and the search through all
  * suspects, have a time limit. It grows with each further departure.
@@ -24,12 +27,12 @@ public final class Suspects {
     /** Clients process deliveries roughly in order, so a departure counts only for this many, the oldest. */
     private static final int MAX_PER_DEPARTURE = 256;
 
-    private static final int DEPARTURES_OF_SUSPECT = 2;
+    static final int DEPARTURES_OF_SUSPECT = 2;
 
     /** The time limits after two, three, four and more departures. */
     private static final long[] LIMIT_MILLIS = {5_000, 20_000, 80_000, 300_000};
 
-    private static final int MAX_DEPARTURES = DEPARTURES_OF_SUSPECT + LIMIT_MILLIS.length - 1;
+    static final int MAX_DEPARTURES = DEPARTURES_OF_SUSPECT + LIMIT_MILLIS.length - 1;
 
     // How often a message's trial is repeated; see allowedRepeats.
     private static final int REPEATS = 1;
@@ -76,10 +79,6 @@ public final class Suspects {
 
         /** The earliest time of its next trial; {@link QueueEntry#NEVER} if a wait begins when it is next offered. */
         long notBeforeMillis = Long.MIN_VALUE;
-
-        long limitMillis() {
-            return LIMIT_MILLIS[departures - DEPARTURES_OF_SUSPECT];
-        }
     }
 
     /** Told when a suspect that was set aside should be offered again. */
@@ -93,6 +92,7 @@ public final class Suspects {
 
     private final Consumer<QueueConsumer> resume;
     private final Turns turns;
+    private final SuspectTenants tenants;
     private final Chance chance;
 
     /** The messages that were unsettled at one departure or more. */
@@ -102,6 +102,10 @@ public final class Suspects {
     private @Nullable Suspect current;
 
     private long currentPosition;
+    private @Nullable Tenant currentTenant;
+
+    /** Whether the current trial is for any message of a suspected tenant. */
+    private boolean isForTenant;
 
     /** The consumers that get nothing now: the one with the current suspect, or those that are preparing for it. */
     private final List<QueueConsumer> held = new ArrayList<>(0);
@@ -109,15 +113,17 @@ public final class Suspects {
     /** The number of their unsettled deliveries when the time limit last began. */
     private int unsettled;
 
+    private long limitMillis;
     private long timeoutAtMillis = QueueEntry.NEVER;
 
     /** From this time on, suspects are delivered like other messages. The first trial after a departure sets it. */
     private long searchEndMillis = QueueEntry.NEVER;
 
     /** @param resume receives each consumer that is no longer held back */
-    Suspects(Consumer<QueueConsumer> resume, Turns turns, Chance chance) {
+    Suspects(Consumer<QueueConsumer> resume, Turns turns, SuspectTenants tenants, Chance chance) {
         this.resume = resume;
         this.turns = turns;
+        this.tenants = tenants;
         this.chance = chance;
     }
 
@@ -148,27 +154,48 @@ public final class Suspects {
     /** Decides whether a consumer may get this message now. If so, the caller must deliver it. */
     Admission admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
         Suspect suspect = find(entry);
-        if (suspect == null || consumer.noAck() || (suspect != current && !needsTrial(suspect, nowMillis))) {
+        int ofTenant = tenants.departuresOf(entry);
+        boolean isTried = ofTenant > 0 || (suspect != null && (suspect == current || needsTrial(suspect, nowMillis)));
+        if (!isTried || consumer.noAck()) {
             return Admission.DELIVER;
-        } else if (current != null && current != suspect) {
+        } else if (current != null && current != suspect && !isCurrentRestrained(nowMillis)) {
             return Admission.SET_ASIDE;
         }
-        boolean isNew = current == null;
         boolean isIdle = consumer.unacknowledged() == 0;
+        limitMillis =
+                LIMIT_MILLIS[Math.max(suspect == null ? 0 : suspect.departures, ofTenant) - DEPARTURES_OF_SUSPECT];
+        if (suspect == null || (ofTenant > 0 && !isIdle)) {
+            suspect = new Suspect(); // A tenant's trial is for whichever message comes first once the consumer is idle.
+        }
+        boolean isNew = current != suspect;
         if (isIdle) {
             letAllGo();
+            byPosition.put(entry.position(), suspect);
+            suspect.departures = Math.max(suspect.departures, DEPARTURES_OF_SUSPECT);
             suspect.trial = Trial.ALONE;
             suspect.earlierShare = suspect.share;
             suspect.share = consumer.delivered();
-            searchEndMillis = Math.min(searchEndMillis, nowMillis + suspect.limitMillis());
+            searchEndMillis = Math.min(searchEndMillis, nowMillis + limitMillis);
         }
         current = suspect;
         currentPosition = entry.position();
+        currentTenant = tenants.tenantOf(entry);
+        isForTenant = ofTenant > 0;
         consumer.setHeldBack(true);
         held.add(consumer);
         unsettled = unsettledOfHeld();
-        timeoutAtMillis = nowMillis + suspect.limitMillis();
+        timeoutAtMillis = nowMillis + limitMillis;
         return isIdle ? Admission.DELIVER : isNew ? Admission.SET_ASIDE : Admission.HOLD_CONSUMER;
+    }
+
+    /** Whether a pause, an outage or a limit keeps the current suspect from its trial, so that another may go first. */
+    private boolean isCurrentRestrained(long nowMillis) {
+        return held.isEmpty() && currentTenant != null && currentTenant.restraint(nowMillis) != null;
+    }
+
+    /** Whether a message may leave only for a trial, because of its tenant. */
+    public boolean suspectsTenantOf(QueueEntry entry) {
+        return tenants.departuresOf(entry) > 0;
     }
 
     private boolean needsTrial(Suspect suspect, long nowMillis) {
@@ -185,7 +212,7 @@ public final class Suspects {
     public void settled(QueueConsumer consumer) {
         if (current == null || consumer.unacknowledged() > 0 || !consumer.isHeldBack()) {
             return;
-        } else if (current.trial == Trial.ALONE) {
+        } else if (current.trial == Trial.ALONE || isForTenant) {
             end();
         } else {
             held.remove(consumer);
@@ -200,6 +227,7 @@ public final class Suspects {
         timeoutAtMillis = QueueEntry.NEVER;
         letAllGo();
         freed.stream().findFirst().ifPresent(turns::next);
+        tenants.offerAll();
     }
 
     private void letAllGo() {
@@ -213,7 +241,7 @@ public final class Suspects {
     }
 
     /** Notes that a message was unsettled at a departure, and returns whether that is its failure. */
-    boolean departed(QueueEntry entry, Requeue requeue) {
+    boolean departed(QueueEntry entry, Requeue requeue, long nowMillis) {
         if (requeue.older() >= MAX_PER_DEPARTURE) {
             released(entry);
             return false;
@@ -226,6 +254,7 @@ public final class Suspects {
                 || (trial == Trial.TIMED_OUT && requeue.count() == 1)
                 || (trial != Trial.NONE && suspect.departures == MAX_DEPARTURES);
         released(entry);
+        tenants.departed(entry);
         if (!hasFailed) {
             suspect.departures = Math.min(MAX_DEPARTURES, suspect.departures + 1);
             searchEndMillis = suspect.departures < DEPARTURES_OF_SUSPECT ? searchEndMillis : QueueEntry.NEVER;
@@ -238,6 +267,8 @@ public final class Suspects {
         if (isShared) {
             suspect.sharedTrials = (byte) Math.min(LIMIT_MILLIS.length, suspect.sharedTrials + 1);
             suspect.notBeforeMillis = QueueEntry.NEVER;
+        } else if (!wasFetched && requeue.count() == 1) {
+            tenants.endedConsumer(entry, nowMillis);
         }
         boolean hadOtherWork = requeue.how() != Settlement.DEPARTURE || (trial == Trial.ALONE && suspect.share != 0);
         if (hadOtherWork && suspect.repeats < allowedRepeats(suspect, requeue.isLastAttempt(entry))) {
@@ -288,7 +319,19 @@ public final class Suspects {
         byPosition.put(entry.position(), suspect);
     }
 
-    /** Stops suspecting a message, because it has left the queue or a consumer has requeued it and stayed. */
+    /** Stops suspecting a message and its tenant, because a consumer has settled it and stayed. */
+    void acquit(QueueEntry entry) {
+        forget(entry);
+        if (tenants.forget(entry) && isPreparingFor(tenants.tenantOf(entry))) {
+            end();
+        }
+    }
+
+    private boolean isPreparingFor(@Nullable Tenant tenant) {
+        return current != null && current.trial == Trial.NONE && isForTenant && Objects.equals(tenant, currentTenant);
+    }
+
+    /** Stops suspecting a message. */
     void forget(QueueEntry entry) {
         if (!byPosition.isEmpty()) {
             released(entry);
@@ -317,12 +360,14 @@ public final class Suspects {
             return;
         } else if (current.trial == Trial.ALONE) {
             current.trial = Trial.TIMED_OUT;
+            tenants.timedOut(currentTenant);
         } else if (!held.isEmpty() && unsettledOfHeld() < unsettled) {
             unsettled = unsettledOfHeld();
-            timeoutAtMillis = nowMillis + current.limitMillis();
+            timeoutAtMillis = nowMillis + limitMillis;
             return;
         } else if (!held.isEmpty()) {
             current.trial = Trial.AMONG_OTHERS;
+            tenants.timedOut(currentTenant);
             searchEndMillis = Math.min(searchEndMillis, nowMillis);
             turns.ready(currentPosition);
         }
@@ -336,6 +381,7 @@ public final class Suspects {
 
     void close() {
         byPosition.clear();
+        tenants.forgetAll();
         held.clear();
         current = null;
         timeoutAtMillis = QueueEntry.NEVER;

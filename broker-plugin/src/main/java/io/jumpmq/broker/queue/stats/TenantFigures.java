@@ -21,6 +21,7 @@ public record TenantFigures(
     public enum Hold {
         PAUSE,
         OUTAGE,
+        TRIAL,
         MAX_UNACKED,
         RATE
     }

@@ -13,6 +13,8 @@ public abstract class Tenant {
         PAUSE,
         /** The tenant has used up the deliveries that the queue allows during its outage and the recovery from it. */
         OUTAGE,
+        /** One of its messages has ended a consumer, so it gets one delivery at a time, to a consumer without others. */
+        TRIAL,
         MAX_UNACKED,
         RATE
     }
@@ -26,6 +28,7 @@ public abstract class Tenant {
     private int number = Tenants.NO_NUMBER;
     private boolean isStoppedForOutage;
     private boolean hasOutage;
+    private long trialAtMillis = Long.MIN_VALUE;
     private int unsettled;
 
     // Its deliveries in the period of the latest one, and in the period before that.
@@ -94,11 +97,11 @@ public abstract class Tenant {
 
     /** Why none of its messages may leave now; null if one may. */
     public final @Nullable Restraint restraint(long nowMillis) {
-        return restraint(isStoppedForOutage, nowMillis);
+        return restraint(true, nowMillis);
     }
 
     /**
-     * Whether a get may take one of its messages now. An outage limits only the deliveries to consumers.
+     * Whether a get may take one of its messages now. An outage and trials limit only the deliveries to consumers.
      *
      * @param isRetirement whether the get passes the message to another queue, which only a pause prevents
      */
@@ -107,11 +110,11 @@ public abstract class Tenant {
         return restraint == null || (isRetirement && restraint != Restraint.PAUSE);
     }
 
-    private @Nullable Restraint restraint(boolean isStopped, long nowMillis) {
+    private @Nullable Restraint restraint(boolean isForConsumer, long nowMillis) {
         if (rules.pausedUntilMillis() > nowMillis) {
             return Restraint.PAUSE;
-        } else if (isStopped) {
-            return Restraint.OUTAGE;
+        } else if (isForConsumer && (isStoppedForOutage || trialAtMillis > nowMillis)) {
+            return isStoppedForOutage || hasOutage ? Restraint.OUTAGE : Restraint.TRIAL;
         } else if (limiter.isFull(unsettled)) {
             return Restraint.MAX_UNACKED;
         }
@@ -125,7 +128,7 @@ public abstract class Tenant {
     public final long opensAtMillis() {
         return isStoppedForOutage || limiter.isFull(unsettled)
                 ? QueueEntry.NEVER
-                : Math.max(rules.pausedUntilMillis(), limiter.nextMillis());
+                : Math.max(Math.max(rules.pausedUntilMillis(), trialAtMillis), limiter.nextMillis());
     }
 
     /** Called when {@link #opensAtMillis} may have become earlier. */
@@ -133,6 +136,12 @@ public abstract class Tenant {
 
     public final void setStoppedForOutage(boolean on) {
         isStoppedForOutage = on;
+        restraintChanged();
+    }
+
+    /** Keeps its messages from consumers until this time, because they wait for a trial. */
+    public final void awaitTrial(long untilMillis) {
+        trialAtMillis = untilMillis;
         restraintChanged();
     }
 
