@@ -1,11 +1,11 @@
 package io.jumpmq.broker.catalog;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.KeySource;
 import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.broker.queue.elastic.MessageKeys;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.plugin.Destination;
@@ -13,7 +13,6 @@ import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.Objects;
@@ -46,7 +45,7 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
     public static RingKey of(
             ConsistentHashRouter ring, QueueRecord queue, Set<Destination> entrances, byte[] reported) {
         ElasticSettings elastic = queue.settings().elastic();
-        byte[] key = elastic != null && elastic.qualifiesKeys() ? withoutTenant(reported) : reported;
+        byte[] key = elastic != null && elastic.qualifiesKeys() ? MessageKeys.withoutTenant(reported) : reported;
         KeySource source = ring.source();
         boolean isKnown = elastic != null
                 && source.equals(new KeySource(elastic.hashHeader(), elastic.hashProperty()))
@@ -56,11 +55,6 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
                         && ring.state().algorithm() == HashAlgorithm.RABBITMQ
                         && MAY_BE_TYPED.matcher(new String(key, UTF_8)).matches());
         return new RingKey(isKnown ? OptionalLong.of(ring.hash(key)) : OptionalLong.empty(), entrances);
-    }
-
-    /** The part of {@code TENANT/KEY} that a ring hashes. */
-    private static byte[] withoutTenant(byte[] qualified) {
-        return Arrays.copyOfRange(qualified, new String(qualified, ISO_8859_1).indexOf('/') + 1, qualified.length);
     }
 
     /** Returns a wildcard that stands for all keys of a queue. Call it on the catalog's loop. */

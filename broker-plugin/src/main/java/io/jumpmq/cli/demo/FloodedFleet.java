@@ -1,12 +1,10 @@
 package io.jumpmq.cli.demo;
 
-import java.util.BitSet;
 import java.util.function.LongSupplier;
 
 /**
  * Simulates the consumers of one queue in {@link TenantsDemo}, and measures the backlog and the small tenants' delay. The
  * keys below {@link #SMALL_TENANTS} belong to one small tenant each, and the others to the tenant that floods the queue.
- * Messages are numbered from 0 in the order of publishing.
  */
 final class FloodedFleet implements KeyedWorkload.Handler {
     static final int CONSUMERS = 8;
@@ -21,21 +19,13 @@ final class FloodedFleet implements KeyedWorkload.Handler {
      */
     record Reading(int backlog, long waitMillis, long longestWaitMillis, int failures) {}
 
-    private final LongSupplier clockMillis;
-    private final long[] publishedAtMillis;
-
-    /** The small tenants' unprocessed messages. */
-    private final BitSet waiting = new BitSet();
-
-    private final BitSet done = new BitSet();
-    private int published;
+    private final Progress progress;
     private int failures;
     private long longestWaitMillis;
     private boolean floodFails;
 
     FloodedFleet(int messages, LongSupplier clockMillis) {
-        this.clockMillis = clockMillis;
-        this.publishedAtMillis = new long[messages];
+        this.progress = new Progress(messages, clockMillis);
     }
 
     synchronized void setFloodFails(boolean floodFails) {
@@ -44,8 +34,7 @@ final class FloodedFleet implements KeyedWorkload.Handler {
 
     /** Records a message's key and time. Call it before each message is published. */
     synchronized void publishing(int key) {
-        waiting.set(published, key < SMALL_TENANTS);
-        publishedAtMillis[published++] = clockMillis.getAsLong();
+        progress.publishing(key < SMALL_TENANTS);
     }
 
     @Override
@@ -64,19 +53,13 @@ final class FloodedFleet implements KeyedWorkload.Handler {
             failures++;
             return false;
         }
-        longestWaitMillis = Math.max(longestWaitMillis, waitMillis());
-        waiting.clear(number);
-        done.set(number);
+        longestWaitMillis = Math.max(longestWaitMillis, progress.waitMillis());
+        progress.markProcessed(number);
         return true;
     }
 
-    private long waitMillis() {
-        return waiting.isEmpty() ? 0 : clockMillis.getAsLong() - publishedAtMillis[waiting.nextSetBit(0)];
-    }
-
     synchronized Reading read() {
-        long waitMillis = waitMillis();
-        return new Reading(
-                published - done.cardinality(), waitMillis, Math.max(longestWaitMillis, waitMillis), failures);
+        long waitMillis = progress.waitMillis();
+        return new Reading(progress.backlog(), waitMillis, Math.max(longestWaitMillis, waitMillis), failures);
     }
 }

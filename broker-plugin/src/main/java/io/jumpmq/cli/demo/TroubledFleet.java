@@ -5,8 +5,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Simulates the consumers of the ring or of the elastic queue in {@link ComparisonDemo}: one is slow, and one key fails
- * for a while. This class also measures the backlog and the delays. Messages are numbered from 0 in the order of
- * publishing.
+ * for a while. This class also measures the backlog and the delays.
  */
 final class TroubledFleet implements KeyedWorkload.Handler {
     static final int CONSUMERS = 8;
@@ -35,13 +34,7 @@ final class TroubledFleet implements KeyedWorkload.Handler {
      */
     record Reading(int processed, int backlog, long waitMillis, int failures, int keysHeldUp) {}
 
-    private final LongSupplier clockMillis;
-    private final long[] publishedAtMillis;
-
-    /** The unprocessed messages, apart from those of the failing key. */
-    private final BitSet waiting = new BitSet();
-
-    private final BitSet done = new BitSet();
+    private final Progress progress;
     private final BitSet keysHeldUp = new BitSet();
 
     /**
@@ -56,13 +49,11 @@ final class TroubledFleet implements KeyedWorkload.Handler {
      */
     private final int[] heldUpBelow = new int[CONSUMERS + 1];
 
-    private int published;
     private int failures;
     private boolean keyFails;
 
     TroubledFleet(int messages, LongSupplier clockMillis) {
-        this.clockMillis = clockMillis;
-        this.publishedAtMillis = new long[messages];
+        this.progress = new Progress(messages, clockMillis);
     }
 
     synchronized void setKeyFails(boolean keyFails) {
@@ -71,8 +62,7 @@ final class TroubledFleet implements KeyedWorkload.Handler {
 
     /** Records a message's key and time. Call it before each message is published. */
     synchronized void publishing(int key) {
-        waiting.set(published, key != FAILING_KEY);
-        publishedAtMillis[published++] = clockMillis.getAsLong();
+        progress.publishing(key != FAILING_KEY);
     }
 
     /**
@@ -94,21 +84,19 @@ final class TroubledFleet implements KeyedWorkload.Handler {
         if (keyFails && key == FAILING_KEY) {
             failures++;
             heldUpBelow[consumer] = Math.max(heldUpBelow[consumer], publishedAtFailure[consumer]);
-            publishedAtFailure[consumer] = published;
+            publishedAtFailure[consumer] = progress.published();
             return false;
         }
         publishedAtFailure[consumer] = 0;
         if (key != FAILING_KEY && number < heldUpBelow[consumer]) {
             keysHeldUp.set(key);
         }
-        waiting.clear(number);
-        done.set(number);
+        progress.markProcessed(number);
         return true;
     }
 
     synchronized Reading read() {
-        int processed = done.cardinality();
-        long waitMillis = waiting.isEmpty() ? 0 : clockMillis.getAsLong() - publishedAtMillis[waiting.nextSetBit(0)];
-        return new Reading(processed, published - processed, waitMillis, failures, keysHeldUp.cardinality());
+        return new Reading(
+                progress.processed(), progress.backlog(), progress.waitMillis(), failures, keysHeldUp.cardinality());
     }
 }

@@ -72,7 +72,6 @@ public final class TenantFields {
 
     /** The name by which a queue knows a tenant: a long one is shortened. */
     static String name(String given) {
-        byte[] bytes = given.getBytes(UTF_8);
-        return bytes.length > TenantNames.MAX_BYTES ? TenantNames.of(bytes) : given;
+        return TenantNames.of(given.getBytes(UTF_8));
     }
 }

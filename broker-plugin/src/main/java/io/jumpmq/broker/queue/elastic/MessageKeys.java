@@ -94,10 +94,20 @@ public final class MessageKeys {
         if (tenantHeader == null) {
             return tenantIn(key);
         }
-        int end = new String(key, ISO_8859_1).indexOf('/');
+        int end = endOfTenant(key);
         return end < 0
                 ? null
                 : new String(key, 0, end, UTF_8).replace("%2F", "/").replace("%25", "%");
+    }
+
+    /** The {@code KEY} of {@code TENANT/KEY}. */
+    public static byte[] withoutTenant(byte[] qualified) {
+        return Arrays.copyOfRange(qualified, endOfTenant(qualified) + 1, qualified.length);
+    }
+
+    /** The index of the slash in {@code TENANT/KEY}; -1 if there is none. */
+    private static int endOfTenant(byte[] qualified) {
+        return new String(qualified, ISO_8859_1).indexOf('/');
     }
 
     private String tenantIn(byte[] key) {

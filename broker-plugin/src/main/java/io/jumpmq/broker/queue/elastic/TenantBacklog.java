@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.elastic;
 
+import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import io.jumpmq.broker.queue.tenant.Tenant;
 import io.jumpmq.broker.queue.tenant.Tenants;
 import java.util.HashMap;
@@ -35,7 +36,7 @@ final class TenantBacklog extends Tenant {
     boolean isRestrained;
     boolean prefersNewest;
 
-    @Nullable Restraint lastRestraint;
+    @Nullable Hold lastRestraint;
 
     long lastRestraintMillis;
 
@@ -74,10 +75,10 @@ final class TenantBacklog extends Tenant {
     }
 
     @Override
-    public @Nullable Restraint recentRestraint(long nowMillis) {
-        Restraint now = restraint(nowMillis);
+    public @Nullable Hold recentRestraint(long nowMillis) {
+        Hold now = restraint(nowMillis);
         if (now == null && hasOutage()) {
-            return Restraint.OUTAGE; // A probe may leave.
+            return Hold.OUTAGE; // A probe may leave.
         }
         return now == null && isRestrained ? lastRestraint : now;
     }

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.log.QueueEntry;
-import io.jumpmq.broker.queue.tenant.Tenant;
+import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -34,7 +34,7 @@ final class TenantRestraints {
 
     /** Whether a tenant's message may leave now. If not, the queue's timer fires when it may. */
     boolean allows(TenantBacklog tenant, long nowMillis) {
-        Tenant.Restraint restraint = tenant.restraint(nowMillis);
+        Hold restraint = tenant.restraint(nowMillis);
         if (restraint != null) {
             tenant.lastRestraint = restraint;
             tenant.lastRestraintMillis = nowMillis;

@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.tenant.Tenants;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Set;
@@ -73,6 +74,13 @@ public final class TenantSurvey {
     /** Lists up to {@code count} tenants with messages, and those that are named. */
     public TenantListing list(int count, Collection<String> named, long nowMillis) {
         refresh(nowMillis);
+        Set<Tenant> listed = new LinkedHashSet<>(count == 0 ? List.of() : largest(count));
+        named.stream().map(tenants::find).filter(Objects::nonNull).forEach(listed::add);
+        return new TenantListing(
+                figures, listed.stream().map(one -> describe(one, nowMillis)).toList());
+    }
+
+    private List<Tenant> largest(int count) {
         PriorityQueue<Tenant> largest = new PriorityQueue<>(BY_BACKLOG);
         for (Tenant tenant : tenants.all()) {
             if (largest.size() < count && !tenant.isIdle()) {
@@ -82,11 +90,7 @@ public final class TenantSurvey {
                 largest.add(tenant);
             }
         }
-        Set<Tenant> listed = new LinkedHashSet<>(
-                largest.stream().sorted(BY_BACKLOG.reversed()).toList());
-        named.stream().map(tenants::find).filter(Objects::nonNull).forEach(listed::add);
-        return new TenantListing(
-                figures, listed.stream().map(one -> describe(one, nowMillis)).toList());
+        return largest.stream().sorted(BY_BACKLOG.reversed()).toList();
     }
 
     private Backlog describe(Tenant tenant, long nowMillis) {
@@ -100,7 +104,6 @@ public final class TenantSurvey {
     }
 
     private static TenantFigures.@Nullable Hold holdOf(Tenant tenant, long nowMillis) {
-        Tenant.Restraint restraint = tenant.ready() == 0 ? null : tenant.recentRestraint(nowMillis);
-        return restraint == null ? null : TenantFigures.Hold.valueOf(restraint.name());
+        return tenant.ready() == 0 ? null : tenant.recentRestraint(nowMillis);
     }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,8 +49,13 @@ final class TenantOutages extends Outage {
         }
     }
 
-    private @Nullable TenantOutage find(QueueEntry entry) {
-        return byTenant.isEmpty() ? null : byTenant.get(ready.tenantOf(entry));
+    /** Passes an event on to the outage of a message's tenant, if that has one. */
+    private void forward(QueueEntry entry, Consumer<TenantOutage> event) {
+        TenantOutage own = byTenant.isEmpty() ? null : byTenant.get(ready.tenantOf(entry));
+        if (own != null) {
+            event.accept(own);
+            changed(own);
+        }
     }
 
     private TenantOutage create(Tenant tenant) {
@@ -107,41 +113,25 @@ final class TenantOutages extends Outage {
     @Override
     void delivered(QueueEntry entry, boolean noAck, long nowMillis) {
         super.delivered(entry, noAck, nowMillis);
-        TenantOutage own = find(entry);
-        if (own != null) {
-            own.delivered(entry, noAck, nowMillis);
-            changed(own);
-        }
+        forward(entry, own -> own.delivered(entry, noAck, nowMillis));
     }
 
     @Override
     void succeeded(@Nullable KeyState key, QueueEntry entry, long nowMillis) {
         super.succeeded(key, entry, nowMillis);
-        TenantOutage own = find(entry);
-        if (own != null) {
-            own.succeeded(key, entry, nowMillis);
-            changed(own);
-        }
+        forward(entry, own -> own.succeeded(key, entry, nowMillis));
     }
 
     @Override
     void fetched(@Nullable KeyState key, QueueEntry entry, long nowMillis) {
         super.fetched(key, entry, nowMillis);
-        TenantOutage own = find(entry);
-        if (own != null) {
-            own.fetched(key, entry, nowMillis);
-            changed(own);
-        }
+        forward(entry, own -> own.fetched(key, entry, nowMillis));
     }
 
     @Override
     void rejected(QueueEntry entry, long nowMillis) {
         super.rejected(entry, nowMillis);
-        TenantOutage own = find(entry);
-        if (own != null) {
-            own.rejected(entry, nowMillis);
-            changed(own);
-        }
+        forward(entry, own -> own.rejected(entry, nowMillis));
     }
 
     // Retries.

@@ -19,8 +19,11 @@ public record TenantFigures(
 
     /** Why a tenant's messages wait although consumers could take them. */
     public enum Hold {
+        /** An operator has paused the tenant. */
         PAUSE,
+        /** The tenant has used up the deliveries that the queue allows during its outage and the recovery from it. */
         OUTAGE,
+        /** One of its messages has ended a consumer, so it gets one delivery at a time, to a consumer without others. */
         TRIAL,
         MAX_UNACKED,
         RATE

@@ -3,22 +3,11 @@ package io.jumpmq.broker.queue.tenant;
 import io.jumpmq.broker.queue.limit.Limiter;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.TenantRules;
+import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import org.jspecify.annotations.Nullable;
 
 /** One tenant of an elastic queue, and the test of whether its messages may leave. The backlog adds the messages. */
 public abstract class Tenant {
-    /** A reason for which a tenant's messages wait although consumers could take them. */
-    public enum Restraint {
-        /** An operator has paused the tenant. */
-        PAUSE,
-        /** The tenant has used up the deliveries that the queue allows during its outage and the recovery from it. */
-        OUTAGE,
-        /** One of its messages has ended a consumer, so it gets one delivery at a time, to a consumer without others. */
-        TRIAL,
-        MAX_UNACKED,
-        RATE
-    }
-
     /** The length of the periods in which deliveries are counted. */
     private static final long PERIOD_MILLIS = 5_000;
 
@@ -96,7 +85,7 @@ public abstract class Tenant {
     // Whether a message may leave.
 
     /** Why none of its messages may leave now; null if one may. */
-    public final @Nullable Restraint restraint(long nowMillis) {
+    public final @Nullable Hold restraint(long nowMillis) {
         return restraint(true, nowMillis);
     }
 
@@ -106,23 +95,23 @@ public abstract class Tenant {
      * @param isRetirement whether the get passes the message to another queue, which only a pause prevents
      */
     public final boolean mayFetch(boolean isRetirement, long nowMillis) {
-        Restraint restraint = restraint(false, nowMillis);
-        return restraint == null || (isRetirement && restraint != Restraint.PAUSE);
+        Hold restraint = restraint(false, nowMillis);
+        return restraint == null || (isRetirement && restraint != Hold.PAUSE);
     }
 
-    private @Nullable Restraint restraint(boolean isForConsumer, long nowMillis) {
+    private @Nullable Hold restraint(boolean isForConsumer, long nowMillis) {
         if (rules.pausedUntilMillis() > nowMillis) {
-            return Restraint.PAUSE;
+            return Hold.PAUSE;
         } else if (isForConsumer && (isStoppedForOutage || trialAtMillis > nowMillis)) {
-            return isStoppedForOutage || hasOutage ? Restraint.OUTAGE : Restraint.TRIAL;
+            return isStoppedForOutage || hasOutage ? Hold.OUTAGE : Hold.TRIAL;
         } else if (limiter.isFull(unsettled)) {
-            return Restraint.MAX_UNACKED;
+            return Hold.MAX_UNACKED;
         }
-        return limiter.nextMillis() > nowMillis ? Restraint.RATE : null;
+        return limiter.nextMillis() > nowMillis ? Hold.RATE : null;
     }
 
     /** As {@link #restraint}, but also one that has held it back within about the last second. */
-    public abstract @Nullable Restraint recentRestraint(long nowMillis);
+    public abstract @Nullable Hold recentRestraint(long nowMillis);
 
     /** The time from which it has no {@link #restraint}; {@link QueueEntry#NEVER} if time alone does not end that. */
     public final long opensAtMillis() {
