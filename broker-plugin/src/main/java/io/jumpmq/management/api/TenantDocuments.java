@@ -112,7 +112,7 @@ final class TenantDocuments {
                 : switch (hold) {
                     case PAUSE -> "is paused";
                     case OUTAGE -> "has an outage";
-                    case TRIAL -> "is suspected of ending consumers";
+                    case TRIAL -> "is suspected of crashing consumers";
                     case MAX_UNACKED -> "is at its limit of unacknowledged messages";
                     case RATE -> "is limited by its rate";
                 };

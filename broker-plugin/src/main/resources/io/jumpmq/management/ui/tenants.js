@@ -8,7 +8,13 @@ import { actionButton as button, badge, card, field, folded, form, notice, short
 import { askForPause, durationField } from "./pause.js";
 
 const MOST_ROWS = 100;
-const HOLDS = { pause: ["paused", "change"], outage: ["outage", "bad"], rate: ["rate", "plain"], max_unacked: ["max unacked", "plain"] };
+const HOLDS = {
+    pause: ["paused", "change"],
+    outage: ["outage", "bad"],
+    trial: ["trial", "bad"],
+    rate: ["rate", "plain"],
+    max_unacked: ["max unacked", "plain"],
+};
 const RULES = {
     weight: ["Tenant weight", "A whole number, or a fraction below 1."],
     rate: ["Tenant rate", "Such as 50/s, 600/m or 1000/h, or unlimited."],
