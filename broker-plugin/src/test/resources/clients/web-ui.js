@@ -381,8 +381,9 @@ const scenarios = {
     const window = await Window.open(browser);
     const {page} = window;
     const banner = text => page.locator('.banner', {hasText: text}).waitFor();
-    const row = name => page.locator('tbody tr', {has: page.getByRole('link', {name, exact: true})}).first();
+    const row = name => page.locator('tbody tr:not(.problems *)', {has: page.getByRole('link', {name, exact: true})}).first();
     await window.login();
+    await page.locator('.problems .badge', {hasText: 'node absent'}).waitFor();
     await banner('Node n3 is unreachable.');
     await banner('Keys are down: 50.0 % on orders');
     await page.getByText('No response from n3').waitFor();

@@ -173,6 +173,15 @@ class ProblemsTest extends KeyScenario {
         assertThat(user("", "").get("problems").text())
                 .contains("A tenant floods")
                 .doesNotContain("big one");
+        assertThat(run("queues", "set-tenant", "work", "big one", "--max-unacked", "50")
+                        .code())
+                .isZero();
+        assertThat(awaitRow("flood").has("max_unacked"))
+                .as("a second limit is proposed")
+                .isFalse();
+        assertThat(run("queues", "set-tenant", "work", "big one", "--max-unacked", "default")
+                        .code())
+                .isZero();
         paste("queues set-tenant");
         api.delete("policies/%2F/few").expect(204);
         awaitRow("tenant_limited");
