@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.settings.TenantRules;
@@ -39,7 +40,11 @@ class TenantOutageTest {
     private QueueConsumer consumer = test.consume("c", 10);
 
     private static Rules rules(boolean probes) {
-        TenantSettings tenants = new TenantSettings("account", 0, TenantRules.DEFAULT, Map.of());
+        return rules(probes, Map.of());
+    }
+
+    private static Rules rules(boolean probes, Map<String, TenantRules> overridden) {
+        TenantSettings tenants = new TenantSettings("account", 0, TenantRules.DEFAULT, overridden);
         RetrySettings.Incidents incidents = new RetrySettings.Incidents(true, true, probes, true);
         return Rules.plain()
                 .durable()
@@ -131,6 +136,26 @@ class TenantOutageTest {
         return test.output.events.stream()
                 .filter(TenantOutage.class::isInstance)
                 .toList();
+    }
+
+    private void publishSuspect(String tenant) {
+        publish(tenant, 1);
+        test.queue.settle(Settlement.DEPARTURE, test.channel.taken(), test.now);
+        test.queue.settle(Settlement.DEPARTURE, test.channel.taken(), test.now);
+    }
+
+    @Test
+    void aSuspectWhoseTenantMayNotDeliverDoesNotDelayOtherTrials() {
+        publish("other", 1);
+        Delivery other = test.channel.taken().get(0);
+        publishSuspect("stopped");
+        TenantRules paused = new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
+        test.queue.update(rules(true, Map.of("stopped", paused)).settings(), test.now);
+        test.acknowledge(other);
+
+        publishSuspect("healthy");
+
+        assertThat(test.channel.bodies()).containsExactly("healthy key0");
     }
 
     @Test
