@@ -90,6 +90,10 @@ final class RetryModel {
         boolean isNack = how == Settlement.NACK || how == Settlement.TIMEOUT;
         boolean failed = how == Settlement.REQUEUE || (isNack && settings.type() == RetrySettings.Type.DISABLED);
         item.failures += failed ? 1 : 0;
+        if (how != Settlement.RELEASE && mustDie(item) && !isBehind(item, waits)) {
+            // It takes over the wait of a later message of its key, which then ends with it.
+            waits.computeIfPresent(item.key, (key, later) -> new Wait(item.position, later.dueMillis));
+        }
         if (how == Settlement.RELEASE || mustDie(item) || paused.contains(item.key) || isBehind(item, waits)) {
             return;
         }
