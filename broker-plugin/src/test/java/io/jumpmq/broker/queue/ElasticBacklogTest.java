@@ -102,6 +102,6 @@ class ElasticBacklogTest {
         drain(MEMBERS - 1);
 
         assertThat(processed).isBetween(MESSAGES * 7 / 10, MESSAGES * 8 / 10);
-        assertThat(test.queue.statistics().heldFootprint()).isLessThan(KEEP_BYTES / 4);
+        assertThat(log.messagesRead).isLessThan(processed);
     }
 }
