@@ -50,10 +50,6 @@ final class BucketLog implements MessageLog {
     int tablesSaved;
     int messagesRead;
     int loadCount;
-
-    /** How many runs of consecutive positions the loads have read. A disk needs one read for each. */
-    int runsRead;
-
     long highestMessage = -1;
     long highestTenantRecord = -1;
 
@@ -142,13 +138,6 @@ final class BucketLog implements MessageLog {
         }
         messages.sort(Comparator.comparingLong(Stored::position));
         messagesRead += messages.size();
-        for (int i = 0; i < messages.size(); i++) {
-            runsRead += i > 0
-                            && messages.get(i - 1).position() + 1
-                                    == messages.get(i).position()
-                    ? 0
-                    : 1;
-        }
         loadCount++;
         answers.add(new Loaded(ticket, messages, unreadable, stopsAtDamage && !unreadable.isEmpty()));
     }

@@ -89,12 +89,11 @@ class ElasticBacklogTest {
     }
 
     @Test
-    void membersThatWorkSideBySideReadTheLogOnceAndInOrder() {
+    void eachMessageIsReadAtMostOnce() {
         drain(MEMBERS);
 
         assertThat(processed).isEqualTo(MESSAGES);
         assertThat(log.messagesRead).isLessThanOrEqualTo(MESSAGES);
-        assertThat(log.runsRead).isLessThan(MESSAGES / 5);
     }
 
     @Test

@@ -1,7 +1,6 @@
 package io.jumpmq.broker.queue.elastic;
 
 import java.util.Arrays;
-import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
@@ -55,15 +54,6 @@ public final class BucketHeap {
     /** The buckets in no particular order. The heap must not change while the stream is in use. */
     IntStream stream() {
         return Arrays.stream(buckets, 0, size);
-    }
-
-    /** Visits the buckets from one position up to, but not including, another, in no particular order. Costs O(n). */
-    void forEachBetween(long from, long end, IntConsumer visitor) {
-        for (int slot = 0; slot < size; slot++) {
-            if (positions[slot] >= from && positions[slot] < end) {
-                visitor.accept(buckets[slot]);
-            }
-        }
     }
 
     /**

@@ -4,7 +4,9 @@ import io.jumpmq.broker.queue.backlog.Pager;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,11 +22,57 @@ final class BucketLoads {
     /** The most that a load reads for all members. */
     private static final int MAX_LOAD_BYTES = 4 << 20;
 
-    /** A range of the log is worth a load of its own if it has this many messages to read; see {@link #chooseRange}. */
-    private static final int MIN_RANGE_MESSAGES = 128;
-
     /** While all members are busy, the tenants' unsorted messages are sorted this many times as fast as they are delivered. */
     private static final int SORTED_PER_DELIVERY = 4;
+
+    /** The positions that one load reads from the log. Those of the same line are in ascending order. */
+    private static final class Load {
+        final long number;
+        final List<MessageLine> lines = new ArrayList<>();
+
+        /** The line of each element of {@link #positions}. */
+        final List<MessageLine> lineAt = new ArrayList<>();
+
+        /** The members whose messages it reads, each with the index of its first one in {@link #positions}. */
+        final Map<ElasticMember, Integer> starts = new LinkedHashMap<>();
+
+        long[] positions = new long[64];
+
+        Load(long number) {
+            this.number = number;
+        }
+
+        int size() {
+            return lineAt.size();
+        }
+
+        /**
+         * Adds about {@code depth} of a shared line's next messages to this load, beginning with its part {@code first}.
+         * They come in equal numbers from the line itself and from the lines of its keys that are not parked.
+         */
+        void add(SharedLine shared, MessageLine first, int depth) {
+            KeyLines keys = shared.keys;
+            int part = keys == null ? depth : Math.max(1, depth / keys.turns.size());
+            add(first, part);
+            if (keys != null && depth > 1) {
+                keys.turns.stream().limit(depth).forEach(line -> add(line, part));
+            }
+        }
+
+        /** Adds the first messages of a line, unless its head is in memory or already asked for. */
+        void add(MessageLine line, int depth) {
+            if (line.lastLoad != number && line.needsLoad()) {
+                line.lastLoad = number;
+                lines.add(line);
+                if (size() + depth > positions.length) {
+                    positions = Arrays.copyOf(positions, 2 * (size() + depth));
+                }
+                for (int end = line.pagedOut.copy(positions, size(), size() + depth); size() < end; ) {
+                    lineAt.add(line);
+                }
+            }
+        }
+    }
 
     private final Buckets buckets;
     private final BucketPaging paging;
@@ -80,15 +128,11 @@ final class BucketLoads {
      * member has capacity, or has just taken a message.
      */
     void supply(ElasticMember member) {
-        if (lacksMessages(member)) {
+        if (member.pagedOut.firstPosition() < member.inMemory.firstPosition()
+                || (!member.pagedOut.isEmpty()
+                        && member.inMemory.size() <= Math.min(shareMessages(), member.pagedOut.size()) / 2)) {
             waiting.add(member);
         }
-    }
-
-    private boolean lacksMessages(ElasticMember member) {
-        return member.pagedOut.firstPosition() < member.inMemory.firstPosition()
-                || (!member.pagedOut.isEmpty()
-                        && member.inMemory.size() <= Math.min(shareMessages(), member.pagedOut.size()) / 2);
     }
 
     void supplyOldest(boolean mayAccumulate) {
@@ -137,80 +181,10 @@ final class BucketLoads {
      * @param heldBytes the memory that the queue cannot page out
      */
     void start(long heldBytes) {
-        long outstandingBytes = heldBytes + pager.messageBytes();
-        ElasticMember first = pager.isIdle() && !wantsOldest && fetched == null ? firstWaiting() : null;
-        Load next = first == null ? null : chooseRange(first, outstandingBytes);
-        if (next == null) {
-            pager.resume();
-            next = chooseByLine(outstandingBytes);
-        }
-        if (next.size() == 0) {
-            pager.endLoad();
-        } else {
-            load = next;
-            pager.load(next.positions());
-        }
-    }
-
-    /** The member that has waited longest, without those that another member's load has supplied meanwhile. */
-    private @Nullable ElasticMember firstWaiting() {
-        for (Iterator<ElasticMember> members = waiting.iterator(); members.hasNext(); members.remove()) {
-            ElasticMember member = members.next();
-            if (lacksMessages(member)) {
-                return member;
-            }
-        }
-        return null;
-    }
-
-    /**
-     * Chooses a range of positions around a member's next message, and in it the messages of all lines that have come about
-     * as far, whoever owns them. Members that work off a backlog side by side thus read the log once, and in order.
-     * Returns null if the range has too few such messages, or memory has no room for it.
-     */
-    private @Nullable Load chooseRange(ElasticMember member, long outstandingBytes) {
-        long messageBytes = pager.messageBytes();
-        long keepMessages = paging.keepBytes(output.keepBytes()) / messageBytes;
-        int span = (int) Math.min(Pager.MAX_LOAD_MESSAGES, Math.min(MAX_LOAD_BYTES / messageBytes, keepMessages / 4));
-        SharedLine wanted = buckets.shared(member.pagedOut.first());
-        if (buckets.tenantLines != null // Tenants take turns, so their lines do not advance together.
-                || wanted.next != wanted
-                || pager.count() < span
-                || paging.residentBytes() / messageBytes + span > keepMessages) {
-            return null;
-        }
-        long position = wanted.headPosition();
-        List<SharedLine> near = new ArrayList<>();
-        // A line whose oldest message is further back is slow or stalled, and must not fill the memory.
-        buckets.byAge.forEachBetween(position - keepMessages / 2, position + span, id -> {
-            SharedLine line = buckets.shared(id);
-            if (line.pagedOut.first() > position - span && line.pagedOut.first() != line.stopsAt) {
-                near.add(line);
-            }
-        });
-        long lowest =
-                near.stream().mapToLong(line -> line.pagedOut.first()).min().orElse(position);
-        Load range = new Load(loadCount++);
-        for (SharedLine line : near) {
-            if (line.pagedOut.first() < lowest + span) {
-                range.add(line, span, lowest + span);
-            }
-        }
-        if (!range.has(wanted)
-                || range.size() < Math.min(MIN_RANGE_MESSAGES, span / 4)
-                || !pager.reserve(range.size(), outstandingBytes)) {
-            return null;
-        }
-        range.sort(lowest, span);
-        waiting.remove(member);
-        range.starts.put(member, 0);
-        return range;
-    }
-
-    /** Chooses the next messages of the lines that were asked for, wherever they are in the log. */
-    private Load chooseByLine(long outstandingBytes) {
         Load next = new Load(loadCount++);
+        long outstandingBytes = heldBytes + pager.messageBytes();
         int share = shareMessages();
+        pager.resume();
         if (wantsOldest || fetched != null) {
             int count = Math.min(share, 1 + 2 * oldestTaken);
             if (pager.reserve(count, accumulates ? outstandingBytes : 0)) {
@@ -229,7 +203,12 @@ final class BucketLoads {
             Objects.requireNonNull(buckets.tenantLines).chooseForSorting(unsorted, next::add);
             sortable = 0;
         }
-        return next;
+        if (next.size() == 0) {
+            pager.endLoad();
+        } else {
+            load = next;
+            pager.load(Arrays.copyOf(next.positions, next.size()));
+        }
     }
 
     private void addOldest(Load next, int count) {

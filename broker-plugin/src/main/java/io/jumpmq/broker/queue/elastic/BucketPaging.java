@@ -73,10 +73,6 @@ final class BucketPaging {
         return owner == null || (long) owner.ready * entry.footprint() > keepBytes(storage.keepBytes());
     }
 
-    long residentBytes() {
-        return residentBytes;
-    }
-
     /**
      * Puts a message that has left another line into this one. Behind the line's first message, it stays in memory only if
      * it may be delivered soon and memory allows that.

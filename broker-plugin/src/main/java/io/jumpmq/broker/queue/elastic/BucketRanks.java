@@ -10,9 +10,6 @@ final class BucketRanks {
     /** Lines up to this length deliver in the order of publishing; see {@link #yields}. */
     private static final int MAX_SHORT_LINE = 8;
 
-    /** While most buckets have a backlog, a line is long only at this multiple of its member's average. */
-    private static final int LONG_LINE_FACTOR = 4;
-
     final TenantTurns tenantTurns = new TenantTurns();
     private final ElasticMember pool;
 
@@ -35,15 +32,10 @@ final class BucketRanks {
      * keeps one delivery in flight, as long as that leaves one for the others.
      *
      * @param unsettled the number of the queue's unsettled deliveries
-     * @param isBacklogGeneral whether most buckets have a backlog. Turns would then help few keys, and would scatter the
-     *     reads and deletions over the whole log
      */
-    boolean yields(SharedLine line, int unsettled, boolean isBacklogGeneral) {
+    boolean yields(SharedLine line, int unsettled) {
         ElasticMember owner = line.bucket.owner;
-        if (line.counted <= MAX_SHORT_LINE
-                || owner == null
-                || (isBacklogGeneral
-                        && (long) line.counted * owner.busyLines < (long) LONG_LINE_FACTOR * owner.ready)) {
+        if (line.counted <= MAX_SHORT_LINE || owner == null) {
             return false;
         }
         SharedLine longest = owner.longest;

@@ -64,18 +64,17 @@ public final class PositionLine {
         }
 
         /**
-         * As {@link PositionLine#copy(long[], int, int, long)}.
+         * Copies positions to {@code out} from index {@code from}, stopping at index {@code to}. Returns the next free
+         * index.
          */
-        int copy(long[] out, int from, int to, long below) {
+        int copy(long[] out, int from, int to) {
             long firstBefore = first;
             int startBefore = start;
             int at = from;
-            while (first < below) {
-                out[at++] = first;
-                if (at == to || start == end) {
-                    break;
-                }
+            out[at++] = first;
+            while (at < to && start < end) {
                 advance();
+                out[at++] = first;
             }
             first = firstBefore;
             start = startBefore;
@@ -109,14 +108,9 @@ public final class PositionLine {
      * free index.
      */
     public int copy(long[] out, int from, int to) {
-        return copy(out, from, to, NONE);
-    }
-
-    /** The same, for the positions below a limit. */
-    int copy(long[] out, int from, int to, long below) {
         int at = from;
-        for (Chunk chunk = head; chunk != null && at < to && chunk.first < below; chunk = chunk.next) {
-            at = chunk.copy(out, at, to, below);
+        for (Chunk chunk = head; chunk != null && at < to; chunk = chunk.next) {
+            at = chunk.copy(out, at, to);
         }
         return at;
     }
@@ -191,7 +185,7 @@ public final class PositionLine {
 
     private static long[] decode(Chunk chunk, int spare) {
         long[] positions = new long[chunk.end - chunk.start + 1];
-        return Arrays.copyOf(positions, chunk.copy(positions, 0, positions.length, NONE) + spare);
+        return Arrays.copyOf(positions, chunk.copy(positions, 0, positions.length) + spare);
     }
 
     private void rewrite(Chunk chunk, long[] positions) {
