@@ -1,5 +1,6 @@
-# The image of "mvn package -Pimage", built by Docker instead. Keep it in step with src/build/java/ContainerImage.java.
-# This file has never been built: the project's CI has no Docker engine. From the top of the repository:
+# The image of "mvn package -Pimage", built by an engine instead. Keep it in step with src/build/java/ContainerImage.java.
+# ".ci/run packages" builds and runs it with Podman on a Debian base. Docker and the default base are not tested.
+# Podman needs "--format docker" to keep the health check. From the top of the repository:
 #
 #   mvn package -DskipTests
 #   docker build -t jumpmq -f broker-plugin/src/dist/image/Dockerfile broker-plugin

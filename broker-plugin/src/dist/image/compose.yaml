@@ -1,5 +1,5 @@
 # A cluster of three nodes, with AMQP on 5672 to 5674 and the web UI on 15672 to 15674 of this machine.
-# This file has never been run: the project's CI has no Docker engine. It needs the image "jumpmq".
+# This file has never been run: the project's CI runs only single containers. It needs the image "jumpmq".
 #
 #   export JUMPMQ_CLUSTER_SECRET=$(openssl rand -hex 32)
 #   docker compose up --detach --wait
