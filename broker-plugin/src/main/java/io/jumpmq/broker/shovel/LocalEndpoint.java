@@ -117,7 +117,7 @@ final class LocalEndpoint implements Endpoint {
                 problem -> owner.lost(String.valueOf(problem.getMessage())));
     }
 
-    /** Counts the source's messages if necessary. Those that a previous worker held are back in the queue by now. */
+    /** Counts the source's messages if necessary. Those that a previous worker held are normally back by now. */
     private void subscribed(QueueRecord queue) {
         String exchange = request.end().exchange();
         if (request.needsBacklog() || (exchange != null && vhost.exchange(exchange) == null)) {

@@ -98,6 +98,13 @@ final class Worker implements Transfer.Listener {
     /** The value of {@link #forwarded} at which the shovel deletes itself. */
     private long goal;
 
+    /**
+     * Whether it counts the source's backlog once more when it reaches its goal. A takeover's first count misses the
+     * deliveries that the previous worker requeues late, such as after a stall of its node. A source in another broker is
+     * not counted again, because a stream there would be moved twice.
+     */
+    private boolean countsAgain;
+
     /** The last failure, until the shovel works again; otherwise empty. */
     private String problem = "";
 
@@ -163,6 +170,7 @@ final class Worker implements Transfer.Listener {
     /** @param takesOver whether another node may have run the shovel until now */
     void start(boolean takesOver) {
         isTakeover = takesOver;
+        countsAgain = takesOver && settings.source().deletesAfterQueueLength();
         after(takesOver ? TAKEOVER_MILLIS : 0, target::open);
     }
 
@@ -350,6 +358,11 @@ final class Worker implements Transfer.Listener {
                 timer.cancel();
                 stopped.complete(null);
             });
+        } else if (forwardedBefore >= goal
+                && countsAgain
+                && source.request().uri().isLocal()) {
+            countsAgain = false;
+            after(0, target::open);
         } else if (forwardedBefore >= goal) {
             finish();
         } else if (hasProbed) {
