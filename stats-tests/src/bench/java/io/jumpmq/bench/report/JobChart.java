@@ -78,7 +78,7 @@ public final class JobChart {
                 MARGIN,
                 bottom + 37,
                 "start",
-                "A message that is still waiting at the end of a run counts as the run's length, so no bar can be longer than that.");
+                "A message that is still waiting at the end of a run counts with its wait until then, so long bars are lower bounds.");
         return svg.document();
     }
 

@@ -78,12 +78,12 @@ public final class Ledger {
 
     /**
      * The timed messages' 99th percentile, and the share of them that took more than a second. A message that was not
-     * finished by the run's end counts as the run's length.
+     * finished by the run's end counts with the time that it had waited until then.
      */
-    public synchronized Map<Figure, Double> latencies(long start, long end) {
+    public synchronized Map<Figure, Double> latencies(long end) {
         List<Double> millis = messages.stream()
                 .filter(message -> message.isTimed)
-                .map(message -> (message.finished <= end ? message.finished - message.due : end - start) / 1e6)
+                .map(message -> (Math.min(message.finished, end) - message.due) / 1e6)
                 .toList();
         long late = millis.stream().filter(each -> each > LATE_MILLIS).count();
         return Map.of(Figure.HEALTHY_P99, Numbers.quantile(millis, 0.99), Figure.LATE, 100.0 * late / millis.size());

@@ -118,7 +118,7 @@ final class Job implements AutoCloseable {
             Thread.sleep(20);
         }
         if (situation != Situation.FULL_RATE) {
-            figures.putAll(ledger.latencies(start, end));
+            figures.putAll(ledger.latencies(end));
         }
         figures.put(Figure.LOST, (double) ledger.unfinished());
         figures.put(Figure.OUT_OF_ORDER, (double) ledger.outOfOrder());

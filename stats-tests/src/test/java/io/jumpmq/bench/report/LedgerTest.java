@@ -58,18 +58,17 @@ class LedgerTest {
         ledger.finish(timed, 130 * MILLI);
         ledger.finish(timed, 2_000 * MILLI);
 
-        assertThat(ledger.latencies(0, 5_000 * MILLI)).isEqualTo(Map.of(Figure.HEALTHY_P99, 30.0, Figure.LATE, 0.0));
+        assertThat(ledger.latencies(5_000 * MILLI)).isEqualTo(Map.of(Figure.HEALTHY_P99, 30.0, Figure.LATE, 0.0));
     }
 
     @Test
-    void aMessageThatIsUnfinishedAtTheEndCountsAsTheLengthOfTheRun() {
+    void aMessageThatIsUnfinishedAtTheEndCountsWithItsWaitUntilThen() {
         for (int i = 0; i < 98; i++) {
             ledger.finish(ledger.publish("quick", 1_000 * MILLI, true), 1_010 * MILLI);
         }
-        ledger.finish(ledger.publish("drained", 5_900 * MILLI, true), 6_001 * MILLI);
-        ledger.publish("lost", 5_900 * MILLI, true);
+        ledger.finish(ledger.publish("drained", 2_000 * MILLI, true), 9_000 * MILLI);
+        ledger.publish("lost", 2_000 * MILLI, true);
 
-        assertThat(ledger.latencies(1_000 * MILLI, 6_000 * MILLI))
-                .isEqualTo(Map.of(Figure.HEALTHY_P99, 5_000.0, Figure.LATE, 2.0));
+        assertThat(ledger.latencies(6_000 * MILLI)).isEqualTo(Map.of(Figure.HEALTHY_P99, 4_000.0, Figure.LATE, 2.0));
     }
 }
