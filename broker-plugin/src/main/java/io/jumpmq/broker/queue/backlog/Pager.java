@@ -6,7 +6,6 @@ import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Priorities;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -193,28 +192,21 @@ public final class Pager {
      * the log stopped at the load's size limit, the remaining positions get no result.
      */
     public List<Page> pages(LogListener.Loaded loaded) {
-        List<LogListener.Stored> messages = loaded.messages();
-        long[] found = messages.stream().mapToLong(LogListener.Stored::position).toArray();
-        Map<Long, LogListener.Unreadable> unreadable = new HashMap<>();
-        loaded.unreadable().forEach(one -> unreadable.put(one.position(), one));
+        Map<Long, Page> answers = new HashMap<>();
+        for (LogListener.Stored one : loaded.messages()) {
+            answers.put(
+                    one.position(), new Page(one.position(), one, one.message().bodyBytes(), false));
+        }
+        for (LogListener.Unreadable one : loaded.unreadable()) {
+            answers.put(one.position(), new Page(one.position(), null, one.bodyBytes(), loaded.stops()));
+        }
         // The log reads the positions in order until it reaches the size limit. So if it returns a later position but
         // not an earlier one, it has no message at the earlier one.
-        int answers = found.length + unreadable.size();
-        int matched = 0;
-        List<Page> pages = new ArrayList<>(answers);
-        for (int i = 0; i < requested.length && (answers == 0 || matched < answers); i++) {
-            long position = requested[i];
-            int index = i < found.length && found[i] == position ? i : Arrays.binarySearch(found, position);
-            LogListener.Unreadable damaged = index < 0 ? unreadable.get(position) : null;
-            if (index >= 0) {
-                LogListener.Stored stored = messages.get(index);
-                pages.add(new Page(position, stored, stored.message().bodyBytes(), false));
-            } else if (damaged != null) {
-                pages.add(new Page(position, null, damaged.bodyBytes(), loaded.stops()));
-            } else {
-                pages.add(new Page(position, null, 0, false));
-            }
-            matched += index >= 0 || damaged != null ? 1 : 0;
+        boolean foundNone = answers.isEmpty();
+        List<Page> pages = new ArrayList<>();
+        for (int i = 0; i < requested.length && (foundNone || !answers.isEmpty()); i++) {
+            Page page = answers.remove(requested[i]);
+            pages.add(page == null ? new Page(requested[i], null, 0, false) : page);
         }
         endLoad();
         return pages;
