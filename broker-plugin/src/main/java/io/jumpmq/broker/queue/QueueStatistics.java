@@ -151,7 +151,7 @@ public final class QueueStatistics {
      */
     public void reviewConsumers(long nowMillis) {
         if (ready instanceof BucketBacklog buckets) {
-            buckets.review.sample(nowMillis);
+            buckets.review.sample(unacked, nowMillis);
             buckets.lag.review(unacked, nowMillis);
             if (buckets.survey != null) {
                 buckets.survey.refresh(nowMillis);

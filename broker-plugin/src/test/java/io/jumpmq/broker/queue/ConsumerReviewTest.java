@@ -72,6 +72,21 @@ class ConsumerReviewTest {
     }
 
     @Test
+    void aPoolWhoseHandlersFinishTogetherGetsNoAdviceOnBatchesWhenOneMessageHangs() {
+        join(250, 0);
+        for (int i = 0; i < 5; i++) {
+            test.publish(Letter.of("m").key("hanging"));
+        }
+        assertThat(test.channel.taken()).hasSize(1);
+        test.pass(10);
+        for (int i = 0; i < 3; i++) {
+            test.publish(Letter.of("m").key("k" + i));
+        }
+        test.channel.taken().forEach(test::acknowledge);
+        assertThat(review(9, 0)).isEmpty();
+    }
+
+    @Test
     void aConsumerThatHangsAtOnceGetsNoAdviceOnBatchesIfAnotherAcknowledgesSingleMessages() {
         RecordingChannel other = new RecordingChannel();
         test.queue.add(new QueueConsumer(other, "other", false, false, 1, false, 0), test.now);

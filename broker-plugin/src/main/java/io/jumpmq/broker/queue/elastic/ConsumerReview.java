@@ -1,7 +1,9 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.Interruptions.Phase;
+import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.metrics.QueueEvent.ConsumerWarning;
 import io.jumpmq.metrics.QueueEvent.ConsumerWarning.Kind;
@@ -53,11 +55,11 @@ public final class ConsumerReview {
     }
 
     /** Takes a sample; to be called every few seconds. */
-    public void sample(long nowMillis) {
+    public void sample(UnackedMessages unacked, long nowMillis) {
         Map<ConsumerWarning, Integer> before = streaks;
         Map<Kind, ConsumerWarning> lasting = new EnumMap<>(Kind.class);
         streaks = new HashMap<>();
-        for (ConsumerWarning suspicion : suspicions()) {
+        for (ConsumerWarning suspicion : suspicions(unacked, nowMillis)) {
             int streak = before.getOrDefault(suspicion, 0) + 1;
             streaks.put(suspicion, streak);
             if (streak >= SAMPLES) {
@@ -73,7 +75,7 @@ public final class ConsumerReview {
         }
     }
 
-    private List<ConsumerWarning> suspicions() {
+    private List<ConsumerWarning> suspicions(UnackedMessages unacked, long nowMillis) {
         List<ConsumerWarning> found = new ArrayList<>();
         Map<QueueConsumer, Integer> delivered = new HashMap<>();
         Map<QueueConsumer, String> batching = new HashMap<>();
@@ -98,6 +100,9 @@ public final class ConsumerReview {
         deliveredBefore = delivered;
         // In an outage no consumer acknowledges, and in a pause or at a limit the queue itself withholds the batch.
         if (!batching.isEmpty() && (interruptions.phase() == Phase.NONE || interruptions.phase() == Phase.RECOVERY)) {
+            unacked.entries()
+                    .filter(entry -> isPassed(entry, nowMillis))
+                    .forEach(entry -> batching.remove(entry.consumer()));
             buckets.forEach(line -> {
                 String member = line.count() > 0 ? batching.remove(line.holder()) : null;
                 if (member != null) {
@@ -106,6 +111,15 @@ public final class ConsumerReview {
             });
         }
         return found;
+    }
+
+    /**
+     * Whether a delivery's consumer has acknowledged a later one. It then does not acknowledge in batches, because a batch
+     * would have included this delivery.
+     */
+    private static boolean isPassed(QueueEntry entry, long nowMillis) {
+        ElasticMember holder = ElasticMember.of(entry.consumer());
+        return holder != null && holder.pace.hasPassed(entry, nowMillis);
     }
 
     /**

@@ -99,7 +99,7 @@ public final class KeyLookup {
         ElasticMember member = ElasticMember.of(entry.consumer());
         return member != null
                 && member.pace.hasAcknowledgedSince(nowMillis - periodMillis + 1)
-                && !member.pace.hasPassed(nowMillis - entry.unsettledMillis(nowMillis));
+                && !member.pace.hasPassed(entry, nowMillis);
     }
 
     /** A consumer's member id; in a plain queue, its tag. */

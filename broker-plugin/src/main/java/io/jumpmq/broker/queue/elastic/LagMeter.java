@@ -236,7 +236,7 @@ final class LagMeter {
 
     private void countBuffered(QueueEntry entry, Map<ElasticMember, MemberLag> lags, long nowMillis) {
         MemberLag holder = lags.get(ElasticMember.of(entry.consumer()));
-        if (holder != null && !holder.member.pace.hasPassed(nowMillis - entry.unsettledMillis(nowMillis))) {
+        if (holder != null && !holder.member.pace.hasPassed(entry, nowMillis)) {
             holder.buffered++;
             holder.bufferedForOthers += buckets.ownerOf(buckets.line(entry.bucket())) == holder.member ? 0 : 1;
         }
@@ -246,7 +246,7 @@ final class LagMeter {
         BucketLine line = buckets.line(entry.bucket());
         MemberLag holder = lags.get(ElasticMember.of(entry.consumer()));
         long heldMillis = entry.unsettledMillis(nowMillis);
-        if (holder == null || holder.member.pace.hasPassed(nowMillis - heldMillis)) {
+        if (holder == null || holder.member.pace.hasPassed(entry, nowMillis)) {
             line.demand.isStuck |= heldMillis > STALL * toleranceMillis;
             if (holder != null) {
                 holder.hasPassedDelivery = true;

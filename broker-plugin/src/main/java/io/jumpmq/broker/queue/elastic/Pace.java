@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue.elastic;
 
+import io.jumpmq.broker.queue.log.QueueEntry;
+
 /**
  * Estimates how fast a member of an elastic queue works, from its acknowledgements. A message's processing time is
  * taken to be the time since the previous acknowledgement or since its delivery, whichever is shorter. So time in the
@@ -64,7 +66,7 @@ final class Pace {
             demand.took(batchMillis * work / batchSumMillis);
         }
         acknowledgedMillis = nowMillis;
-        roundPassedWork += hasPassed(deliveredMillis) ? cost : 0;
+        roundPassedWork += deliveredMillis < reachedMillis ? cost : 0;
         reachedMillis = Math.max(reachedMillis, deliveredMillis);
         roundWork += cost;
         roundBusyMillis += took;
@@ -85,11 +87,11 @@ final class Pace {
     }
 
     /**
-     * Whether the member has acknowledged a message that was delivered after this time. If so, an unsettled delivery
-     * from this time has already left the prefetch buffer, and is being processed.
+     * Whether the member has acknowledged a message that was delivered after this unsettled one. If so, this one has
+     * already left the prefetch buffer, and is being processed.
      */
-    boolean hasPassed(long deliveredMillis) {
-        return deliveredMillis < reachedMillis;
+    boolean hasPassed(QueueEntry entry, long nowMillis) {
+        return nowMillis - entry.unsettledMillis(nowMillis) < reachedMillis;
     }
 
     /**
