@@ -74,7 +74,7 @@ final class RingCheckCommand implements Callable<Integer> {
         } else if (isConsistent) {
             String head = isSound
                     ? sound(ring.title(), state)
-                    : ring.title() + " is not sound: nobody consumes the messages of some keys\n";
+                    : ring.title() + " is not sound: a queue has messages and no consumer\n";
             console.print(head + health.banner() + health.loadWarning() + RingReport.nodes(nodes));
         } else {
             console.print(ring.title() + " is not sound: its bindings have the weights " + shown(bindings)

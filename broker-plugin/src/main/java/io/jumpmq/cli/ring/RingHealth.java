@@ -229,7 +229,7 @@ final class RingHealth {
         });
     }
 
-    /** Adds the load, the queues that nobody consumes, the destinations that are down, and their share of the keys. */
+    /** Adds the load, the abandoned queues, the destinations that are down, and their share of the keys. */
     void addSummaryTo(ObjectNode checked) {
         copy(ring, List.of("load", "ignored_settings", "down_share", "abandoned", "stranded"), checked);
         inState("down").stream().map(RingFile::shown).forEach(checked.putArray("down")::add);

@@ -237,7 +237,7 @@ final class QueueDocuments {
         map.put("resumes_in_milliseconds", pause.hasEnd() ? Math.max(0, pause.untilMillis() - now) : null);
     }
 
-    /** @param isUnserved whether it is a ring's queue whose messages nobody consumes */
+    /** @param isUnserved whether it is a ring's queue that has messages and no consumer */
     private static void addVerdict(
             Map<String, @Nullable Object> map,
             @Nullable ElasticFigures elastic,

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole cluster's {@linkplain RingQueue#isUnserved ring queues with messages that nobody consumes}. As for {@code
+ * The whole cluster's {@linkplain RingQueue#isUnserved ring queues that have messages and no consumer}. As for {@code
  * x-retire-after}, such a queue is <i>abandoned</i> only while another queue of its ring has a consumer.
  */
 final class UnservedQueues {

@@ -65,7 +65,7 @@ final class RingMetrics {
         consumers(families);
     }
 
-    /** The series of the ring queues that this node leads. Those that nobody consumes are the last to be omitted. */
+    /** The series of the ring queues that this node leads. Those without a consumer are the last to be omitted. */
     private void consumers(MetricFamilies families) {
         List<RingQueue> led = RingQueue.all(node, node.broker().catalog().vhosts());
         Map<ExchangeRecord, Integer> served = new LinkedHashMap<>();

@@ -68,7 +68,7 @@ public record RingQueue(
         return !isRetired && figures.consumers() > 0;
     }
 
-    /** Whether it has messages, and nobody has consumed from it for longer than a restart takes. */
+    /** Whether it has messages, and has had no consumer for longer than a restart takes. */
     public boolean isUnserved() {
         return figures.ready() > 0 && unusedMillis >= GRACE_MILLIS;
     }
