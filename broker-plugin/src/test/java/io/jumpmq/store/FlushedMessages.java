@@ -2,6 +2,7 @@ package io.jumpmq.store;
 
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Priorities;
+import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegmentsTest;
@@ -21,7 +22,7 @@ public final class FlushedMessages {
     private final MessageSegments log;
     private final Map<Long, List<Stored>> queues = new HashMap<>();
 
-    FlushedMessages(SimulatedDisk disk) {
+    public FlushedMessages(SimulatedDisk disk) {
         try {
             log = SegmentRecovery.read(
                             disk, MessageSegmentsTest.supply(disk), SimulatedStore.SEGMENT, (file, offset, what) -> {})
@@ -39,6 +40,11 @@ public final class FlushedMessages {
     /** The assignment table of one replica; null if it has none. */
     public byte[] table(long storeId) {
         return log.index().recovered(storeId).table();
+    }
+
+    /** How far one replica has caught up with its leader; null if it has not recorded that. */
+    public Progress progress(long storeId) {
+        return log.index().progress().all().get(storeId);
     }
 
     private List<Stored> read(long storeId) {

@@ -66,6 +66,7 @@ public final class SimulatedDisk implements Disk {
     private boolean fired;
     private boolean flushesFail;
     private volatile long flushNanos;
+    private Runnable duringCalls = () -> {};
 
     /** A file's current content, and its durable content. */
     private static final class Content {
@@ -128,6 +129,11 @@ public final class SimulatedDisk implements Disk {
     /** Makes each later flush take this long. */
     void slowFlushes(long nanos) {
         flushNanos = nanos;
+    }
+
+    /** Runs an action at the start of each later call. */
+    public synchronized void duringCalls(Runnable action) {
+        duringCalls = action;
     }
 
     /** Makes every later flush fail. */
@@ -194,14 +200,14 @@ public final class SimulatedDisk implements Disk {
      * A copy with only the flushed data, which is the least that a power loss leaves. Unwritten file ends are cut off,
      * to speed up reading.
      */
-    synchronized SimulatedDisk flushed() {
+    public synchronized SimulatedDisk flushed() {
         SimulatedDisk after = new SimulatedDisk();
         files.forEach((name, content) -> after.files.put(name, new Content(content.durable.trimmed())));
         return after;
     }
 
     /** Flips a bit in each occurrence of these bytes. Returns false if there is none. */
-    synchronized boolean damage(byte[] bytes) {
+    public synchronized boolean damage(byte[] bytes) {
         boolean found = false;
         for (Content content : files.values()) {
             found |= content.now.damage(bytes);
@@ -231,6 +237,7 @@ public final class SimulatedDisk implements Disk {
 
     /** Begins a call, and returns whether it must fail after taking effect. */
     private boolean begin(Call call) throws IOException {
+        duringCalls.run();
         Planned plan = planned;
         if (plan == null || plan.call != call || callsUntilPlanned-- > 0 || (fired && !plan.forever)) {
             return false;

@@ -17,14 +17,11 @@ import io.jumpmq.store.writer.SteppedThreads;
 import io.microraft.persistence.RaftStoreSerializer;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.concurrent.AbstractExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A store on simulated disks. The work of its threads runs as simulation steps, so the power may fail after any step.
@@ -41,7 +38,7 @@ public final class SimulatedStore implements NodeStorage {
     private final SimulatedDisk messageDisk;
     private final DiskStore store;
     private final SteppedThreads threads;
-    private final Map<String, Tasks> executors = new HashMap<>();
+    private final Map<String, SteppedExecutor> executors = new HashMap<>();
     private final List<Simulation.Work> workers = List.of(
             this::write,
             this::flush,
@@ -51,47 +48,6 @@ public final class SimulatedStore implements NodeStorage {
     private long nanos;
     private boolean broken;
     private boolean flushesWait;
-
-    /** An executor that runs its tasks only when the simulation asks. */
-    private static final class Tasks extends AbstractExecutorService {
-        private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
-
-        boolean step() {
-            Runnable task = waiting.poll();
-            if (task != null) {
-                task.run();
-            }
-            return task != null;
-        }
-
-        @Override
-        public void execute(Runnable task) {
-            waiting.add(task);
-        }
-
-        @Override
-        public void shutdown() {}
-
-        @Override
-        public List<Runnable> shutdownNow() {
-            return List.of();
-        }
-
-        @Override
-        public boolean isShutdown() {
-            return false;
-        }
-
-        @Override
-        public boolean isTerminated() {
-            return true;
-        }
-
-        @Override
-        public boolean awaitTermination(long timeout, TimeUnit unit) {
-            return true;
-        }
-    }
 
     /** Opens the store on these disks. */
     public SimulatedStore(Simulation simulation, SimulatedDisk catalogDisk, SimulatedDisk messageDisk)
@@ -149,8 +105,8 @@ public final class SimulatedStore implements NodeStorage {
         node.execute(loop, () -> loop.run(() -> recorder.snapshot(node.broker().commands())));
     }
 
-    private Tasks tasks(String what) {
-        return executors.computeIfAbsent(what, unused -> new Tasks());
+    private SteppedExecutor tasks(String what) {
+        return executors.computeIfAbsent(what, unused -> new SteppedExecutor());
     }
 
     private void failed(Throwable cause) {

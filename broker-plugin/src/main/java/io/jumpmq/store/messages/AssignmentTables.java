@@ -70,7 +70,7 @@ public final class AssignmentTables {
 
     /** Appends the unwritten tables for which the log has space. */
     void write(SegmentWriter writer) throws IOException {
-        if (unwritten.isEmpty() || writer.isStopped()) {
+        if (unwritten.isEmpty()) {
             return;
         }
         for (Iterator<Long> queues = unwritten.iterator(); queues.hasNext(); ) {

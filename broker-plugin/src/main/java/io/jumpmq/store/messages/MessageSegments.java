@@ -233,7 +233,8 @@ public final class MessageSegments {
     }
 
     /**
-     * Records each queue's last delivered position and a clean shutdown, on which the next start may rely.
+     * Records each queue's last delivered position and a clean shutdown, on which the next start may rely. Flushes the
+     * log even if those records do not fit.
      *
      * @return false if the disk is full, in which case the next start recovers as after a crash
      */
@@ -246,11 +247,10 @@ public final class MessageSegments {
         } catch (NotWrittenException e) {
             inOrder = false;
         }
-        Commit commit = writer.write();
-        if (commit != null) {
-            commit.flush();
-            flushed(commit);
-        }
+        writer.write();
+        Commit end = writer.end();
+        end.flush();
+        flushed(end);
         return inOrder;
     }
 
@@ -270,9 +270,12 @@ public final class MessageSegments {
     /**
      * Writes everything that was appended or deleted since the last call.
      *
-     * @return the commit to flush for durability; null if there was nothing to write
+     * @return the commit to flush for durability; null if there was nothing to write, and after {@link #stop}
      */
     public @Nullable Commit write() throws IOException {
+        if (writer.isStopped()) {
+            return null;
+        }
         notes.write(writer);
         index.tables().write(writer);
         noteFlushed();
@@ -285,7 +288,7 @@ public final class MessageSegments {
         long told = toldSegment == active.number ? toldFlushed : 0;
         // A FLUSHED record tells recovery how far the log was flushed. Write one if other data has been flushed since
         // the previous FLUSHED record, and if it fits into the segment that it describes.
-        if (!writer.isStopped() && flushed > told + FLUSHED_SIZE && writer.fits(FLUSHED_SIZE)) {
+        if (flushed > told + FLUSHED_SIZE && writer.fits(FLUSHED_SIZE)) {
             toldSegment = active.number;
             toldFlushed = flushed;
             writer.beginNote(FLUSHED_SIZE)

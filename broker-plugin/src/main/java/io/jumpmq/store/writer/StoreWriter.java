@@ -266,11 +266,11 @@ final class StoreWriter {
 
     private void end(Stop stop) throws IOException {
         round.stop();
+        context.journal().noteFlushed(); // No message may be flushed before its queue's declaration.
         if (!context.segments().stop(stop.seen)) {
             LOG.warn("Cannot record a clean shutdown: the disk is full. Recently acknowledged messages will be"
                     + " redelivered after the next start. Free disk space before restarting");
         }
-        context.journal().noteFlushed();
         pass(true);
     }
 

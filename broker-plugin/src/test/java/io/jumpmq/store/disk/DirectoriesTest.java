@@ -6,14 +6,17 @@ import io.jumpmq.store.StoreDisks;
 import io.jumpmq.store.messages.SegmentFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that new directories are made durable. Java Flight Recorder shows each fsync with its path. */
+/** Tests that new directories, names and contents are made durable. Java Flight Recorder shows each fsync with its path. */
 class DirectoriesTest {
     @TempDir
     Path folder;
@@ -27,6 +30,9 @@ class DirectoriesTest {
             recording.dump(events);
         }
         return RecordingFile.readAllEvents(events).stream()
+                .sorted(Comparator.comparing(RecordedEvent::getStartTime))
+                .filter(event -> event.getThread().getJavaThreadId()
+                        == Thread.currentThread().getId())
                 .map(event -> Path.of(event.getString("path")))
                 .toList();
     }
@@ -44,5 +50,21 @@ class DirectoriesTest {
         assertThat(flushedBy(() -> StoreLock.take(data, "").close()))
                 .as("a directory that was there may be just as new")
                 .contains(top.resolve("lib"));
+    }
+
+    @Test
+    void aFileIsFlushedBeforeItGetsItsNameAndItsDirectoryAfterwards() throws IOException {
+        Path data = Files.createDirectory(folder.toRealPath().resolve("data"));
+        Path unfinished = data.resolve("log.tmp");
+        Disk disk = new FileDisk(data);
+
+        assertThat(flushedBy(() -> {
+                    try (Disk.File file = disk.create("log", 2 << 20, ByteBuffer.allocate(1))) {
+                        file.flush();
+                    }
+                    disk.recycle("log", "next");
+                }))
+                .as("the first MiB of zeros, the file, its name, the explicit flush, and the new name")
+                .containsExactly(unfinished, unfinished, data, data.resolve("log"), data);
     }
 }

@@ -8,7 +8,9 @@ import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.SimulatedDisk.Call;
 import io.jumpmq.store.SimulatedDisk.Fault;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
@@ -49,12 +51,14 @@ class FailStopDiskTest {
         linux.failOneFlush(0);
         assertThatThrownBy(file::flush).isInstanceOf(FlushFailedException.class);
         linux.open("log").flush();
+        int changes = linux.changes();
 
         assertThatThrownBy(file::flush).hasMessage("simulated error: FLUSH");
         file.close();
         assertThatThrownBy(disk.open("log")::flush).isInstanceOf(FlushFailedException.class);
         assertThatThrownBy(other::flush).isInstanceOf(FlushFailedException.class);
         assertThatThrownBy(() -> create("next")).isInstanceOf(FlushFailedException.class);
+        assertThat(linux.changes()).as("calls that reach the disk").isEqualTo(changes);
     }
 
     @ParameterizedTest
@@ -74,6 +78,21 @@ class FailStopDiskTest {
         assertThatThrownBy(second::get).hasCauseInstanceOf(FlushFailedException.class);
     }
 
+    @Test
+    void anInterruptedWaitForAConcurrentFlushIsNoSuccess() throws IOException {
+        create("log").close();
+        Disk.File file = disk.open("log");
+        linux.failOneFlush(0);
+        FutureTask<Boolean> first = flushing(file);
+
+        Thread.currentThread().interrupt();
+        assertThatThrownBy(file::flush).isInstanceOf(InterruptedIOException.class);
+
+        assertThat(Thread.interrupted()).isTrue();
+        scheduled.release();
+        assertThatThrownBy(first::get).hasCauseInstanceOf(FlushFailedException.class);
+    }
+
     /** Starts a flush on another thread, and returns once it is blocked or has ended. */
     private static FutureTask<Boolean> flushing(Disk.File file) {
         FutureTask<Boolean> flush = new FutureTask<>(() -> {
@@ -82,7 +101,8 @@ class FailStopDiskTest {
         });
         Thread thread = new Thread(flush);
         thread.start();
-        await().until(() -> thread.getState() == Thread.State.WAITING || flush.isDone());
+        await().pollInterval(Duration.ofMillis(1))
+                .until(() -> thread.getState() == Thread.State.WAITING || flush.isDone());
         return flush;
     }
 

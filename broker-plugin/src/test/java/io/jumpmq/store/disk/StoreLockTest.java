@@ -1,6 +1,7 @@
 package io.jumpmq.store.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,5 +26,28 @@ class StoreLockTest {
         StoreLock.take(directory, "choose another").close();
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)))
                 .isEqualTo("rwxr-xr-x");
+    }
+
+    @Test
+    void aDirectoryHasOneUserAtATime(@TempDir Path directory) throws IOException {
+        StoreLock lock = StoreLock.take(directory, "choose another");
+        assertThatThrownBy(() -> StoreLock.take(directory, "choose another"))
+                .hasMessage("another JumpMQ uses the directory %s: stop it, or choose another", directory);
+
+        lock.close();
+        StoreLock.take(directory, "choose another").close();
+    }
+
+    @Test
+    void theCheckFailsOnceTheLockFileIsDeletedOrReplaced(@TempDir Path directory) throws IOException {
+        try (StoreLock lock = StoreLock.take(directory, "choose another")) {
+            lock.check();
+
+            Files.delete(directory.resolve("lock"));
+            assertThatThrownBy(lock::check).hasMessageContaining("it was deleted");
+
+            Files.createFile(directory.resolve("lock"));
+            assertThatThrownBy(lock::check).hasMessageContaining("was replaced");
+        }
     }
 }

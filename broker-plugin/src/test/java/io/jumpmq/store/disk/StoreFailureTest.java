@@ -1,0 +1,27 @@
+package io.jumpmq.store.disk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class StoreFailureTest {
+    @Test
+    void theFirstFailureIsReportedOnceAndFailsEveryLaterCheck() throws IOException {
+        List<Throwable> reported = new ArrayList<>();
+        StoreFailure failure = new StoreFailure(reported::add);
+        failure.check();
+        assertThat(failure.isThere()).isFalse();
+
+        IOException first = new IOException("first");
+        failure.fail(first);
+        failure.fail(new IOException("second"));
+
+        assertThat(reported).containsExactly(first);
+        assertThat(failure.isThere()).isTrue();
+        assertThatThrownBy(failure::check).hasMessage("first");
+    }
+}

@@ -1,0 +1,186 @@
+package io.jumpmq.store.messages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.jumpmq.store.SimulatedDisk;
+import io.jumpmq.store.SimulatedDisk.Call;
+import io.jumpmq.store.SimulatedDisk.Fault;
+import io.jumpmq.store.SteppedExecutor;
+import io.jumpmq.store.disk.NotWrittenException;
+import io.jumpmq.store.disk.StoreFailure;
+import io.jumpmq.store.format.Segment;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The background work on segment files, on a disk that is full or fails. */
+class SegmentFilesTest {
+    private static final int SIZE = 4_096;
+    private static final long CHECK_MILLIS = 1_000;
+
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final SteppedExecutor chores = new SteppedExecutor();
+    private final StoreFailure failure = new StoreFailure(cause -> {});
+    private long now = TimeUnit.DAYS.toNanos(1);
+    private final SegmentFiles files = new SegmentFiles(disk, SIZE, chores, failure, () -> now);
+
+    /** Takes the file of the first segment. */
+    SegmentFilesTest() throws IOException {
+        files.take(1, SIZE);
+    }
+
+    private void start() {
+        files.start();
+        chores.runAll();
+    }
+
+    private void checkAfter(Duration time) {
+        now += time.toNanos();
+        files.check(CHECK_MILLIS, false);
+        chores.runAll();
+    }
+
+    @Test
+    void nothingIsPreparedBeforeTheStart() throws IOException {
+        chores.runAll();
+
+        assertThat(disk.list()).containsExactly(Segment.name(1));
+    }
+
+    @Test
+    void aPreparedFileIsTakenOnAFullDiskAndTheNextOneRaisesTheAlarm() throws IOException {
+        disk.room(SIZE);
+        start();
+        assertThat(files.isReady(SIZE)).isTrue();
+        assertThat(chores.step()).as("further work").isFalse();
+        assertThat(files.isLowOnDisk(0)).isFalse();
+
+        assertThat(files.take(2, SIZE).name()).isEqualTo(Segment.name(2));
+        chores.runAll();
+        assertThat(files.isLowOnDisk(0)).isTrue();
+        assertThat(files.isReady(SIZE)).isFalse();
+        assertThat(failure.isThere()).isFalse();
+    }
+
+    @Test
+    void noAttemptIsMadeToCreateAFileThatDoesNotFit() {
+        disk.room(SIZE - 1);
+        int changes = disk.changes();
+
+        assertThatThrownBy(() -> files.take(2, SIZE))
+                .isInstanceOf(NotWrittenException.class)
+                .hasMessageContaining("4096 bytes needed, 4095 free");
+        assertThat(disk.changes()).isEqualTo(changes);
+    }
+
+    @Test
+    void theAlarmEndsAtTheFirstCheckThatFindsSpaceEvenIfNothingIsWritten() {
+        disk.room(0);
+        start();
+        checkAfter(Duration.ZERO);
+        disk.room(SIZE);
+
+        checkAfter(Duration.ofMillis(CHECK_MILLIS));
+        assertThat(files.isLowOnDisk(0)).isTrue();
+        checkAfter(Duration.ofNanos(1));
+        assertThat(files.isLowOnDisk(0)).isFalse();
+    }
+
+    @Test
+    void aSmallerFileStaysReadyUntilALargerOneFits() throws IOException {
+        start();
+        disk.room(0);
+        assertThat(files.isReady(2 * SIZE)).isFalse();
+        chores.runAll();
+        assertThat(files.isReady(SIZE)).isTrue();
+
+        disk.room(2 * SIZE);
+        assertThat(files.isReady(2 * SIZE)).isFalse();
+        chores.runAll();
+        assertThat(files.isReady(2 * SIZE)).isTrue();
+        assertThat(files.take(2, 2 * SIZE).size()).isEqualTo(2 * SIZE);
+    }
+
+    @Test
+    void aPreparedFileWithTheWrongSizeOrNumberIsNotTaken() throws IOException {
+        start();
+        assertThat(files.take(2, SIZE + 1).size()).isEqualTo(SIZE + 1);
+        chores.runAll();
+
+        assertThat(files.take(4, SIZE).name()).isEqualTo(Segment.name(4));
+        assertThat(disk.list()).doesNotContain(Segment.name(3));
+    }
+
+    @Test
+    void aDiscardedFileMakesSpaceForTheNextOne() throws IOException {
+        disk.room(0);
+        files.giveBack(Segment.name(1));
+        start();
+
+        assertThat(disk.list()).containsExactly(Segment.name(2));
+    }
+
+    @Test
+    void aFailedMeasurementKeepsTheLastOne() {
+        disk.room(1_000_000);
+        files.start();
+        disk.plan(Call.USABLE, 0, Fault.ERROR, true);
+        files.measure();
+
+        assertThat(files.isLowOnDisk(1_000_000)).isFalse();
+        assertThat(files.isLowOnDisk(1_000_001)).isTrue();
+    }
+
+    @Test
+    void anOrderedChoreThatFailsHoldsBackLaterOnesUntilACheckRetriesIt() throws IOException {
+        start();
+        disk.plan(Call.DELETE, 0, Fault.ERROR, false);
+        files.runInOrder(() -> disk.delete(Segment.name(1)));
+        chores.runAll();
+        assertThat(disk.list()).contains(Segment.name(1));
+        checkAfter(Duration.ZERO);
+        assertThat(disk.list()).doesNotContain(Segment.name(1));
+
+        List<String> done = new ArrayList<>();
+        files.runInOrder(() -> done.add("first with " + disk.read("missing").limit()));
+        files.runInOrder(() -> done.add("second"));
+        chores.runAll();
+        assertThat(done).isEmpty();
+
+        disk.replace("missing", ByteBuffer.allocate(1));
+        checkAfter(Duration.ofSeconds(2));
+        assertThat(done).containsExactly("first with 1", "second");
+        assertThat(failure.isThere()).isFalse();
+    }
+
+    @Test
+    void aChoreThatFindsTheDiskFullDoesNotFailTheStore() {
+        disk.room(0);
+        files.run(() -> disk.replace("summary", ByteBuffer.allocate(1)));
+        chores.runAll();
+
+        assertThat(failure.isThere()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"preparation", "chore", "ordered chore"})
+    void aFailedFlushOfTheDirectoryFailsTheStore(String during) {
+        disk.plan(Call.CREATE, 0, Fault.LATE_ERROR, false);
+        SegmentFiles.Chore chore = () -> disk.create("other", 1, ByteBuffer.allocate(1));
+        switch (during) {
+            case "preparation" -> files.start();
+            case "chore" -> files.run(chore);
+            default -> files.runInOrder(chore);
+        }
+        chores.runAll();
+
+        assertThat(failure.isThere()).isTrue();
+    }
+}
