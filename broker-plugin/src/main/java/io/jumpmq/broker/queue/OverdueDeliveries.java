@@ -61,15 +61,19 @@ final class OverdueDeliveries {
     }
 
     /**
-     * Returns one unsettled delivery of at least this age for each key that is not failing or paused, the oldest first.
-     * It omits the deliveries that only wait in the prefetch of a consumer that is working.
+     * Returns one unsettled delivery of at least this age for each key that is not failing or paused. It omits the
+     * deliveries that only wait in the prefetch of a consumer that is working.
+     *
+     * <p>They are in the order of delivery, also within a millisecond. A consumer with one handler hangs on the first,
+     * and has not begun the others.
      */
     List<QueueEntry> find(long minAgeMillis, long nowMillis) {
         Set<Long> seen = new HashSet<>();
         return (ready instanceof BucketBacklog ? unacked.entries() : head())
                 .filter(entry -> ageMillis(entry, nowMillis) >= minAgeMillis)
                 .filter(entry -> !KeyLookup.waitsInPrefetch(entry, minAgeMillis, nowMillis))
-                .sorted(Comparator.comparingLong(entry -> -ageMillis(entry, nowMillis)))
+                .sorted(Comparator.comparingLong((QueueEntry entry) -> -ageMillis(entry, nowMillis))
+                        .thenComparingInt(entry -> unacked.attemptAt(entry.position())))
                 .filter(entry -> {
                     long id = ready.keyId(entry.message(), entry.position());
                     return !retries.stuck().containsKey(id) && seen.add(id);

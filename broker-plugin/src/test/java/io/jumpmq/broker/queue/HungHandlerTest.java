@@ -1,0 +1,72 @@
+package io.jumpmq.broker.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.stats.StuckKey;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A worker with one handler and no prefetch limit hangs on one message, and an operator restarts it. */
+class HungHandlerTest {
+    private static final int HEALTHY_BEFORE = 3;
+    private static final RetrySettings RETRY = new RetrySettings(
+            RetrySettings.Type.ALL,
+            1_000,
+            60_000,
+            2,
+            false,
+            true,
+            0,
+            new RetrySettings.Incidents(true, true, true, true));
+    private final QueueUnderTest test =
+            new QueueUnderTest(Rules.plain().elastic(ElasticSettings.DEFAULT).retry(RETRY));
+    private final List<Delivery> held = new ArrayList<>();
+
+    /** Starts the worker, which processes its deliveries in order until it hangs, and lets 40 s pass. */
+    private QueueConsumer work() {
+        QueueConsumer worker = test.consume("c", 0);
+        held.clear();
+        for (int second = 0; second < 40; second++) {
+            for (Delivery delivery : test.channel.taken()) {
+                if (held.isEmpty() && delivery.position() != HEALTHY_BEFORE) {
+                    test.acknowledge(delivery);
+                } else {
+                    held.add(delivery);
+                }
+            }
+            test.pass(1_000);
+            test.queue.reviewConsumers(test.now);
+        }
+        assertThat(held).isNotEmpty();
+        return worker;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3, 4})
+    void theFirstStuckKeyIsTheOneThatHangs(int restarts) {
+        for (int i = 0; i < 30; i++) {
+            test.publish(Letter.of("m").key(i == HEALTHY_BEFORE ? "hangs" : "healthy-" + i));
+        }
+        QueueConsumer worker = work();
+        for (int i = 0; i < restarts; i++) {
+            test.queue.remove(List.of(worker), List.copyOf(held), test.now);
+            worker = work();
+        }
+
+        for (int limit : List.of(1, 100)) {
+            List<StuckKey> stuck = test.queue
+                    .keys()
+                    .stuck(KeyOperations.OVERDUE_MILLIS, limit, test.now)
+                    .oldestFirst();
+            assertThat(new String(stuck.get(0).key(), UTF_8)).isEqualTo("hangs");
+        }
+    }
+}
