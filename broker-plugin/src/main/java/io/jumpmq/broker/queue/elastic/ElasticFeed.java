@@ -227,8 +227,8 @@ public final class ElasticFeed implements Feed {
             MessageLine line = Objects.requireNonNull(shared.next);
             if (hasExpired(line, nowMillis)) {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
-            } else if (shared.tenant != null && !tenantAllows(shared.tenant, nowMillis)) {
-                Objects.requireNonNull(tenants).restraints.setAside(shared, shared.tenant);
+            } else if (tenants != null && !tenants.restraints.allowsLine(shared, nowMillis)) {
+                tenants.restraints.setAside(shared);
             } else if (!consumers.control().mayDeliver(nowMillis)) {
                 return false;
             } else if (buckets.confirm(shared)

@@ -51,6 +51,9 @@ final class SharedLine extends MessageLine {
     /** Whether it waits until its tenant may deliver again; see {@link TenantRestraints}. */
     boolean awaitsTenant;
 
+    /** Whether its next message goes before the lines that wait for its tenant. */
+    boolean isReleased;
+
     /** False if the latest message came from a key's line, and not from this line itself. */
     boolean hadLastTurn = true;
 
@@ -99,6 +102,15 @@ final class SharedLine extends MessageLine {
     /** Whether its messages wait because of their tenant's pause or limit, and so are not lag. */
     boolean isRestrained() {
         return tenant != null && tenant.isRestrained;
+    }
+
+    /** Ends its wait for its tenant, and lets its next message go before the lines that still wait. */
+    void release() {
+        if (tenant != null) {
+            tenant.waiting.remove(this);
+            awaitsTenant = false;
+            isReleased = true;
+        }
     }
 
     /** The part with the oldest message of a key that is not parked. */
@@ -162,6 +174,7 @@ final class SharedLine extends MessageLine {
     /** Ends the turn of a part from which a message has been removed. */
     void endTurn(MessageLine part) {
         hadLastTurn = part == this;
+        isReleased = false;
         if (keys != null && keys.turns.remove(part)) {
             keys.turns.add(part);
         }

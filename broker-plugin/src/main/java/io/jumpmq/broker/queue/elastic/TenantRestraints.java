@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -48,10 +49,19 @@ final class TenantRestraints {
         return restraint == null;
     }
 
-    /** Sets a line aside, after {@link #allows} has refused its tenant. */
-    void setAside(SharedLine line, TenantBacklog tenant) {
+    /**
+     * Whether a line whose turn has come may deliver now. It must not pass its tenant's waiting lines, because a key with
+     * a backlog would otherwise take every delivery that the tenant's limit allows.
+     */
+    boolean allowsLine(SharedLine line, long nowMillis) {
+        TenantBacklog tenant = Objects.requireNonNull(line.tenant);
+        return allows(tenant, nowMillis) && (line.isReleased || tenant.waiting.isEmpty());
+    }
+
+    /** Puts a line that may not deliver now behind its tenant's waiting lines. */
+    void setAside(SharedLine line) {
         line.awaitsTenant = true;
-        tenant.waiting.add(line);
+        Objects.requireNonNull(line.tenant).waiting.add(line);
         buckets.place(line);
     }
 
@@ -78,8 +88,7 @@ final class TenantRestraints {
                         ? Collections.max(tenant.waiting, Comparator.comparingLong(Buckets::newestIn))
                         : tenant.waiting.iterator().next();
                 tenant.prefersNewest = false;
-                tenant.waiting.remove(line);
-                line.awaitsTenant = false;
+                line.release();
                 buckets.place(line);
                 return true;
             } else {
