@@ -120,6 +120,24 @@ class BucketHandOverTest {
     }
 
     @Test
+    void aMembersBacklogShrinksByTheBucketsThatItHandsOver() {
+        test.join("staying", 1);
+        QueueConsumer returning = test.join("returning", 1);
+        test.giveTo("staying", "a");
+        test.giveTo("returning", "b");
+        test.cancel(returning);
+        test.publishMany("a:", 3);
+        test.publishMany("b:", 10);
+
+        test.join("returning", 1);
+
+        assertThat(test.snapshot().members())
+                .extracting(ElasticSnapshot.Member::ready)
+                .containsExactly(2, 9);
+        assertThat(test.snapshot().figures().largestBacklog()).isEqualTo(9);
+    }
+
+    @Test
     void aNamedMembersKeysWaitForItUntilItsGracePeriodEnds() {
         test = new KeyedQueue(withGrace(3_000));
         QueueConsumer leaving = test.join("leaving", 0);

@@ -42,6 +42,19 @@ class BucketTurnsTest {
         assertThat(test.work(4)).containsExactly("a:1", "b", "c", "a:2");
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"KEYS", "FREE"})
+    void theLongestBacklogKeepsOneDeliveryInFlightIfThatLeavesOneForTheOthers(Balance balance) {
+        test = new KeyedQueue(KeyedQueue.elastic(PER_KEY, balance));
+        test.publish("first");
+        test.publishMany("long:", 20);
+        test.publishMany("other", 20);
+
+        test.join("m", 2);
+
+        assertThat(test.work(16)).filteredOn(name -> name.startsWith("long")).hasSizeGreaterThanOrEqualTo(7);
+    }
+
     @Test
     void keysWithLongBacklogsAlternate() {
         test.publishMany("a:", 15);

@@ -86,7 +86,8 @@ class HeadLoadsTest {
 
     @Test
     void theLengthLimitDropsADelayedMessageIfItIsTheOldest() {
-        test = new KeyedQueue(Rules.plain().quorum().deadLettering().maxLength(1).retry(KeyedQueue.retryAfter(100)));
+        test = new KeyedQueue(
+                Rules.plain().quorum().deadLettering().maxLength(1).retry(KeyedQueue.retryAfter(100)));
         test.publish("a");
         test.get();
         test.settle(Settlement.REQUEUE, "a");

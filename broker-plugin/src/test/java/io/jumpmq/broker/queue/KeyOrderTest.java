@@ -6,7 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.TenantRules;
+import io.jumpmq.broker.queue.settings.TenantSettings;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,6 +104,47 @@ class KeyOrderTest {
 
         assertThat(test.received()).containsExactly("b:1");
         assertThat(test.workOff()).containsExactly("b:1", "a:1", "a:2");
+    }
+
+    @Test
+    void aNewMessageStaysBehindThoseOfItsKeyThatStillWaitBehindOtherKeys() {
+        test.shareBucket("a", "b", "c", "d", "e");
+        test.join("m", 1);
+
+        test.publish("a:1", "a:2", "b", "c", "d", "e", "a:3", "a:4");
+
+        assertThat(test.workOff()).filteredOn(name -> name.startsWith("a")).containsExactly("a:1", "a:2", "a:3", "a:4");
+    }
+
+    @Test
+    void afterAFailoverATenantsNewMessageDoesNotPassThoseWhoseBucketsAreStillUnknown() {
+        Rules rules = KeyedQueue.withTenants(Balance.KEYS, Map.of());
+        test = new KeyedQueue(rules);
+        test.publish("t.a:1");
+        test = test.failOver(rules);
+        test.join("m", 0);
+
+        test.publish("t.a:2", "other.a:1");
+
+        assertThat(test.received()).containsExactly("other.a:1");
+        assertThat(test.workOff()).containsExactly("other.a:1", "t.a:1", "t.a:2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {PER_KEY, 0})
+    void aBucketClosesAndOpensForAllItsTenants(int bucketPrefetch) {
+        TenantSettings tenants = new TenantSettings(null, 1, TenantRules.DEFAULT, Map.of());
+        test = new KeyedQueue(KeyedQueue.rules(new ElasticSettings(
+                KeyedQueue.BUCKETS, null, null, bucketPrefetch, 0, 0, Map.of(), Balance.KEYS, tenants)));
+        test.shareBucket("t.a", "other.a");
+        test.publish("t.a", "other.a");
+        test.get();
+        test.join("m", 0);
+        assertThat(test.received()).isEmpty();
+
+        test.acknowledge("t.a");
+
+        assertThat(test.received()).containsExactly("other.a");
     }
 
     @Test

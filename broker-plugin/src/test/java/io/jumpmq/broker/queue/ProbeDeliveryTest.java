@@ -17,7 +17,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Which message an elastic queue delivers as a probe during an outage, and whose acknowledgement ends the outage. */
 class ProbeDeliveryTest {
     private static final RetrySettings RETRY = new RetrySettings(
-            RetrySettings.Type.ALL, 60_000, 60_000, RetrySettings.LINEAR, false, true, 0, new RetrySettings.Incidents(false, false, true, false));
+            RetrySettings.Type.ALL,
+            60_000,
+            60_000,
+            RetrySettings.LINEAR,
+            false,
+            true,
+            0,
+            new RetrySettings.Incidents(false, false, true, false));
 
     private KeyedQueue test = new KeyedQueue(KeyedQueue.elastic().retry(RETRY));
 

@@ -84,7 +84,8 @@ class UnsettledDeliveriesTest {
         LogListener.Stored a = stored(0);
 
         assertThat(List.of(skip(stored(1)), skip(a), skip(a)))
-                .containsExactly(KeyOperations.Outcome.DONE, KeyOperations.Outcome.DONE, KeyOperations.Outcome.OTHER_POSITION);
+                .containsExactly(
+                        KeyOperations.Outcome.DONE, KeyOperations.Outcome.DONE, KeyOperations.Outcome.OTHER_POSITION);
 
         assertThat(test.output.deadLetters).containsExactly("b rejected", "a rejected");
         assertThat(test.received()).containsExactly("a", "c");

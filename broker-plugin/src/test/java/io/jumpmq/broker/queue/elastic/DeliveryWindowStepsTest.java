@@ -107,7 +107,8 @@ class DeliveryWindowStepsTest {
 
     @ParameterizedTest
     @CsvSource({"0,1,4", "2,24,4", "2,23,3", "3,1000,1"})
-    void acknowledgementsFormABatchIfTheyAreCloseTogetherForTheirLatency(long gapMillis, long latencyMillis, int batch) {
+    void acknowledgementsFormABatchIfTheyAreCloseTogetherForTheirLatency(
+            long gapMillis, long latencyMillis, int batch) {
         fill();
 
         IntStream.range(0, 4).forEach(unused -> acknowledge(gapMillis, 1, latencyMillis));
