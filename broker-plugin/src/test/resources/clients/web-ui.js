@@ -1485,8 +1485,18 @@ const scenarios = {
 
     window.expected.add(409);
     await pressOnFirstScreen('hanging', 'Skip its message…');
-    await press(dialog, 'Skip');
-    await press(dialog, 'Drop');
+    await press(dialog, 'Cancel');
+    await incident.getByRole('button', {name: 'Show all 2 stuck keys'}).waitFor();
+    await incident.getByText('restart it after the skip').waitFor();
+    await press(page, 'Skip all keys…');
+    await dialog.getByText('1 of these may be healthy.').waitFor();
+    await press(dialog, 'Cancel');
+    for (const key of ['customer-13', 'customer-14']) {
+      await incident.getByText(key).waitFor();
+      await press(incident, 'Skip its message…');
+      await press(dialog, 'Skip');
+      await press(dialog, 'Drop');
+    }
     await page.locator('.badge.good', {hasText: 'keeps up'}).waitFor();
 
     await pressOnFirstScreen(destination, 'Retire from shards…');

@@ -330,7 +330,7 @@ class WebUiIT {
             flood.publish(2_000, "acme.import");
             flood.publish(1, "other.order");
             hanging.join("worker", 1);
-            hanging.publish(1, "customer-13");
+            hanging.publish(1, "customer-13", "customer-14");
             play("incidents", broker);
         }
     }

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -256,6 +257,30 @@ class ProblemsTest extends KeyScenario {
         paste("queues skip", "--yes");
         await().untilAsserted(() -> assertThat(drain("dead")).containsExactly("hangs"));
         await().until(() -> !kinds(api).contains("hanging"));
+    }
+
+    @Test
+    @Tag("slow")
+    void theOnlyHandlerThatHangsIsOneCriticalRow() throws Exception {
+        declare("work", ELASTIC);
+        Channel worker = connection.createChannel();
+        AtomicInteger deliveries = new AtomicInteger();
+        DeliverCallback process = (tag, delivery) -> {
+            if (deliveries.incrementAndGet() <= 200) {
+                worker.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+            }
+        };
+        worker.basicConsume("work", false, process, tag -> {});
+        for (int i = 0; i < 300; i++) {
+            publish("", "work", Map.of("customer", "k" + i % 20), "m");
+        }
+
+        awaitRow("hanging");
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(rows(api))
+                        .singleElement()
+                        .asString()
+                        .contains("critical", "has stopped acknowledging", "Skip only a consumer's first key"));
     }
 
     @Test

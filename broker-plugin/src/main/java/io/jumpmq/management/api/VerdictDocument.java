@@ -23,6 +23,13 @@ import org.jspecify.annotations.Nullable;
  * It includes two sentences for operators, which both the web page and the command line show.
  */
 final class VerdictDocument {
+    /** A restart comes first, because it loses no message. It cures all hangs that no message has caused. */
+    static final String HANG_ADVICE = "If a handler hangs, restart its consumer. If the same key hangs again, skip its"
+            + " message; a consumer with one handler then needs another restart.";
+
+    private static final String TENANTS_ADVICE = " If one customer's messages delay all others, use a queue that is"
+            + " declared with x-tenant-header or x-tenant-word, in which customers take turns.";
+
     private VerdictDocument() {}
 
     static Map<String, @Nullable Object> of(ElasticSnapshot now) {
@@ -30,7 +37,7 @@ final class VerdictDocument {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("kind", verdict.kind().text());
         map.put("summary", summary(now.figures(), member(verdict, now), hotKey(verdict, now)));
-        map.put("advice", advice(verdict, now.load().balance()));
+        map.put("advice", advice(now.figures(), now.load().balance()));
         map.put("needed_consumers", verdict.neededConsumers());
         map.put("lag_milliseconds", verdict.lagMillis());
         map.put("member", verdict.member());
@@ -58,7 +65,8 @@ final class VerdictDocument {
         return switch (verdict.kind()) {
             case KEEPS_UP -> "The queue keeps up.";
             case HOT_KEY -> hotKey + " is too hot for member " + member + ".";
-            case SLOW_MEMBER -> "Member " + member + " is too slow for its keys.";
+            case SLOW_MEMBER ->
+                "Member " + member + (verdict.isStall() ? " has stopped acknowledging." : " is too slow for its keys.");
             case BUSY_MEMBER -> "Member " + member + " has a backlog, but is not slow.";
             case STUCK_KEYS -> "Some keys are stuck.";
             case NEEDS_CONSUMERS ->
@@ -124,8 +132,9 @@ final class VerdictDocument {
         return "A key in bucket " + verdict.bucket();
     }
 
-    private static String advice(Verdict verdict, Balance balance) {
-        String remedy = remedy(verdict, balance);
+    private static String advice(ElasticFigures figures, Balance balance) {
+        Verdict verdict = figures.verdict();
+        String remedy = remedy(figures, balance);
         return switch (verdict.kind()) {
             case KEEPS_UP -> remedy;
             case STUCK_KEYS -> remedy + " 'jumpmq queues stuck' lists the stuck ones.";
@@ -136,16 +145,19 @@ final class VerdictDocument {
     }
 
     /** What the operator should do, without naming a command. */
-    static String remedy(Verdict verdict, Balance balance) {
+    static String remedy(ElasticFigures figures, Balance balance) {
+        Verdict verdict = figures.verdict();
         String useAuto = balance == Balance.AUTO ? "" : ", or set the policy key balance to auto";
         return switch (verdict.kind()) {
             case KEEPS_UP -> "";
             case HOT_KEY -> "A key is never split: use a finer key or a faster consumer" + useAuto + ".";
             case SLOW_MEMBER ->
-                "Check its consumer" + useAuto + "." + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));
+                "Check its consumer" + useAuto + "." + (verdict.isStall() ? " " + HANG_ADVICE : "")
+                        + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));
             case BUSY_MEMBER -> "Wait for it to catch up" + useAuto + ".";
             case STUCK_KEYS -> "No other key is behind.";
-            case NEEDS_CONSUMERS -> "Add consumers, or make them faster.";
+            case NEEDS_CONSUMERS ->
+                "Add consumers, or make them faster." + (figures.tenants() == null ? TENANTS_ADVICE : "");
             case NO_CONSUMERS -> "Start a consumer.";
             case NO_PREFETCH_LIMIT -> prefetchAdvice(verdict) + " If it hangs, close its connection.";
             case HIGH_PREFETCH ->
@@ -167,7 +179,8 @@ final class VerdictDocument {
         };
     }
 
-    private static String lag(Verdict verdict) {
+    /** A sentence with a trailing space; empty if no message waits. */
+    static String lag(Verdict verdict) {
         if (verdict.lagMillis() == 0) {
             return "";
         }

@@ -127,9 +127,10 @@ export class Incident {
                 oldest.state === "retrying" && act("Retry it now", "retry"),
                 total > 1 && button(`Show all ${counted(total, "stuck key")}`, () => this.#stuck.reveal()),
             ),
-            oldest.state === "unacknowledged" && ["Its consumer ", h("bdi", null, oldest.holder ?? ""), " has not acknowledged its message. "],
+            oldest.holder && ["Its consumer ", h("bdi", null, oldest.holder), " has not acknowledged its message. "],
             outcome && `The outcome of its last attempt: ${outcome}. `,
-            oldest.sequence !== null && "A skip shows the message first, and then dead-letters it, so that the key can continue.",
+            oldest.sequence !== null && "A skip lets the key continue. It shows the message first, and then dead-letters it or asks whether to drop it.",
+            oldest.holder && " It frees no handler that hangs: if the consumer has only one, restart it after the skip.",
         );
     }
 
@@ -193,7 +194,7 @@ export class Incident {
     }
 
     async #close(connection) {
-        const told = h("p", null, "All its consumers are cancelled, and their unacknowledged messages return to their queues. The client may reconnect.");
+        const told = h("p", null, "All its consumers are cancelled, and their unacknowledged messages return to their queues. The client may reconnect, but one that hangs needs a restart.");
         if (await confirm({ title: `Close ${connection}?`, told, button: "Close the connection" })) {
             await this.#view.send("DELETE", ["connections", connection], { headers: { "x-reason": "Closed via management UI" } });
             notice(`Connection ${connection} closed.`);

@@ -24,9 +24,18 @@ const PREVIEW_COLUMNS = [
     { title: "Last outcome", cell: row => lastOutcome(row) ?? "–" },
 ];
 
+/** Warns of the messages whose consumer also holds an earlier one of these rows. */
+function waitingWarning(rows) {
+    const holders = rows.map(row => row.holder).filter(Boolean);
+    const later = holders.length - new Set(holders).size;
+    const reason = "A consumer with one handler has not begun the messages behind the one that hangs. Skip only its first, and restart it.";
+    return later > 0 && h("p", null, h("strong", null, `${count(later)} of these may be healthy.`), " ", reason);
+}
+
 /** Shows some of the `total` keys that a verb applies to. Resolves to whether the operator agrees. */
 function confirmKeys(verb, title, rows, total) {
     const told = [
+        verb === "skip" && waitingWarning(rows),
         total > rows.length && h("p", null, `These ${count(rows.length)} of ${count(total)} are the oldest.`),
         table({ caption: `Keys to ${verb}`, columns: PREVIEW_COLUMNS, rows }),
     ];

@@ -6,11 +6,13 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -43,14 +45,13 @@ class HungConsumerTest {
                 test.pass(199);
             }
             test.queue.reviewConsumers(test.now);
-            verdicts.add(test.queue
-                    .statistics()
-                    .snapshot(test.now)
-                    .figures()
-                    .verdict()
-                    .kind());
+            verdicts.add(figures().verdict().kind());
         }
         return verdicts;
+    }
+
+    private ElasticFigures figures() {
+        return test.queue.statistics().snapshot(test.now).figures();
     }
 
     @ParameterizedTest
@@ -69,5 +70,21 @@ class HungConsumerTest {
         assertThat(run(60, keys, consumer, false).subList(5, 60)).containsOnly(kind);
 
         assertThat(run(3, keys, consumer, true)).endsWith(Kind.KEEPS_UP);
+    }
+
+    @Test
+    void theLossOfTheConsumerAndItsReturnEachStartANewTrouble() {
+        QueueConsumer consumer = test.consume("c", 0);
+        run(20, 30, consumer, true);
+        run(60, 30, consumer, false);
+        assertThat(figures().verdict().stalledMembers()).isOne();
+        assertThat(test.now - figures().troubleSinceMillis()).isGreaterThan(50_000);
+
+        test.queue.remove(List.of(consumer), List.copyOf(held), test.now);
+        assertThat(run(10, 30, consumer, false)).containsOnly(Kind.NO_CONSUMERS);
+        assertThat(test.now - figures().troubleSinceMillis()).isBetween(9_000L, 10_000L);
+
+        assertThat(run(10, 30, test.consume("c", 0), false)).endsWith(Kind.SLOW_MEMBER);
+        assertThat(test.now - figures().troubleSinceMillis()).isLessThanOrEqualTo(10_000);
     }
 }

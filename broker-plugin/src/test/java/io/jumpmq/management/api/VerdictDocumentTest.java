@@ -26,7 +26,7 @@ class VerdictDocumentTest {
             Instant.parse("2026-03-01T12:00:00.250Z").toEpochMilli();
 
     private static Object summary(Kind kind, String member) {
-        return document(new Verdict(kind, 2, Verdict.Age.NONE, member, -1, 0, 0), null, null)
+        return document(new Verdict(kind, 2, Verdict.Age.NONE, member, -1, 0, 0, 0), null, null)
                 .get("summary");
     }
 
@@ -51,21 +51,37 @@ class VerdictDocumentTest {
 
     @Test
     void aHotKeyThatWasNotSampledIsNamedByItsLine() {
-        Verdict verdict = new Verdict(Kind.HOT_KEY, 2, Verdict.Age.NONE, "worker", 3, 0, 0);
+        Verdict verdict = new Verdict(Kind.HOT_KEY, 2, Verdict.Age.NONE, "worker", 3, 0, 0, 0);
         assertThat(document(verdict, null, null))
                 .containsEntry("summary", "The key 'acme' is too hot for member 'worker'.");
     }
 
     @Test
+    void aStalledMemberIsNotCalledSlow() {
+        Verdict verdict = new Verdict(Kind.SLOW_MEMBER, 2, Verdict.Age.NONE, "worker", -1, 0, 0, 1);
+        Map<String, Object> document = document(verdict, null, null);
+        assertThat(document).containsEntry("summary", "Member 'worker' has stopped acknowledging.");
+        assertThat(document.get("advice")).asString().containsSubsequence("restart", "skip", "another restart");
+    }
+
+    @Test
+    void anOverloadedQueueWithoutTenantsNamesTheirArguments() {
+        Verdict verdict = Verdict.forWholeQueue(Kind.NEEDS_CONSUMERS, 3, Verdict.Age.NONE);
+        assertThat(document(verdict, null, null).get("advice"))
+                .asString()
+                .containsSubsequence("Add consumers", "x-tenant-header", "x-tenant-word");
+    }
+
+    @Test
     void frequentFailuresHaveTheirShare() {
-        Verdict verdict = new Verdict(Kind.FREQUENT_FAILURES, 2, Verdict.Age.NONE, null, -1, 0, 0.496);
+        Verdict verdict = new Verdict(Kind.FREQUENT_FAILURES, 2, Verdict.Age.NONE, null, -1, 0, 0.496, 0);
         assertThat(document(verdict, null, null))
                 .containsEntry("summary", "50 % of the recent messages failed at their first attempt.");
     }
 
     @Test
     void aHighPrefetchLimitIsNotReportedAsAMissingOne() {
-        Verdict verdict = new Verdict(Kind.HIGH_PREFETCH, 2, Verdict.Age.NONE, "worker", -1, 240, 0);
+        Verdict verdict = new Verdict(Kind.HIGH_PREFETCH, 2, Verdict.Age.NONE, "worker", -1, 240, 0, 0);
         Map<String, Object> document = document(verdict, null, null);
         assertThat(document).containsEntry("messages_prefetched_without_limit", 0);
         assertThat(document.get("advice")).asString().contains("240 messages", "lower the prefetch limit");

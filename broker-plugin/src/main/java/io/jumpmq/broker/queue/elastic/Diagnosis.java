@@ -71,12 +71,12 @@ final class Diagnosis {
         Verdict byLag = new Diagnosis(round, balance).verdict();
         ElasticMember failing = failures.failing();
         if (failing != null) {
-            return new Verdict(Kind.FAILING_MEMBER, byLag.neededConsumers(), byLag.lag(), failing.id, -1, 0, 0);
+            return new Verdict(Kind.FAILING_MEMBER, byLag.neededConsumers(), byLag.lag(), failing.id, -1, 0, 0, 0);
         }
         double share = failures.highShare();
         return share == 0
                 ? byLag
-                : new Verdict(Kind.FREQUENT_FAILURES, byLag.neededConsumers(), byLag.lag(), null, -1, 0, share);
+                : new Verdict(Kind.FREQUENT_FAILURES, byLag.neededConsumers(), byLag.lag(), null, -1, 0, share, 0);
     }
 
     private Verdict verdict() {
@@ -263,10 +263,22 @@ final class Diagnosis {
 
     private Verdict prefetchVerdict(Kind kind, int needed, MemberLag cause, int prefetched) {
         return new Verdict(
-                kind, Math.min(needed, round.members().size()), round.oldest(), cause.member.id, -1, prefetched, 0);
+                kind,
+                Math.min(needed, round.members().size()),
+                round.oldest(),
+                cause.member.id,
+                -1,
+                prefetched,
+                0,
+                stalledMembers());
     }
 
     private Verdict verdict(Kind kind, int needed, @Nullable MemberLag cause, int bucket) {
-        return new Verdict(kind, needed, round.oldest(), cause == null ? null : cause.member.id, bucket, 0, 0);
+        return new Verdict(
+                kind, needed, round.oldest(), cause == null ? null : cause.member.id, bucket, 0, 0, stalledMembers());
+    }
+
+    private int stalledMembers() {
+        return (int) lagging.stream().filter(lag -> lag.isStalled).count();
     }
 }

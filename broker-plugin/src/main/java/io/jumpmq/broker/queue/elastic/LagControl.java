@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.Interruptions.Phase;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import io.jumpmq.metrics.QueueEvent;
@@ -48,7 +49,7 @@ public final class LagControl {
     /** The age of the oldest ready or unsettled message when the verdict was updated. Any thread may read it. */
     volatile long oldestMillis;
 
-    /** Since when the queue has not kept up; meaningless while it does. Any thread may read it. */
+    /** See {@link ElasticFigures#troubleSinceMillis}. Any thread may read it. */
     volatile long troubleSinceMillis;
 
     LagControl(
@@ -102,7 +103,7 @@ public final class LagControl {
         Verdict.Age oldest = arrivals.age(
                 unacked.entries().mapToLong(QueueEntry::position).reduce(oldestReady, Math::min), nowMillis);
         oldestMillis = oldest.millis();
-        if (verdict.kind() == Kind.KEEPS_UP) {
+        if (verdict.kind() == Kind.KEEPS_UP || (verdict.kind() == Kind.NO_CONSUMERS) != (kind == Kind.NO_CONSUMERS)) {
             troubleSinceMillis = nowMillis;
         }
         verdict = kind == null ? measured.withNeededConsumers(needed) : Verdict.forWholeQueue(kind, needed, oldest);

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  *     limit is too high or missing; 0 unless that causes a delay
  * @param failedShare for {@link Kind#FREQUENT_FAILURES}, the share of recent messages that failed at their first
  *     attempt; else 0
+ * @param stalledMembers how many members have long owed an acknowledgement. If there are any, a slow member is one of
+ *     them. It is 0 in verdicts on failures or on the whole queue
  */
 public record Verdict(
         Kind kind,
@@ -24,9 +26,10 @@ public record Verdict(
         @Nullable String member,
         int bucket,
         int prefetched,
-        double failedShare) {
+        double failedShare,
+        int stalledMembers) {
     /** The verdict on a queue without messages. */
-    public static final Verdict IDLE = new Verdict(Kind.KEEPS_UP, 0, Age.NONE, null, -1, 0, 0);
+    public static final Verdict IDLE = new Verdict(Kind.KEEPS_UP, 0, Age.NONE, null, -1, 0, 0, 0);
 
     /**
      * How long a message has waited.
@@ -83,16 +86,21 @@ public record Verdict(
 
     /** A verdict that names no member. */
     public static Verdict forWholeQueue(Kind kind, int neededConsumers, Age lag) {
-        return new Verdict(kind, neededConsumers, lag, null, -1, 0, 0);
+        return new Verdict(kind, neededConsumers, lag, null, -1, 0, 0, 0);
     }
 
     public Verdict withNeededConsumers(int needed) {
-        return new Verdict(kind, needed, lag, member, bucket, prefetched, failedShare);
+        return new Verdict(kind, needed, lag, member, bucket, prefetched, failedShare, stalledMembers);
     }
 
     /** As {@link #prefetched}, but 0 if the consumer has a prefetch limit. */
     public int prefetchedWithoutLimit() {
         return kind == Kind.HIGH_PREFETCH ? 0 : prefetched;
+    }
+
+    /** Whether the member that it calls slow acknowledges nothing at all. */
+    public boolean isStall() {
+        return kind == Kind.SLOW_MEMBER && stalledMembers > 0;
     }
 
     public long lagMillis() {
