@@ -18,7 +18,7 @@ public final class SendHistory {
         mayHaveArrived = true;
     }
 
-    boolean mayHaveArrived() {
+    public boolean mayHaveArrived() {
         return mayHaveArrived;
     }
 

@@ -9,9 +9,10 @@ import io.jumpmq.broker.queue.port.PublishSource;
 import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the fence of a queue whose node has stalled, and so has a catalog that lacks the latest failover. */
+/** Tests the fence of a queue. Its node may have stalled, and then has a catalog that lacks the latest failover. */
 class TransferFenceTest {
     private static final long SUCCESSOR = 1_000;
 
@@ -19,13 +20,47 @@ class TransferFenceTest {
     private final TransferFence fence = new TransferFence(cluster);
     private final long known = cluster.availability().version();
 
-    private boolean refuses(long origin, long availability) {
+    private static Publication publish(PublishSource source, RouteVersion route) {
         Message message = BasicFormat.INSTANCE.message("ring", new byte[0], MessageProperties.NONE, new byte[0]);
-        RouteVersion route = new RouteVersion(RouteVersion.CURRENT, RouteVersion.CURRENT, 1, availability);
+        return new Publication(message, 0, 0, source, 1, null, (sent, outcome) -> {}).routedBy(route);
+    }
+
+    private static RouteVersion round(long round) {
+        return new RouteVersion(RouteVersion.CURRENT, RouteVersion.CURRENT, round);
+    }
+
+    private static Publication ofTransfer(RouteVersion route) {
+        return publish(PublishSource.BROKER_RETRYING, route);
+    }
+
+    private boolean refuses(long origin, long availability) {
         return fence.refuses(
-                origin,
-                new Publication(message, 0, 0, PublishSource.BROKER_RETRYING, 1, null, (sent, outcome) -> {})
-                        .routedBy(route));
+                origin, ofTransfer(new RouteVersion(RouteVersion.CURRENT, RouteVersion.CURRENT, 1, availability)));
+    }
+
+    @Test
+    void aRefusalEndsOnlyThatRoundOfThatOrigin() {
+        fence.noteRefusal(SUCCESSOR, ofTransfer(round(1)));
+        fence.noteRefusal(SUCCESSOR, ofTransfer(round(2)));
+
+        assertThat(fence.refuses(SUCCESSOR, ofTransfer(round(1)))).isTrue();
+        assertThat(fence.refuses(SUCCESSOR, ofTransfer(round(2)))).isTrue();
+        assertThat(fence.refuses(SUCCESSOR, ofTransfer(round(3)))).isFalse();
+        assertThat(fence.refuses(TransferFence.THIS_NODE, ofTransfer(round(1)))).isFalse();
+    }
+
+    @Test
+    void aPublishIsRefusedIfAnEarlierLeaderHasEndedItsRound() {
+        assertThat(fence.refuses(SUCCESSOR, ofTransfer(round(1).asStale()))).isTrue();
+    }
+
+    @Test
+    void theRefusalOfAClientsPublishOrADeadLetterStopsNoLaterOne() {
+        for (Publication other : List.of(
+                publish(PublishSource.CLIENT, round(1)), publish(PublishSource.BROKER_RETRYING, RouteVersion.NONE))) {
+            fence.noteRefusal(SUCCESSOR, other);
+            assertThat(fence.refuses(SUCCESSOR, other)).isFalse();
+        }
     }
 
     @Test

@@ -24,7 +24,7 @@ class PublishWindowTest {
         round(PublishWindow.INITIAL / 2, 0);
         assertThat(round(1_000, 0)).isEqualTo(PublishWindow.INITIAL);
         assertThat(round(1_000, PublishWindow.IDLE_MILLIS - 1)).isEqualTo(2 * PublishWindow.INITIAL);
-        assertThat(round(1_000, 2 * PublishWindow.IDLE_MILLIS)).isEqualTo(PublishWindow.INITIAL);
+        assertThat(round(1_000, 2 * PublishWindow.IDLE_MILLIS - 1)).isEqualTo(PublishWindow.INITIAL);
     }
 
     @Test

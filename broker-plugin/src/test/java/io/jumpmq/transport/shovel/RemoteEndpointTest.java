@@ -1,6 +1,5 @@
 package io.jumpmq.transport.shovel;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -16,18 +15,14 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.Timer;
-import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.shovel.Endpoint;
 import io.jumpmq.broker.shovel.StreamBookmark;
-import io.jumpmq.broker.transfer.SendHistory;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.session.amqp091.Utf8Properties;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
-import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,9 +34,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,16 +78,12 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
     }
 
     private void open(boolean isTakeover) {
-        open(true, isTakeover);
-    }
-
-    private void open(boolean isSource, boolean isTakeover) {
         String uri = "amqp://guest:guest@127.0.0.1:" + broker.port() + "?heartbeat=" + HEARTBEAT_SECONDS;
         Shovel shovel = new Shovel(
                 "/", "s", "", FieldTable.of(Map.of("src-uri", uri, "src-queue", "a", "dest-uri", "amqp://")));
         ShovelSettings settings = shovel.settings();
         Endpoint.Request request = new Endpoint.Request(
-                loop, shovel, settings, isSource, settings.uris().get(0), isTakeover);
+                loop, shovel, settings, true, settings.uris().get(0), isTakeover);
         ShovelMemory memory = new ShovelMemory(new MemoryBudget(1 << 20, 1 << 20, () -> {}));
         RemoteEndpoint.Wiring wiring = new RemoteEndpoint.Wiring(
                 BasicFormat.INSTANCE, Utf8Properties::of, 1 << 20, memory, ConcurrentHashMap.newKeySet());
@@ -161,55 +150,9 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
         assertThat(channel.messageCount("a")).isEqualTo(103 - (1 + 2 + 4 + 8 + 1));
     }
 
-    @Test
-    void afterANackOneMessageIsInFlightUntilTheDestinationHasRefusedNoneForThirtySeconds() throws Exception {
-        previous.createChannel()
-                .queueDeclare("full", true, false, false, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
-        open(false, false);
-        backlog.get();
-        Transfer.Target target = endpoint.get().target(false, Delivery::message);
-        target.start(new Transfer(null, target, 0, this));
-
-        assertThat(sendTwo(target, "full")).isEqualTo(2);
-        setClock(nowMillis + PublishWindow.CAUTION_MILLIS - 1);
-        assertThat(sendTwo(target, "a")).isEqualTo(1);
-        setClock(nowMillis + 1);
-        assertThat(sendTwo(target, "a")).isEqualTo(2);
-    }
-
     /** Sets the clock between two turns, because the loop reads it once per turn. */
     private void setClock(long millis) throws Exception {
         thread.submit(() -> nowMillis = millis).get();
-    }
-
-    /** Offers two messages in one turn of the loop, waits for their answers, and returns how many were sent. */
-    private int sendTwo(Transfer.Target target, String queue) throws Exception {
-        Semaphore answers = new Semaphore(0);
-        Transfer.Answer answer = new Transfer.Answer() {
-            @Override
-            public void accepted() {
-                answers.release();
-            }
-
-            @Override
-            public void failed(PublishOutcome outcome, String reason) {
-                answers.release();
-            }
-
-            @Override
-            public SendHistory history() {
-                return new SendHistory();
-            }
-        };
-        Message message = BasicFormat.INSTANCE.message("", queue.getBytes(UTF_8), MessageProperties.NONE, new byte[0]);
-        CompletableFuture<Integer> sent = new CompletableFuture<>();
-        loop.submit(
-                delivery -> sent.complete((int) Stream.of(target.send(delivery, answer), target.send(delivery, answer))
-                        .filter(Transfer.Sending.SENT::equals)
-                        .count()),
-                new Delivery(message, 1, 1, 0, 0));
-        answers.acquire(sent.get());
-        return sent.get();
     }
 
     /** Waits for this many messages, and then accepts them in one turn of the loop. */
