@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.transfer.Transfer;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -189,5 +190,87 @@ class BacklogMoveTest extends BacklogScenario {
 
         assertThat(drain("a")).isEmpty();
         assertThat(purgedMessages()).isEqualTo(3);
+    }
+
+    @Test
+    void aMessageKeepsItsRemainingTtl() throws IOException {
+        start(Map.of("x-message-ttl", 1_000), Map.of());
+        run(400);
+        retire();
+        assertThat(figures("b").ready()).isEqualTo(3);
+
+        run(300);
+
+        assertThat(figures("b").ready()).isZero();
+    }
+
+    @Test
+    void aPublisherCannotSetTheRemainingTtl() throws IOException {
+        start(Map.of(), Map.of());
+        publisher.publishWithHeaders("", "a", "forged", Map.of("x-jumpmq-ttl", 0));
+        retire();
+        assertThat(drain("b")).contains("forged");
+    }
+
+    @Test
+    void aMessageThatExpiresWhileItsNewQueueIsFullIsDeadLettered() throws IOException {
+        start(Map.of("x-message-ttl", 1_000, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", "e"), FULL);
+        retire();
+
+        run(1_000);
+
+        assertThat(drain("e")).containsExactly("k1", "k2", "k3");
+    }
+
+    @Test
+    void aMessageThatMovesBackToItsFirstQueueIsNotDroppedAsADuplicate() throws IOException {
+        Map<String, Object> deduplicating = Map.of("x-deduplication-window", 3_600_000);
+        start(deduplicating, deduplicating);
+        publisher.publishWithHeaders("", "a", "with an id", Map.of("x-deduplication-header", "id"));
+        retire();
+        run(3_000);
+
+        bind("a");
+        command(RingCommands.retire("b"));
+        run(300);
+
+        assertThat(drain("a")).containsExactly("k1", "k2", "k3", "with an id");
+    }
+
+    @Test
+    void aLargeMessageDoesNotMakeTheNextOneWaitForATimer() throws IOException {
+        start(Map.of(), Map.of());
+        publisher.publish("", "a", "x".repeat(Transfer.WINDOW_BYTES), 0);
+        publisher.publish("", "a", "small", 0);
+        run(100);
+
+        command(RingCommands.retire("a"));
+        run(50);
+
+        assertThat(figures("b").ready()).isEqualTo(5);
+    }
+
+    @Test
+    void aSecondRetirementCountsOnlyItsOwnMessages() throws IOException {
+        start(Map.of(), Map.of());
+        retire();
+        run(3_000);
+        bind("a");
+        publisher.publish("", "a", "later", 0);
+
+        retire();
+
+        assertThat(progress().moved()).isOne();
+    }
+
+    @Test
+    void whileTheRingIsEmptyTheQueuesOwnConsumersGetItsMessages() throws IOException {
+        start(Map.of(), FULL);
+        retire();
+
+        delete("b");
+
+        assertThat(obstacle()).isEqualTo("the ring has no queue; bind one");
+        assertThat(drain("a")).containsExactly("k1", "k2", "k3");
     }
 }

@@ -5,6 +5,8 @@ import static io.jumpmq.simulation.SimulatedNode.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.RetirementRules;
+import io.jumpmq.metrics.QueueEvent;
 import java.io.IOException;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -217,6 +219,9 @@ class BacklogRelayTest extends BacklogScenario {
         assertThat(figures("a").ready()).isOne();
 
         assertThat(ackAll(consumer)).containsExactly("x1", "x2", "later");
+        assertThat(events(QueueEvent.RetirementEnded.class))
+                .map(QueueEvent.RetirementEnded::moved)
+                .containsExactly(3L);
         assertThat(consumer.redelivered).isEmpty();
     }
 
@@ -230,19 +235,48 @@ class BacklogRelayTest extends BacklogScenario {
 
         assertThat(purgedMessages()).isEqualTo(3);
         assertThat(progress()).as("the retirement has ended").isNull();
+        publisher.publish("", "a", "later", 0);
+        assertThat(drain("a")).containsExactly("later");
     }
 
     @Test
     void aPurgeDropsAMessageInFlightOnlyIfNoConsumerTakesIt() throws IOException {
-        start("x1", "y1", "x2", "y2");
+        start("x1", "a1", "x2", "a2");
         RingClient consumer = relay(1);
         assertThat(purge()).isEqualTo(2);
-        publisher.publish("", "a", "later", 0);
+        publisher.publish("", "a", "a3", 0);
         run(6_000);
         assertThat(purgedMessages()).isEqualTo(3);
 
-        assertThat(ackAll(consumer)).containsExactly("x1", "later");
+        assertThat(ackAll(consumer)).containsExactly("x1", "a3");
         run(4_000);
         assertThat(progress()).as("the retirement has ended").isNull();
+    }
+
+    @Test
+    void aConsumerOfTheRetiringQueueTakesOverFromTheRelay() throws IOException {
+        start("x1", "x2");
+        retire();
+
+        RingClient own = consume("a");
+        assertThat(obstacle()).contains("its consumers have not settled them");
+        cancel();
+
+        assertThat(ackAll(own)).containsExactly("x1", "x2");
+    }
+
+    @Test
+    void nothingIsRelayedOrMovedWhileANodeRunsAReleaseThatCannotRelay() throws IOException {
+        start("x1");
+        moveTo("c");
+        command(RingCommands.retire("a"));
+        RingClient own = consume("a");
+        addNodeOlderThan(RetirementRules.COMPLETE_VERSION);
+        RingClient consumer = consume("c");
+
+        own.close();
+
+        assertThat(obstacle()).contains("an earlier change of the ordered ring has not finished");
+        assertThat(consumer.held()).isEmpty();
     }
 }

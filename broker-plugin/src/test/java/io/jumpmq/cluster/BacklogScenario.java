@@ -5,6 +5,7 @@ import static io.jumpmq.cluster.RingClient.RING;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.QueueLeader;
@@ -13,10 +14,11 @@ import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.metrics.DropReason;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The fixture of tests that watch how a retirement or a redrive takes the messages out of the queue a. */
+/** The fixture of tests that watch a retirement, a redrive or a move take the messages out of the queue a. */
 abstract class BacklogScenario extends SimulatedRing {
     /** Publishes messages whose routing key is the first letter of their body. */
     void publishAll(String... bodies) {
@@ -59,8 +61,17 @@ abstract class BacklogScenario extends SimulatedRing {
     /** Tells the node that its cluster has declared it down, so that another node may lead its queues. */
     void declareDown() {
         NodeId self = node.broker().incarnation().node();
-        Change down = new Change.AvailabilityChanged(new NodeAvailability(1, List.of(self), List.of(), List.of()));
-        node.broker().commands().loop().submit(node.broker().catalog()::apply, down);
+        apply(new Change.AvailabilityChanged(new NodeAvailability(1, List.of(self), List.of(), List.of())));
+    }
+
+    /** Tells the node that its cluster has a member that does not know this catalog version. */
+    void addNodeOlderThan(int catalogVersion) {
+        Member member = new Member(new NodeId(new UUID(0, 2)), "n2", "127.0.0.1", 1, "1");
+        apply(new Change.MemberPut(member, catalogVersion - 1));
+    }
+
+    private void apply(Change change) {
+        node.broker().commands().loop().submit(node.broker().catalog()::apply, change);
         run(10);
     }
 

@@ -196,43 +196,6 @@ class RetirementTest extends SimulatedRing {
     }
 
     @Test
-    void aMessageKeepsItsRemainingTtl() throws IOException {
-        start(Map.of(), Map.of("x-message-ttl", 10_000), Map.of());
-        publisher.publish("", "a", "of the queue", 0);
-        run(4_000);
-        command(RingCommands.retire("a"));
-        run(5_500);
-        assertThat(ready("b")).isOne();
-        run(1_000);
-        assertThat(ready("b")).isZero();
-    }
-
-    @Test
-    void aPublisherCannotSetTheRemainingTtl() throws IOException {
-        start();
-        publisher.publishWithHeaders("", "a", "forged", Map.of("x-jumpmq-ttl", 0));
-        run(100);
-        command(RingCommands.retire("a"));
-        run(3_000);
-        assertThat(ready("b")).isOne();
-    }
-
-    @Test
-    void aMessageThatMovesBackToItsFirstQueueIsNotDroppedAsADuplicate() throws IOException {
-        Map<String, Object> deduplicating = Map.of("x-deduplication-window", 3_600_000);
-        start(Map.of(), deduplicating, deduplicating);
-        for (int i = 0; i < KEYS; i++) {
-            publisher.publishWithId("k" + i, "id " + i);
-        }
-        command(RingCommands.retire("a"));
-        run(3_000);
-        bind("a");
-        command(RingCommands.retire("b"));
-        run(3_000);
-        assertThat(ready("a")).isEqualTo(KEYS);
-    }
-
-    @Test
     void aRetirementWaitsForAPausedKeyWithoutBlockingPublishers() throws IOException {
         start(Map.of(), Map.of("x-elastic", true), Map.of());
         for (int i = 0; i < KEYS; i++) {
@@ -469,20 +432,6 @@ class RetirementTest extends SimulatedRing {
         command(RingCommands.retire("a"));
         run(3_000);
         assertThat(ready("b")).isEqualTo(published - hanging.held().size());
-    }
-
-    @Test
-    void aMessageThatExpiresWhileItsNewQueueIsFullIsDeadLettered() throws IOException {
-        start(
-                Map.of(),
-                Map.of("x-message-ttl", 2_000, "x-dead-letter-exchange", "amq.fanout"),
-                Map.of("x-max-length", 60, "x-overflow", "reject-publish"));
-        bindToFanout("c");
-        publish(100);
-        command(RingCommands.retire("a"));
-        run(6_000);
-        assertThat(retirements()).isEmpty();
-        assertThat(ready("c")).isEqualTo(40);
     }
 
     private RingClient retireAutomatically() throws IOException {

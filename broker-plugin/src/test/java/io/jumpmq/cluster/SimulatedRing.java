@@ -125,9 +125,9 @@ abstract class SimulatedRing {
         QueueLeader leader =
                 node.broker().queues().localQueue(node.vhost().queue(queue).id());
         Loop loop = node.loops().get(0);
-        node.execute(
-                loop,
-                () -> leader.keys().act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, reply -> {}));
+        loop.submit(
+                keys -> keys.act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, reply -> {}),
+                leader.keys());
         run(100);
     }
 

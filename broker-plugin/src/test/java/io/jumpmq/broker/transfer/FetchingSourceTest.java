@@ -2,8 +2,10 @@ package io.jumpmq.broker.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -129,5 +131,17 @@ class FetchingSourceTest extends TransferScenario {
         accept("b");
 
         assertThat(events).singleElement().asString().contains("cannot be reached");
+    }
+
+    @Test
+    void aQueueWithoutMemoryForAnotherDeliveryIsNotReportedAsEmpty() {
+        declare(Map.of());
+        publish(Collections.nCopies(2_000, "m").toArray(String[]::new));
+        node.broker().memory().add(0, 80 << 20); // The deliveries of other queues.
+        run(() -> IntStream.range(0, 1_999).forEach(i -> queue.port().get(loop, false, reply -> {})));
+
+        start(Transfer.UNLIMITED);
+
+        assertThat(events).singleElement().asString().contains("used up the node's memory");
     }
 }

@@ -31,7 +31,17 @@ class PublishWindowTest {
     void afterANackItIsOneMessageForAWhileAndThenStartsAgain() {
         round(1_000, 0);
         window.nacked(0);
+        for (long now = 0; now < PublishWindow.CAUTION_MILLIS; now += PublishWindow.IDLE_MILLIS / 2) {
+            assertThat(round(1_000, now)).isEqualTo(1);
+        }
         assertThat(round(1_000, PublishWindow.CAUTION_MILLIS - 1)).isEqualTo(1);
         assertThat(round(1_000, PublishWindow.CAUTION_MILLIS)).isEqualTo(PublishWindow.INITIAL);
+    }
+
+    @Test
+    void aBurstLastsWhileAMessageIsInFlight() {
+        round(1_000, 0);
+        assertThat(window.admits(PublishWindow.INITIAL, 10 * PublishWindow.IDLE_MILLIS))
+                .isTrue();
     }
 }

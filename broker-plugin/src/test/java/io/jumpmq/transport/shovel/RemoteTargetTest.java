@@ -50,6 +50,7 @@ class RemoteTargetTest implements LoopThread, Endpoint.Owner {
     private final JumpMq broker =
             JumpMq.builder().host("127.0.0.1").port(0).threads(1).start();
     private final MemoryBudget budget = new MemoryBudget(MEMORY_BYTES, MEMORY_BYTES, () -> {});
+    private final ShovelMemory memory = new ShovelMemory(budget);
 
     /** The outcome of each message that was sent; null while it is in flight. */
     private final List<PublishOutcome> outcomes = new ArrayList<>();
@@ -75,8 +76,8 @@ class RemoteTargetTest implements LoopThread, Endpoint.Owner {
         ShovelSettings settings = shovel.settings();
         Endpoint.Request request = new Endpoint.Request(
                 loop, shovel, settings, false, settings.target().end().uris().get(0), false);
-        RemoteEndpoint.Wiring wiring = new RemoteEndpoint.Wiring(
-                BasicFormat.INSTANCE, Utf8Properties::of, MEMORY_BYTES, new ShovelMemory(budget), Set.of());
+        RemoteEndpoint.Wiring wiring =
+                new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, Utf8Properties::of, MEMORY_BYTES, memory, Set.of());
         endpoint = RemoteEndpoint.open(request, this, wiring);
         runUntil(() -> isOpen);
         target = endpoint.target(false, Delivery::message);
@@ -203,6 +204,15 @@ class RemoteTargetTest implements LoopThread, Endpoint.Owner {
 
         awaitAnswers();
         assertThat(budget.heldBytes()).isZero();
+    }
+
+    @Test
+    void oneMessageCanAlwaysBeInFlightAlthoughOtherShovelsHaveTakenAllMemory() throws Exception {
+        open(true);
+        memory.open(new Shovel("/", "other", "", FieldTable.EMPTY)).take(MEMORY_BYTES);
+
+        assertThat(send(Collections.nCopies(2, message("", "q", "m".repeat(MEMORY_BYTES / 2)))))
+                .isOne();
     }
 
     private final class Recorded implements Transfer.Answer {
