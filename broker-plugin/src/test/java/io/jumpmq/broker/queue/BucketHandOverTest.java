@@ -153,6 +153,19 @@ class BucketHandOverTest {
     }
 
     @Test
+    void aPolicyThatShortensTheGracePeriodAppliesToAMemberThatIsAway() {
+        test = new KeyedQueue(withGrace(3_000));
+        test.cancel(test.join("away", 0));
+        test.join("staying", 0);
+        test.giveTo("away", "a");
+        test.publish("a");
+
+        test.update(withGrace(0));
+
+        assertThat(test.heard()).containsExactly("staying: a");
+    }
+
+    @Test
     void aMemberThatReturnsWithinItsGracePeriodGetsTheMessagesThatWaited() {
         test = new KeyedQueue(withGrace(3_000));
         QueueConsumer restarting = test.join("restarting", 0);
@@ -259,6 +272,23 @@ class BucketHandOverTest {
 
         test.queue.acknowledge(new Delivery(old.message(), 77, attempt, 0, 0), test.now());
         assertThat(test.received()).containsExactly("a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theAssignmentNumberRisesAfterAnotherClientsClaimToTheBucket(boolean hasMessage) {
+        test.join(new Subscription("m", false, false, 0, false, 0, new MemberOptions("m", 1, 0, true)));
+        test.log.untilSafe.remove().run();
+        test.publish("a:1", "a:2", "a:3");
+        Object first = test.delivery("a:1").message().header("x-assignment");
+        Delivery claimed = hasMessage
+                ? test.queue.take(test.log.kept.lastEntry().getValue(), test.now())
+                : holdBucketOf("a", null);
+
+        test.acknowledge("a:1");
+        test.queue.acknowledge(claimed, test.now());
+
+        assertThat(test.delivery("a:2").message().header("x-assignment")).isNotEqualTo(first);
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.MemberOptions;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +53,55 @@ class LoadWaitsTest {
         assertThat(test.queue.awaitsLoad(true, test.now())).isFalse();
         assertThat(test.get()).isEqualTo("a");
         assertThat(test.queue.awaitsLoad(true, test.now())).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aGetLoadsAMessageThatThisLeaderHasPagedOut(Type type) {
+        KeyedQueue test = new KeyedQueue(type.rules());
+        test.publish("a");
+        test.queue.pageOut(0);
+
+        assertThat(test.queue.awaitsLoad(true, test.now())).isTrue();
+        test.answerLoads();
+
+        assertThat(test.get()).isEqualTo("a");
+    }
+
+    /** A tenant's long backlog of one key, and behind it another key, whose bucket the new leader does not know yet. */
+    private static KeyedQueue withUnsortedBacklog() {
+        KeyedQueue test = new KeyedQueue(Type.TENANTS.rules());
+        test.publishMany("t.a:", 50);
+        test.publish("t.b");
+        test = test.failOver(Type.TENANTS.rules());
+        test.output.keepBytes = 4_000;
+        return test;
+    }
+
+    @Test
+    void aGetReadsOnUntilItFindsAKeyOfATenantThatIsNotBusy() {
+        KeyedQueue test = withUnsortedBacklog();
+
+        for (String expected : List.of("t.a:1", "t.b")) {
+            while (test.queue.awaitsLoad(true, test.now())) {
+                assertThat(test.log.answers).isNotEmpty();
+                test.answerLoads();
+            }
+            assertThat(test.get()).isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void aTenantsBacklogIsReadOnlyAsFarAsAConsumerHasCapacity() {
+        KeyedQueue test = withUnsortedBacklog();
+        QueueConsumer consumer = test.join("m", 1);
+        test.answerLoads();
+        assertThat(test.log.messagesRead).isLessThan(50);
+
+        test.queue.setPrefetch(consumer, 2, test.now());
+        test.answerLoads();
+
+        assertThat(test.received()).containsExactly("t.a:1", "t.b");
     }
 
     @ParameterizedTest
