@@ -18,9 +18,11 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.ring.Assignment;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -135,6 +137,33 @@ class BucketHandOverTest {
                 .extracting(ElasticSnapshot.Member::ready)
                 .containsExactly(2, 9);
         assertThat(test.snapshot().figures().largestBacklog()).isEqualTo(9);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"KEYS,256", "FREE,0"})
+    void onlyBucketsThatChangeFromOneMemberToAnotherCountAsMoved(Balance balance, int moved) {
+        test = new KeyedQueue(KeyedQueue.elastic(PER_KEY, balance));
+        test.cancel(test.join("early", 0));
+
+        test.join("one", 0);
+        test.join("two", 0);
+
+        assertThat(test.snapshot().figures().bucketsMoved()).isEqualTo(moved);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"KEYS,1", "FREE,0"})
+    void aMemberWithoutABucketStandsByUnlessTheBucketsAreFree(Balance balance, int standingBy) {
+        test = new KeyedQueue(KeyedQueue.rules(new ElasticSettings(16, null, null, PER_KEY, 0, 0, Map.of(), balance)));
+
+        List<QueueConsumer> all = IntStream.range(0, 17)
+                .mapToObj(member -> test.join("m" + member, 0))
+                .toList();
+
+        assertThat(all).filteredOn(QueueConsumer::standsBy).hasSize(standingBy);
+        assertThat(test.snapshot().members())
+                .filteredOn(member -> member.state() == ElasticSnapshot.State.STANDBY)
+                .hasSize(standingBy);
     }
 
     @Test
@@ -361,6 +390,26 @@ class BucketHandOverTest {
     }
 
     @Test
+    void ofTwoIdleConsumersAFreeBucketGoesToTheOneThatIsNotSlow() {
+        startFree();
+        test.join("slow", 0);
+        test.join("fast", 0);
+        test.publish("a", "b");
+        test.pass(1);
+        test.acknowledge("b");
+        test.pass(250);
+        test.acknowledge("a");
+        test.queue.reviewConsumers(test.now());
+        test.heard();
+
+        for (String name : List.of("c", "d")) {
+            test.publish(name);
+            assertThat(test.heard()).containsExactly("fast: " + name);
+            test.acknowledge(name);
+        }
+    }
+
+    @Test
     void aFreeBucketGoesToAConsumerOfLowerPriorityOnlyWhileTheOthersAreFull() {
         startFree();
         test.join(new Subscription("low", false, false, 0, false, 0));
@@ -404,6 +453,25 @@ class BucketHandOverTest {
         test.join("m", 1);
 
         assertThat(test.workOff()).hasSize(41).element(15).isEqualTo("other");
+    }
+
+    @Test
+    void withFreeBucketsAMembersShareCountsItsOlderDeliveriesHalf() {
+        startFree();
+        QueueConsumer old = test.join("old", 1);
+        QueueConsumer next = test.joinWithCredit("next");
+        for (int delivered = 0; delivered < 2_048; delivered++) {
+            test.publish("a");
+            test.queue.written(old, test.delivery("a").message().footprint(), test.now());
+            test.acknowledge("a");
+        }
+        old.suspend();
+
+        test.queue.credit(next, 256, false, test.now());
+        test.publishMany("a:", 256);
+        test.workOff();
+
+        assertThat(test.snapshot().load().byMember()).containsEntry("old", 0.8).containsEntry("next", 0.2);
     }
 
     @Test

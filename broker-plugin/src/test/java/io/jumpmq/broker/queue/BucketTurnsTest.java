@@ -8,6 +8,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -173,5 +174,31 @@ class BucketTurnsTest {
         test.publishMany("b:", 12);
         long perMessage = Message.OVERHEAD_BYTES + test.queue.figures().readyBytes() / test.queue.ready();
         assertThat(test.queue.statistics().lagBytes()).isEqualTo(2 * 10 * perMessage);
+    }
+
+    @Test
+    void publishersAreSoonNoLongerThrottledOnceAnotherMemberHasCaughtUp() {
+        test.join("one", 1);
+        test.join("two", 1);
+        test.giveTo("one", "a");
+        test.giveTo("two", "b");
+        test.publishMany("a:", 5);
+        test.publishMany("b:", 9);
+        assertThat(test.queue.statistics().lagBytes()).isPositive();
+
+        IntStream.rangeClosed(1, 9).forEach(number -> test.acknowledge("b:" + number));
+
+        assertThat(Stream.generate(test.queue.statistics()::lagBytes).limit(20)).endsWith(0L);
+    }
+
+    @Test
+    void withFreeBucketsTheBacklogThrottlesPublishersOnlyWhileThereAreConsumers() {
+        test = new KeyedQueue(KeyedQueue.elastic(PER_KEY, Balance.FREE));
+        test.publish("a", "b");
+        assertThat(test.queue.statistics().lagBytes()).isZero();
+
+        test.join("m", 1);
+
+        assertThat(test.queue.statistics().lagBytes()).isEqualTo(Message.OVERHEAD_BYTES + 1);
     }
 }

@@ -125,6 +125,29 @@ class ElasticDropsTest {
     }
 
     @Test
+    void withATimeToLiveOfZeroAMessageIsDeliveredAtOnceOrNotAtAll() {
+        test = new KeyedQueue(KeyedQueue.elastic().messageTtl(0));
+        test.join("m", 0);
+
+        test.publish("a:1", "a:2");
+
+        assertThat(test.received()).containsExactly("a:1");
+        assertThat(test.output.deadLetters).containsExactly("a:2 expired");
+    }
+
+    @Test
+    void aPurgeAlsoDropsTheMessagesThatOtherKeysHavePassed() {
+        test.shareBucket("a", "b", "c");
+        test.join("m", 2);
+        test.publish("a:1", "a:2", "b", "c");
+
+        assertThat(test.queue.purge()).isEqualTo(2);
+
+        assertThat(test.workOff()).containsExactly("a:1", "b");
+        assertThat(test.log.kept).isEmpty();
+    }
+
+    @Test
     void aNewTimeToLiveAppliesToLaterMessages() {
         test.update(KeyedQueue.elastic().messageTtl(100));
         test.publish("a");

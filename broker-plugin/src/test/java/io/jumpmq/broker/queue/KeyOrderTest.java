@@ -95,6 +95,20 @@ class KeyOrderTest {
     }
 
     @Test
+    void aKeysNextMessageStillWaitsAfterAnOlderMessageOfAnotherKeyWasRequeued() {
+        test.shareBucket("a", "b");
+        test.publish("a:1");
+        test.join("m", 0);
+        test.publish("b:1", "a:2");
+        test.received();
+
+        test.settle(Settlement.REQUEUE, "b:1");
+        test.acknowledge("b:1");
+
+        assertThat(test.received()).containsExactly("b:1");
+    }
+
+    @Test
     void aNewMessageDoesNotPassTheEarlierOnesOfItsKeyThatAreBeingLoaded() {
         test.publish("a:1");
         test.queue.pageOut(0);

@@ -212,6 +212,7 @@ class LoadWaitsTest {
         assertThat(test.heard()).isEmpty();
 
         test.log.untilSafe.remove().run();
+        assertThat(test.output.wakes).isOne();
         test.queue.tick(test.now());
 
         assertThat(test.heard()).containsExactly("m: a", "m returns 2");

@@ -22,6 +22,7 @@ final class RecordingOutput implements QueueOutput {
     int defaultDeliveryLimit = Integer.MAX_VALUE;
     boolean hasCredit = true;
     boolean hasMemory = true;
+    int wakes;
     long idBytes;
     long maxIdBytes = Long.MAX_VALUE;
 
@@ -39,6 +40,11 @@ final class RecordingOutput implements QueueOutput {
     @Override
     public boolean reserve(long bytes, long outstandingBytes) {
         return hasMemory || outstandingBytes == 0;
+    }
+
+    @Override
+    public void wake() {
+        wakes++;
     }
 
     @Override

@@ -43,6 +43,7 @@ class BucketLineTest {
         line.hold(one, 1);
         boolean isWithHolder = line.hold(other, 2);
         assertThat(line.isOpenTo(one, 3, 9)).isFalse();
+        assertThat(line.unsettled()).isEqualTo(2);
 
         line.release(isWithHolder);
         assertThat(line.isOpenTo(one, 3, 9)).isTrue();

@@ -78,6 +78,7 @@ class ParkedKeyLimitTest {
         buckets.park(failing);
         assertThat(next()).isNull();
         assertThat(buckets.line(0).isStopped()).isTrue();
+        assertThat(buckets.parked.figures().heldBuckets()).isOne();
 
         buckets.unpark(failing);
         assertThat(next()).isEqualTo(failing);
@@ -123,6 +124,7 @@ class ParkedKeyLimitTest {
 
         line.takeFromMemory(entry -> line.pagedOut.add(entry.position()));
         buckets.changed(line);
+        buckets.place(line);
 
         assertThat(member.pagedOut.isEmpty()).isTrue();
     }
