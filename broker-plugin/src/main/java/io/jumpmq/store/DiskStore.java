@@ -25,6 +25,7 @@ import io.jumpmq.store.messages.SlotReader;
 import io.jumpmq.store.raft.DiskRaftStore;
 import io.jumpmq.store.raft.RaftDirectory;
 import io.jumpmq.store.writer.DiskMessageStore;
+import io.jumpmq.store.writer.Parking;
 import io.jumpmq.store.writer.ReadThreads;
 import io.jumpmq.store.writer.StoreThread;
 import io.jumpmq.store.writer.WriterContext;
@@ -110,7 +111,8 @@ public final class DiskStore {
         ReadThreads reading = new ReadThreads(IntStream.range(0, environment.readers)
                 .mapToObj(number -> environment.workers.apply("read-" + number, failure))
                 .toList());
-        context = new WriterContext(found.messages().log(), files, journal, reading, guard, failure, nanoTime);
+        context = new WriterContext(
+                found.messages().log(), files, journal, reading, guard, failure, nanoTime, Parking.REAL);
         DiskMessageStore.Options options = new DiskMessageStore.Options(
                 settings.flushEvery(),
                 settings.diskFreeLimitBytes(),

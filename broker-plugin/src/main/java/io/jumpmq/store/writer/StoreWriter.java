@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -146,13 +145,14 @@ final class StoreWriter {
         mailbox.offer(message);
         Rest now = rest.get();
         if ((now == Rest.LONG || (now == Rest.SHORT && isAwaited)) && rest.compareAndSet(now, Rest.NONE)) {
-            LockSupport.unpark(thread);
+            context.parking().unpark(thread);
         }
     }
 
     // Called on the writing thread.
 
-    private void run() {
+    /** Writes rounds until the store stops or fails. */
+    void run() {
         try {
             Next next = Next.GO_ON;
             while (next != Next.STOP && !context.failure().isThere()) {
@@ -171,9 +171,9 @@ final class StoreWriter {
 
     /** Pauses briefly for more work, if little has arrived and recent pauses have paid off. */
     private void coalesce() {
-        long pause = coalescing.nextPause(System.nanoTime());
+        long pause = coalescing.nextPause(context.nanoTime().getAsLong());
         if (pause > 0 && flusher.coalesces()) {
-            LockSupport.parkNanos(this, pause);
+            context.parking().park(pause);
         }
     }
 
@@ -182,10 +182,10 @@ final class StoreWriter {
         long millis = !deferred.isEmpty() ? STALLED_MILLIS : isShort ? LAZY_MILLIS : IDLE_MILLIS;
         rest.set(isShort ? Rest.SHORT : Rest.LONG);
         if (mailbox.isEmpty() && !context.failure().isThere()) {
-            LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(millis));
+            context.parking().park(TimeUnit.MILLISECONDS.toNanos(millis));
         }
         rest.set(Rest.NONE);
-        if (thread.isInterrupted()) {
+        if (Thread.currentThread().isInterrupted()) {
             context.failure().fail(new InterruptedException());
         }
     }

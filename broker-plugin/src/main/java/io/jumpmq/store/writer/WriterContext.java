@@ -19,4 +19,5 @@ public record WriterContext(
         ReadThreads reading,
         DirectoryGuard guard,
         StoreFailure failure,
-        LongSupplier nanoTime) {}
+        LongSupplier nanoTime,
+        Parking parking) {}

@@ -31,8 +31,9 @@ class DirectoriesTest {
         }
         return RecordingFile.readAllEvents(events).stream()
                 .sorted(Comparator.comparing(RecordedEvent::getStartTime))
-                .filter(event -> event.getThread().getJavaThreadId()
-                        == Thread.currentThread().getId())
+                .filter(event -> Thread.currentThread()
+                        .getName()
+                        .equals(event.getThread().getJavaName()))
                 .map(event -> Path.of(event.getString("path")))
                 .toList();
     }
@@ -59,12 +60,12 @@ class DirectoriesTest {
         Disk disk = new FileDisk(data);
 
         assertThat(flushedBy(() -> {
-                    try (Disk.File file = disk.create("log", 2 << 20, ByteBuffer.allocate(1))) {
+                    try (Disk.File file = disk.create("log", 3 << 20, ByteBuffer.allocate(1))) {
                         file.flush();
                     }
                     disk.recycle("log", "next");
                 }))
-                .as("the first MiB of zeros, the file, its name, the explicit flush, and the new name")
-                .containsExactly(unfinished, unfinished, data, data.resolve("log"), data);
+                .as("two full MiB of zeros, the file, its name, the explicit flush, and the new name")
+                .containsExactly(unfinished, unfinished, unfinished, data, data.resolve("log"), data);
     }
 }

@@ -7,6 +7,8 @@ import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.SimulatedDisk.Call;
 import io.jumpmq.store.SimulatedDisk.Fault;
 import io.jumpmq.store.SteppedExecutor;
+import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.ForwardingDisk;
 import io.jumpmq.store.disk.NotWrittenException;
 import io.jumpmq.store.disk.StoreFailure;
 import io.jumpmq.store.format.Segment;
@@ -29,11 +31,26 @@ class SegmentFilesTest {
     private final SteppedExecutor chores = new SteppedExecutor();
     private final StoreFailure failure = new StoreFailure(cause -> {});
     private long now = TimeUnit.DAYS.toNanos(1);
-    private final SegmentFiles files = new SegmentFiles(disk, SIZE, chores, failure, () -> now);
+    private final List<String> closed = new ArrayList<>();
+    private final SegmentFiles files = new SegmentFiles(notingCloses(), SIZE, chores, failure, () -> now);
 
     /** Takes the file of the first segment. */
     SegmentFilesTest() throws IOException {
         files.take(1, SIZE);
+    }
+
+    private Disk notingCloses() {
+        return new ForwardingDisk(disk) {
+            @Override
+            public File create(String name, long size, ByteBuffer head) throws IOException {
+                return new ForwardingFile(super.create(name, size, head)) {
+                    @Override
+                    public void close() {
+                        closed.add(name);
+                    }
+                };
+            }
+        };
     }
 
     private void start() {
@@ -62,7 +79,9 @@ class SegmentFilesTest {
         assertThat(chores.step()).as("further work").isFalse();
         assertThat(files.isLowOnDisk(0)).isFalse();
 
+        int changes = disk.changes();
         assertThat(files.take(2, SIZE).name()).isEqualTo(Segment.name(2));
+        assertThat(disk.changes()).isEqualTo(changes);
         chores.runAll();
         assertThat(files.isLowOnDisk(0)).isTrue();
         assertThat(files.isReady(SIZE)).isFalse();
@@ -106,6 +125,7 @@ class SegmentFilesTest {
         chores.runAll();
         assertThat(files.isReady(2 * SIZE)).isTrue();
         assertThat(files.take(2, 2 * SIZE).size()).isEqualTo(2 * SIZE);
+        assertThat(closed).as("the smaller file").containsExactly(Segment.name(2));
     }
 
     @Test
@@ -116,6 +136,35 @@ class SegmentFilesTest {
 
         assertThat(files.take(4, SIZE).name()).isEqualTo(Segment.name(4));
         assertThat(disk.list()).doesNotContain(Segment.name(3));
+        assertThat(closed).containsExactly(Segment.name(2), Segment.name(3));
+    }
+
+    @Test
+    void twoPreparationsThatOverlapCreateOneFile() throws IOException {
+        files.start();
+        files.take(2, SIZE);
+        int changes = disk.changes();
+        chores.runAll();
+
+        assertThat(disk.changes()).isEqualTo(changes + 1);
+    }
+
+    @Test
+    void theFileThatIsPreparedAtTheEndIsClosed() {
+        start();
+        files.close();
+
+        assertThat(closed).containsExactly(Segment.name(2));
+    }
+
+    @Test
+    void aDiscardedFileIsKeptForReuseForTenSecondsAfterTheLastFileWasTaken() throws IOException {
+        files.giveBack(Segment.name(1));
+        checkAfter(Duration.ofSeconds(10));
+        assertThat(disk.list()).containsExactly(Segment.name(1));
+
+        checkAfter(Duration.ofSeconds(2));
+        assertThat(disk.list()).isEmpty();
     }
 
     @Test

@@ -105,5 +105,6 @@ class SegmentReuseTest {
 
         files.close();
         assertThat(disk.list()).isEmpty();
+        assertThat(chores.isShutdown()).isTrue();
     }
 }

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -39,7 +38,7 @@ class StoreThreadsTest {
 
     private void start(Duration flushEvery) throws IOException {
         store = new StoreUnderTest(flushEvery, 1 << 20);
-        store.tickNanos = TimeUnit.MILLISECONDS.toNanos(10); // No record is ever delayed.
+        store.onClockRead = () -> store.advance(Duration.ofMillis(10)); // No record is ever delayed.
         queue = store.open(1);
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         store.messages.startThreads();
@@ -110,6 +109,16 @@ class StoreThreadsTest {
         assertThat(queue.flushed()).containsExactly(0L, 1L, 2L);
         waitUntil(() -> !writer.isAlive() && !flusher.isAlive());
         assertThat(store.failures).isEmpty();
+    }
+
+    @Test
+    void aConfirmedMessageIsFlushedWhenTheIntervalEnds() throws IOException {
+        start(Duration.ofMillis(1));
+        for (long position = 0; position < 3; position++) {
+            long published = position;
+            publishAndAwaitConfirm(published, SMALL);
+            whileRunningUntil(() -> queue.flushed().contains(published));
+        }
     }
 
     @Test

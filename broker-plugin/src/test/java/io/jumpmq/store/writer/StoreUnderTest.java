@@ -77,8 +77,8 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
     volatile boolean isDirectoryLost;
     volatile boolean isFileLost;
 
-    /** How far the clock advances each time that the store reads it. */
-    volatile long tickNanos;
+    /** Runs each time that the store reads the clock. */
+    volatile Runnable onClockRead = () -> {};
 
     private final AtomicLong nanos = new AtomicLong(TimeUnit.DAYS.toNanos(1));
 
@@ -87,9 +87,16 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
         this(Duration.ZERO, SEGMENT);
     }
 
-    /** Opens a store. The file for its second segment is prepared only when the test runs the {@link #chores}. */
     StoreUnderTest(Duration flushEvery, long segmentBytes) throws IOException {
-        LongSupplier clock = () -> nanos.addAndGet(tickNanos);
+        this(flushEvery, segmentBytes, Parking.REAL);
+    }
+
+    /** Opens a store. The file for its second segment is prepared only when the test runs the {@link #chores}. */
+    StoreUnderTest(Duration flushEvery, long segmentBytes, Parking parking) throws IOException {
+        LongSupplier clock = () -> {
+            onClockRead.run();
+            return nanos.get();
+        };
         Disk observed = observe(disk);
         SegmentFiles files = new SegmentFiles(observed, segmentBytes, chores, failure, clock);
         MessageSegments segments = MessageSegments.open(observed, files, segmentBytes);
@@ -97,7 +104,8 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
                 observe(catalogDisk), CatalogRecovery.read(catalogDisk, DamageHandler.REFUSED), JOURNAL_STEP);
         journal.snapshot(List.of(), Set.of());
         messages = new DiskMessageStore(
-                new WriterContext(segments, files, journal, new ReadThreads(List.of(reads)), this, failure, clock),
+                new WriterContext(
+                        segments, files, journal, new ReadThreads(List.of(reads)), this, failure, clock, parking),
                 new DiskMessageStore.Options(flushEvery, 0, MAX_UNFLUSHED, false),
                 () -> READER,
                 new LostDataMark(catalogDisk),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.SimulatedStore;
@@ -41,6 +42,14 @@ class StoreWriterTest {
         queue.delete(position);
         queue.read(0);
         store.write();
+    }
+
+    @Test
+    void aQueueRecoversItsMessagesWhileTheWritersThreadIsNotRunning() throws IOException {
+        storeMessages(2);
+
+        assertThat(store.messages.recovered(1, QueueSettings.plain(true, false)).count())
+                .isEqualTo(2);
     }
 
     @Test
