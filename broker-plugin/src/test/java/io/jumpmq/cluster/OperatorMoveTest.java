@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.Move;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import java.io.IOException;
 import java.util.List;
@@ -71,7 +72,7 @@ class OperatorMoveTest extends BacklogScenario {
     }
 
     @Test
-    void aLeaderChangeEndsItAfterTheMessagesInFlight() throws IOException {
+    void aLeaderThatIsDeclaredDownEndsItAfterTheMessagesInFlight() throws IOException {
         start(Map.of(), Map.of());
         node.stallDisk(500);
         CompletableFuture<Move.Outcome> move = move("b", 10);
@@ -81,6 +82,38 @@ class OperatorMoveTest extends BacklogScenario {
 
         assertThat(move).isCompletedWithValue(new Move.Outcome(1, Move.Outcome.LEADER_CHANGING.stopped()));
         assertThat(figures("a").ready()).isEqualTo(2);
+    }
+
+    @Test
+    void aMoveThatLosesItsQueueReportsWhatHasMovedAndFailsIfNothingHas() throws IOException {
+        start(Map.of(), Map.of());
+        QueueRecord source = node.vhost().queue("a");
+        Move move = new Move(node.vhost(), node.vhost().requireExchange(""), "b", 10, "guest", message -> null);
+        OperatorChannel operator = new OperatorChannel(node.broker());
+        node.stallDisk(500);
+        CompletableFuture<Move.Outcome> begun = operator.move(source, move);
+        run(100);
+
+        onLoop(loop -> leader().resign());
+        run(500);
+        CompletableFuture<Move.Outcome> later = operator.move(source, move);
+        run(100);
+
+        assertThat(begun.getNow(null).moved()).isOne();
+        assertThat(begun.getNow(null).stopped()).contains("cannot be reached");
+        assertThat(later).isCompletedExceptionally();
+    }
+
+    @Test
+    void aLeaderThatResignsAsksForTheMoveToBeRepeated() throws IOException {
+        start(Map.of(), Map.of());
+        node.stallDisk(500);
+        CompletableFuture<Move.Outcome> move = move("b", 10);
+
+        onLoop(loop -> leader().resign());
+        run(500);
+
+        assertThat(move).isCompletedWithValue(new Move.Outcome(1, Move.Outcome.LEADER_CHANGING.stopped()));
     }
 
     @Test

@@ -89,7 +89,7 @@ abstract class TransferScenario implements Transfer.Target, Transfer.Listener {
         command(new Command.DeleteQueue(VHOST, "q", queue.id()));
     }
 
-    private void command(Command command) {
+    void command(Command command) {
         CompletableFuture<?> done = node.broker().commands().administer(List.of(command));
         node.advance(10);
         assertThat(done).isCompleted();
