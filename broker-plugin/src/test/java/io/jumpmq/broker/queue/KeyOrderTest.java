@@ -253,9 +253,9 @@ class KeyOrderTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {PER_KEY, 0})
-    void aFetchedMessageClosesItsBucketToConsumersAndGets(int bucketPrefetch) {
-        test = new KeyedQueue(KeyedQueue.elastic(bucketPrefetch, Balance.KEYS));
+    @CsvSource({PER_KEY + ",KEYS", "0,KEYS", PER_KEY + ",FREE"})
+    void aFetchedMessageClosesItsBucketToConsumersAndGets(int bucketPrefetch, Balance balance) {
+        test = new KeyedQueue(KeyedQueue.elastic(bucketPrefetch, balance));
         test.shareBucket("a", "b");
         test.publish("a:1", "b:1", "c:1");
 

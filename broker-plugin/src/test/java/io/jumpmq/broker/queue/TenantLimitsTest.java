@@ -204,6 +204,19 @@ class TenantLimitsTest {
     }
 
     @Test
+    void theBacklogOfATenantThatWasHeldBackWithinTheLastSecondIsNoLag() {
+        start(pausedFor(500));
+        test.join("m", 1);
+        test.publish("other.a");
+        test.pass(400);
+        test.publish("t.a", "t.b");
+
+        test.pass(600);
+
+        assertThat(lag()).isZero();
+    }
+
+    @Test
     void aPausedTenantsBacklogIsNoLagHoweverLongThePauseLasts() {
         start(pausedFor(60_000));
         test.join("m", 1);

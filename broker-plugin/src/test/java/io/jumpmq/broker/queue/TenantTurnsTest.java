@@ -135,7 +135,7 @@ class TenantTurnsTest {
     void aTenantWhoseMessagesTakeFourTimesAsLongGetsAQuarterAsManyDeliveries(Settlement outcome) {
         flood("a", 25);
         flood("b", 12);
-        test.join("m", 1);
+        test.join("m", 3);
         workTimed(450, 40, outcome);
 
         assertThat(workTimed(100, 40, outcome)).isBetween(18, 26);
@@ -162,6 +162,29 @@ class TenantTurnsTest {
         assertThat(test.received()).isEmpty();
         test.pass(1);
         assertThat(test.received()).hasSize(2);
+    }
+
+    @Test
+    void aConsumersSilenceCountsFromItsFirstDelivery() {
+        test.publish("b.k");
+        test.get();
+        test.pass(500);
+        flood("a", 1);
+        test.join("m", 0);
+
+        test.pass(500);
+
+        assertThat(test.received()).hasSize(16);
+    }
+
+    @Test
+    void aConsumerThatProcessesTwelveMessagesTogetherGetsTwiceAsMany() {
+        test.publishMany("a.k", 40);
+        QueueConsumer consumer = test.join("m", 0);
+
+        test.acknowledge("a.k12");
+
+        assertThat(consumer.unacknowledged()).isEqualTo(24);
     }
 
     @Test
