@@ -7,8 +7,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.app.EmbeddedCluster;
 import io.jumpmq.app.JumpMq;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,12 +27,40 @@ class ClusterProblemsTest {
         await().untilAsserted(() -> assertThat(rows(api.get("problems").json())).containsExactly(rows));
     }
 
-    @Test
-    void aNodeListsTheProblemsOfOthersAndThenTheirAbsence(@TempDir Path folder) throws Exception {
-        List<JumpMq> nodes = EmbeddedCluster.start(
+    private static List<JumpMq> start(Path folder) throws Exception {
+        return EmbeddedCluster.start(
                 3,
                 folder,
                 Map.of("cluster.secret_file", folder.resolve("secret").toString(), "cluster.await", "all"));
+    }
+
+    @Test
+    @Tag("slow")
+    void aRingIsNotCalledUnservedWhileANodeIsSilent(@TempDir Path folder) throws Exception {
+        List<JumpMq> nodes = start(folder);
+        try {
+            Api first = Api.of(nodes.get(0));
+            first.put("exchanges/%2F/ring", "{\"type\": \"x-consistent-hash\"}").expect(201);
+            first.put("queues/%2F/near", "{\"durable\": true}").expect(201);
+            first.post("bindings/%2F/e/ring/q/near", "{\"routing_key\": \"1\"}").expect(201);
+            first.post("exchanges/%2F/ring/publish", """
+                            {"routing_key": "k", "properties": {}, "payload": "m", "payload_encoding": "string"}""").expect(200);
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> first.get("problems").json().toString().contains("Start the ring's consumers."));
+
+            nodes.get(2).close();
+            awaitRows(first, "node_absent n3", "no_consumers near");
+            JsonNode row = first.get("problems").json().at("/problems/1");
+            assertThat(row.path("cause").asText()).contains("other queues have consumers is unknown");
+            assertThat(row.path("advice").asText()).isEqualTo("Start its consumer.");
+        } finally {
+            nodes.forEach(JumpMq::close);
+        }
+    }
+
+    @Test
+    void aNodeListsTheProblemsOfOthersAndThenTheirAbsence(@TempDir Path folder) throws Exception {
+        List<JumpMq> nodes = start(folder);
         try {
             Api first = Api.of(nodes.get(0));
             Api third = Api.of(nodes.get(2));

@@ -231,6 +231,40 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
+    @Tag("slow")
+    void aShovelWaitsUntilItsDestinationHasRoom() throws Exception {
+        declare("full", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+        publish("", "dead", Map.of(), "fits", "waits");
+        String shovel = "parameters/shovel/%2F/s";
+        api.put(shovel, """
+                        {"value": {"src-uri": "amqp://", "src-queue": "dead", "dest-uri": "amqp://", "dest-queue": "full"}}""").expect(201);
+        try {
+            assertThat(awaitRow("shovel_waiting").path("cause").asText()).contains("queue 'full' is full");
+            paste("ctl shovel_status");
+            consume("full", 0);
+            awaitNone();
+        } finally {
+            api.delete(shovel);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void deadLettersWaitUntilTheirTargetExists() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic", "x-dead-letter-routing-key", "missing"));
+        publish("", "work", Map.of(), "bad");
+        channel.basicReject(channel.basicGet("work", false).getEnvelope().getDeliveryTag(), false);
+
+        JsonNode row = awaitRow("dead_letters_waiting");
+        assertThat(row.path("cause").asText()).startsWith("The queue holds 1 dead letter,");
+        assertThat(row.path("age_milliseconds").asLong()).isGreaterThanOrEqualTo(10_000);
+        paste("ctl list_queues");
+        declare("missing", Map.of());
+        awaitNone();
+        assertThat(drain("missing")).containsExactly("bad");
+    }
+
+    @Test
     void theMostSeriousComeFirstAndTheRestIsCounted() throws Exception {
         for (int i = 0; i < 205; i++) {
             channel.queueDeclare("q" + i, false, false, false, null);

@@ -588,6 +588,11 @@ public final class LocalQueue implements RunningQueue {
     }
 
     @Override
+    public long deadLettersFailSinceMillis() {
+        return core.deadLettersFailSinceMillis();
+    }
+
+    @Override
     public @Nullable ElasticFigures elasticFigures() {
         return core.statistics().elasticFigures();
     }

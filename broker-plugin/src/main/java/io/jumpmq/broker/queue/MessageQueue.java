@@ -536,6 +536,11 @@ public final class MessageQueue {
         return lease.unusedSinceMillis();
     }
 
+    /** See {@code QueueLeader.deadLettersFailSinceMillis}. Any thread may call it. */
+    public long deadLettersFailSinceMillis() {
+        return forwarding.failingSinceMillis();
+    }
+
     /** Whether an operator has paused the queue. Any thread may call it. */
     public boolean isPaused() {
         return pause.period() != null;

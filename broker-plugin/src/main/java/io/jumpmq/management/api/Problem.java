@@ -23,6 +23,9 @@ final class Problem {
         }
     }
 
+    /** Messages may wait for a destination for this long before that is a problem, since short waits are normal. */
+    static final long WAIT_MILLIS = 10_000;
+
     private static final List<String> SEVERITIES =
             List.of(Severity.CRITICAL.text(), Severity.WARNING.text(), Severity.INFO.text());
 

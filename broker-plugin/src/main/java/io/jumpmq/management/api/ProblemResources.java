@@ -76,9 +76,9 @@ final class ProblemResources {
         new UnservedQueues(parts.apply(UnservedQueues.PART))
                 .all()
                 .forEach(queue -> rows.add(QueueProblems.ofUnserved(queue)));
-        ShovelResources.merged(parts.apply(ShovelResources.STATUSES)).values().stream()
-                .filter(shovel -> "terminated".equals(shovel.get("state")))
-                .forEach(shovel -> rows.add(ofShovel(shovel)));
+        ShovelResources.merged(parts.apply(ShovelResources.STATUSES))
+                .values()
+                .forEach(shovel -> addShovel(rows, shovel));
         ReplicaHealth health = new ReplicaHealth(node);
         call.visibleVhosts().forEach(vhost -> addDownQueues(rows, vhost, health));
         Map<String, Object> document = limited(rows, omitted);
@@ -151,18 +151,24 @@ final class ProblemResources {
                         "jumpmq ctl list_queues name messages message_bytes memory");
     }
 
-    private static Map<String, @Nullable Object> ofShovel(Map<String, @Nullable Object> shovel) {
+    private static void addShovel(List<Map<String, @Nullable Object>> rows, Map<String, @Nullable Object> shovel) {
         String vhost = String.valueOf(shovel.get("vhost"));
         String name = String.valueOf(shovel.get("name"));
         String reason = String.valueOf(shovel.get("reason"));
         long ageMillis = System.currentTimeMillis() - ShovelResources.sinceMillis(shovel);
-        return new Problem("shovel", vhost, name)
-                .is(
-                        CRITICAL,
-                        "shovel_stopped",
-                        ageMillis,
-                        "The shovel has stopped: " + reason + (reason.endsWith(".") ? "" : "."))
-                .next("Remove that cause, and restart the shovel.", new NextCommand("ctl restart_shovel", vhost, name));
+        String cause = reason + (reason.endsWith(".") ? "" : ".");
+        Problem problem = new Problem("shovel", vhost, name);
+        if ("terminated".equals(shovel.get("state"))) {
+            rows.add(problem.is(CRITICAL, "shovel_stopped", ageMillis, "The shovel has stopped: " + cause)
+                    .next(
+                            "Remove that cause, and restart the shovel.",
+                            new NextCommand("ctl restart_shovel", vhost, name)));
+        } else if ("flow".equals(shovel.get("state")) && ageMillis >= Problem.WAIT_MILLIS) {
+            rows.add(problem.is(WARNING, "shovel_waiting", ageMillis, "The shovel waits: " + cause)
+                    .next(
+                            "Remove that cause, and the shovel continues by itself.",
+                            new NextCommand("ctl shovel_status", vhost)));
+        }
     }
 
     /** Adds one row for all of a virtual host's queues that are down, because one absent node can take down thousands. */

@@ -29,8 +29,10 @@ final class UnservedQueues {
         ABANDONED,
         /** The queue has left the ring, and has received messages since. */
         RETIRED,
-        /** No queue of the ring is known to have a consumer. */
-        RING_UNSERVED
+        /** No queue of the ring has a consumer. */
+        RING_UNSERVED,
+        /** No queue of the ring is known to have a consumer, but a node has not reported its queues. */
+        RING_UNKNOWN
     }
 
     record Queue(String vhost, String exchange, String name, State state, long messages, long millis) {}
@@ -42,9 +44,11 @@ final class UnservedQueues {
     UnservedQueues(List<ScatterGather.Part> parts) {
         Set<List<String>> served = new HashSet<>();
         items(parts, "served").forEach(ring -> served.add(ringOf(ring)));
+        State otherwise =
+                parts.stream().allMatch(part -> part.document() != null) ? State.RING_UNSERVED : State.RING_UNKNOWN;
         for (Map<String, @Nullable Object> queue : items(parts, "queues")) {
             List<String> ring = ringOf(queue);
-            State state = served.contains(ring) ? State.ABANDONED : State.RING_UNSERVED;
+            State state = served.contains(ring) ? State.ABANDONED : otherwise;
             all.add(new Queue(
                     ring.get(0),
                     ring.get(1),

@@ -70,6 +70,25 @@ class AtLeastOnceTest {
     }
 
     @Test
+    void deadLettersFailFromTheFirstRefusalUntilTheTargetTakesOne() {
+        List<QueueEntry> entries = rejected("a", "b");
+        assertThat(test.queue.deadLettersFailSinceMillis()).isEqualTo(QueueEntry.NEVER);
+        long firstMillis = test.now;
+        fail(entries.get(0), entries.get(1));
+        test.pass(Forwarding.RETRY_MILLIS);
+        fail(entries.get(0), entries.get(1));
+        assertThat(test.queue.deadLettersFailSinceMillis()).isEqualTo(firstMillis);
+
+        test.pass(Forwarding.RETRY_MILLIS);
+        test.output.target.confirm(entries.get(0), test.now);
+        assertThat(test.queue.deadLettersFailSinceMillis()).isEqualTo(QueueEntry.NEVER);
+        fail(entries.get(1));
+        assertThat(test.queue.deadLettersFailSinceMillis()).isEqualTo(test.now);
+        test.queue.purge();
+        assertThat(test.queue.deadLettersFailSinceMillis()).isEqualTo(QueueEntry.NEVER);
+    }
+
+    @Test
     void noDeadLetterOvertakesOneThatIsBeingLoaded() {
         PagingTest.PagingLog paging = new PagingTest.PagingLog();
         dieAll(new QueueUnderTest(rules, paging), 1);

@@ -12,6 +12,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stats.Sum;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -71,6 +72,11 @@ public final class Forwarding {
     /** The destinations that have a backlog and are not paused. They take turns. */
     private final Set<Destination> retrying = new LinkedHashSet<>();
 
+    /** The destinations that have taken no message since a failure, with the time of that failure, the oldest first. */
+    private final Map<Destination, Long> failing = new LinkedHashMap<>();
+
+    private volatile long failingSinceMillis = QueueEntry.NEVER;
+
     /** The targets of the last message. Consecutive messages with the same route share this list, to save memory. */
     private List<Target> lastTargets = List.of();
 
@@ -103,6 +109,14 @@ public final class Forwarding {
     /** The next time at which {@link #retry} has work. */
     public long retryAtMillis() {
         return paused.isEmpty() ? QueueEntry.NEVER : paused.element().retryAtMillis;
+    }
+
+    /**
+     * Since when a target with waiting messages has failed and taken none; {@link QueueEntry#NEVER} if there is no such
+     * target. Any thread may call it.
+     */
+    public long failingSinceMillis() {
+        return failingSinceMillis;
     }
 
     /**
@@ -149,26 +163,37 @@ public final class Forwarding {
             destination.inFlight--;
             firstAttempts -= isFirst ? 1 : 0;
             if (!isClosed) {
-                settle(message, destination, result);
+                settle(message, destination, result, nowMillis);
                 schedule(destination, nowMillis);
                 onAnswer.accept(nowMillis);
             }
         });
     }
 
-    private void settle(ForwardedMessage message, Destination destination, Result result) {
+    private void settle(ForwardedMessage message, Destination destination, Result result, long nowMillis) {
         if (message.isGone) {
             return;
         }
         if (result == Result.DONE) {
             message.done(destination.target);
             destination.window = Math.min(Pager.MAX_LOAD_MESSAGES, destination.window + 1);
+            endFailure(destination);
         } else {
             defer(message, destination);
             destination.window = Math.max(MIN_WINDOW, destination.window - 1);
-            destination.isPaused |= result == Result.FAILED;
+            if (result == Result.FAILED) {
+                destination.isPaused = true;
+                failing.putIfAbsent(destination, nowMillis);
+                failingSinceMillis = Math.min(failingSinceMillis, nowMillis);
+            }
         }
         update(message);
+    }
+
+    private void endFailure(Destination destination) {
+        if (failing.remove(destination) != null) {
+            failingSinceMillis = failing.values().stream().findFirst().orElse(QueueEntry.NEVER);
+        }
     }
 
     private void update(ForwardedMessage message) {
@@ -189,6 +214,7 @@ public final class Forwarding {
             paused.add(destination);
         } else if (destination.inFlight == 0) {
             destinations.remove(destination.target);
+            endFailure(destination);
         }
     }
 
@@ -242,6 +268,8 @@ public final class Forwarding {
         paging.clear(held);
         paused.clear();
         retrying.clear();
+        failing.clear();
+        failingSinceMillis = QueueEntry.NEVER;
         destinations.values().removeIf(destination -> destination.inFlight == 0);
         for (Destination destination : destinations.values()) {
             destination.backlog.clear();

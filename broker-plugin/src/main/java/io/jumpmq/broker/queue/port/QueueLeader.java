@@ -70,6 +70,12 @@ public interface QueueLeader extends LeaderPort, LogListener {
     long unusedSinceMillis();
 
     /**
+     * Since when dead letters have waited for a target that takes none, because it is missing, full or down; {@link
+     * Long#MAX_VALUE} if none waits for that reason. Any thread may call it.
+     */
+    long deadLettersFailSinceMillis();
+
+    /**
      * An upper bound for the number of ready and unsettled messages that a ring wait still waits for: those that were
      * enqueued before the ring changed. The wait is identified by the queue's epoch, which rises with each such change.
      * Any thread may call it, and the result may be slightly stale.
