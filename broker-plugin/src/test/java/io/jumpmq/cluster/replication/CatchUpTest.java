@@ -78,6 +78,63 @@ class CatchUpTest extends ThreeReplicas {
     }
 
     @Test
+    void theLeaderSendsOnlyWhatTheFollowerLacksAndReportsHowMuchIsLeft() {
+        a.publish("00");
+        ReplicaSet set = leaveBehindC();
+        a.publish("11", "22", "33", "44", "55");
+        c.store.holdFlushes(true);
+        adopt(set, c);
+        assertThat(a.statusOf(c).catchUpBytes()).isEqualTo(6);
+        a.publish("666");
+        assertThat(a.statusOf(c).catchUpBytes()).isEqualTo(9);
+        c.store.holdFlushes(false);
+        expectInSyncWith("00", "11", "22", "33", "44", "55", "666");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theRateLimitAppliesUnlessConfirmsWaitForTheFollower(boolean isNeeded) {
+        ReplicaSet set = leaveBehindC();
+        String body = "x".repeat(5_000);
+        a.publish(body, body, body);
+        a.shared.catchUpRate.limit(10_000);
+        if (isNeeded) {
+            links.leave(2);
+        }
+        c.adopt(set);
+        long seconds = millisUntil(() -> a.decided().inSync().contains(c.id)) / 1_000;
+        assertThat(seconds).isEqualTo(isNeeded ? 0 : 1);
+        assertThat(c.flushed()).hasSize(3);
+    }
+
+    @Test
+    void aCatchUpEndsWhenItsRemainingMessagesAreDeleted() {
+        ReplicaSet set = leaveBehindC();
+        a.publish("1", "2", "3", "4");
+        c.store.holdFlushes(true);
+        adopt(set, c);
+        IntStream.range(0, 4).forEach(unused -> a.take(Settlement.ACK));
+        c.store.holdFlushes(false);
+        expectInSyncWith();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCatchUpBeginsAgainWhenItsLaneBreaks(boolean isDuringARead) {
+        ReplicaSet set = leaveBehindC();
+        a.publish("1", "2", "3", "4", "5");
+        c.store.holdFlushes(true);
+        adopt(set, c);
+        a.node.stallDisk(isDuringARead ? 300 : 0);
+        c.store.holdFlushes(!isDuringARead);
+        pass(100);
+        links.reset(1, 3);
+        pass(100);
+        c.store.holdFlushes(false);
+        expectInSyncWith("1", "2", "3", "4", "5");
+    }
+
+    @Test
     void aMessageThatTheLeaderCannotReadComesFromAnotherFollower() {
         ReplicaSet set = leaveBehindC();
         a.publish("damaged", "2", "3");

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.catalog.replica.Replica;
@@ -13,16 +14,23 @@ import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Fetched;
+import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.runtime.QueueRegistry;
+import io.jumpmq.broker.runtime.ReplicationStatus;
 import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.Links;
@@ -35,12 +43,14 @@ import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.SimulatedDisks;
 import io.jumpmq.store.SimulatedStore;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -51,6 +61,8 @@ import java.util.function.Consumer;
  * replica knows it.
  */
 final class ReplicaUnderTest {
+    /** A classic queue on the same node that answers no publish until {@link #startTarget}. */
+    static final String TARGET = "target";
 
     final NodeId id;
     final SimulatedDisks disks;
@@ -63,10 +75,23 @@ final class ReplicaUnderTest {
     /** How many of the next requests to the catalog time out. */
     int timeouts;
 
+    /** Whether the node believes that it reaches no majority of the catalog's voters. */
+    boolean isCutOff;
+
+    /** The changes of the replica set that this replica has asked for, whether or not they were granted. */
+    final List<ReplicaRequest.Kind> requests = new ArrayList<>();
+
     private final QueueRecord queue;
     private QueueContext context;
+    private QueueLeader target;
 
-    ReplicaUnderTest(int number, Simulation simulation, SimulatedLinks network, TransferLimits limits)
+    ReplicaUnderTest(
+            int number,
+            Simulation simulation,
+            SimulatedLinks network,
+            TransferLimits limits,
+            int loops,
+            Map<String, Object> arguments)
             throws IOException {
         id = NodeId.of(1, number);
         disks = SimulatedDisks.of(id);
@@ -87,37 +112,47 @@ final class ReplicaUnderTest {
              */
             @Override
             public QueuePort place(QueueRecord placed, QueueRegistry here) {
-                return here.lead(placed, 0, MessageStore.VOLATILE.open(0, here.loopOf(placed), null));
+                long unusedId = placed.id() + 1_000;
+                QueueLeader placeholder =
+                        here.lead(placed, unusedId, MessageStore.VOLATILE.open(unusedId, here.loopOf(placed), null));
+                target = placed.name().equals(TARGET) ? placeholder : target;
+                return placeholder;
             }
         };
         node = new SimulatedNode(
-                simulation, withTimeouts(), new SimulatedNode.Shape(1, 1 << 30, 1 << 20, loops -> placement));
-        FieldTable quorum = FieldTable.of(Map.of("x-queue-type", "quorum"));
+                simulation, withTimeouts(), new SimulatedNode.Shape(loops, 1 << 30, 1 << 20, all -> placement));
         var unused = node.broker()
                 .commands()
-                .administer(List.of(new Command.DeclareQueue(
-                        SimulatedNode.VHOST,
-                        "q",
-                        true,
-                        false,
-                        false,
-                        quorum,
-                        node.broker().operator())));
+                .administer(List.of(declaration("q", arguments), declaration(TARGET, Map.of())));
         node.settle();
         apply(new Change.CatalogVersionRaised(ClusterRecord.CATALOG_VERSION));
         queue = node.vhost().requireQueue("q");
         Links links = network.join(number, incarnation());
-        shared = new ReplicaLoop(
-                context,
-                node.loops().get(0),
-                List.of(BasicFormat.INSTANCE),
-                links,
-                new ReplicationCounters(),
-                new CatchUpRate());
+        List<ReplicaLoop> all = node.loops().stream()
+                .map(loop -> new ReplicaLoop(
+                        context,
+                        loop,
+                        List.of(BasicFormat.INSTANCE),
+                        links,
+                        new ReplicationCounters(),
+                        new CatchUpRate()))
+                .toList();
+        shared = all.get(context.queues().loopOf(queue).index());
         links.serve(
                 Links.Service.REPLICATION,
-                new LaneAcceptor(node.loops(), (peer, loop) -> new FollowerLane(shared, peer)));
+                new LaneAcceptor(node.loops(), (peer, loop) -> new FollowerLane(all.get(loop.index()), peer)));
         replica = new LocalReplica(shared, queue, queue.id(), false);
+    }
+
+    private Command declaration(String name, Map<String, Object> arguments) {
+        return new Command.DeclareQueue(
+                SimulatedNode.VHOST,
+                name,
+                true,
+                false,
+                false,
+                FieldTable.of(arguments),
+                node.broker().operator());
     }
 
     private NodeStorage withTimeouts() {
@@ -129,8 +164,15 @@ final class ReplicaUnderTest {
             }
 
             @Override
-            public void propose(Batch batch, Consumer<Outcome> answer) {
+            public boolean isCutOff() {
+                return isCutOff;
+            }
 
+            @Override
+            public void propose(Batch batch, Consumer<Outcome> answer) {
+                if (batch.commands().get(0) instanceof Command.ChangeReplicas change) {
+                    change.requests().forEach(request -> requests.add(request.kind()));
+                }
                 if (timeouts-- > 0) {
                     answer.accept(new Outcome.Unknown("timeout"));
                 } else {
@@ -148,6 +190,15 @@ final class ReplicaUnderTest {
     /** Makes this node's catalog list exactly these nodes as down. */
     void declareDown(NodeId... nodes) {
         apply(new Change.AvailabilityChanged(new NodeAvailability(1, List.of(nodes), List.of(), List.of())));
+    }
+
+    /** Makes this node's catalog list exactly these nodes as drained. */
+    void declareDrained(NodeId... nodes) {
+        apply(new Change.AvailabilityChanged(new NodeAvailability(1, List.of(), List.of(), List.of(nodes))));
+    }
+
+    void startTarget() {
+        run(() -> target.start(Recovered.NOTHING, 0));
     }
 
     Incarnation incarnation() {
@@ -192,10 +243,21 @@ final class ReplicaUnderTest {
         return grant;
     }
 
+    /** The state of a follower, as this leader reports it to operators. */
+    ReplicationStatus.Follower statusOf(ReplicaUnderTest follower) {
+        return replica.followers().stream()
+                .filter(status -> status.node().equals(follower.id))
+                .findAny()
+                .orElseThrow();
+    }
+
     void publish(String... bodies) {
+        publish(SimulatedClient.PERSISTENT, bodies);
+    }
+
+    void publish(MessageProperties properties, String... bodies) {
         for (String body : bodies) {
-            Message message =
-                    BasicFormat.INSTANCE.message("", new byte[0], SimulatedClient.PERSISTENT, body.getBytes(UTF_8));
+            Message message = BasicFormat.INSTANCE.message("", new byte[0], properties, body.getBytes(UTF_8));
             run(() -> running().publish(shared.loop, new Publication(message, 1, 1, shared.loop, (sent, outcome) -> {
                 if (outcome == PublishOutcome.ACCEPTED) {
                     confirmed.add(body);
@@ -213,9 +275,39 @@ final class ReplicaUnderTest {
                 reply -> leader.settle(shared.loop, how, reply.orThrow("q").delivery())));
     }
 
+    /** Reports to the queue that no consumer holds a delivery. A queue that has just started waits for that. */
+    void resumeOrigins() {
+        Resumption nothing = new Resumption(
+                new Origin(1, id, 0, 1), Resumption.NO_RESENDS, List.of(), List.of(), Resumption.Replaced.NOTHING);
+        run(() -> running().resume(shared.loop, nothing, reply -> {}));
+    }
+
+    /** Fetches the oldest message without settling it; null if the queue is empty. The queue must answer at once. */
+    Delivery fetch() {
+        resumeOrigins();
+        CompletableFuture<Fetched> answer = new CompletableFuture<>();
+        run(() -> running().get(shared.loop, false, reply -> answer.complete(reply.orThrow("q"))));
+        return Objects.requireNonNull(answer.getNow(null), "the queue has not answered")
+                .delivery();
+    }
+
+    /** Fetches all messages, and returns their bodies, each with " again" if it is marked as redelivered. */
+    List<String> fetchAll() {
+        List<String> bodies = new ArrayList<>();
+        for (Delivery next = fetch(); next != null; next = fetch()) {
+            bodies.add(new String(next.message().body(), UTF_8) + (next.redelivered() ? " again" : ""));
+        }
+        return bodies;
+    }
+
+    /** The records that would survive a power loss. */
+    List<Stored> flushedRecords() {
+        return disks.flushed().of(queue.id());
+    }
+
     /** The bodies that would survive a power loss, each with a star for every counted delivery. */
     List<String> flushed() {
-        return disks.flushed().of(queue.id()).stream()
+        return flushedRecords().stream()
                 .map(stored -> new String(stored.message().body(), UTF_8) + "*".repeat(stored.deliveryCount()))
                 .toList();
     }

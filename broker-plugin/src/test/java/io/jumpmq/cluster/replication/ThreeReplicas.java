@@ -12,7 +12,10 @@ import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Simulation;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -34,24 +37,30 @@ abstract class ThreeReplicas {
         Incarnation leader = a.incarnation();
         long epoch = 1;
         int generationOfC = 1;
+        List<ReplicaUnderTest> replicas = all;
+        int minimum = 2;
+        long seen = Long.MAX_VALUE;
         NodeId successor;
+        boolean isMove;
         List<ReplicaSet.Candidate> candidates = List.of();
 
         ReplicaSet withInSync(ReplicaUnderTest... inSync) {
             version += 10; // Skip any versions that a node's own catalog has created meanwhile.
             return new ReplicaSet(
-                    List.of(a.inGeneration(1), b.inGeneration(1), c.inGeneration(generationOfC)),
+                    replicas.stream()
+                            .map(one -> one.inGeneration(one == c ? generationOfC : 1))
+                            .toList(),
                     leader,
                     epoch,
                     Stream.of(inSync).map(one -> one.id).toList(),
-                    2,
-                    3,
+                    minimum,
+                    replicas.size(),
                     version,
-                    Long.MAX_VALUE,
+                    seen,
                     0,
                     successor,
-                    null,
-                    false,
+                    isMove ? leader.node() : null,
+                    isMove,
                     candidates,
                     null);
         }
@@ -63,11 +72,25 @@ abstract class ThreeReplicas {
 
     @BeforeEach
     void start() throws IOException {
-        a = new ReplicaUnderTest(1, simulation, links, LIMITS);
-        b = new ReplicaUnderTest(2, simulation, links, LIMITS);
-        c = new ReplicaUnderTest(3, simulation, links, LIMITS);
+        a = new ReplicaUnderTest(1, simulation, links, LIMITS, 1, arguments());
+        b = new ReplicaUnderTest(2, simulation, links, LIMITS, 1, arguments());
+        // With two loops, the leader has to find the one that holds the replica.
+        c = new ReplicaUnderTest(3, simulation, links, LIMITS, 2, arguments());
         all = List.of(a, b, c);
         all.forEach(one -> all.forEach(other -> one.apply(new Change.NodeStarted(other.incarnation()))));
+        begin();
+    }
+
+    /** The arguments of the queue. */
+    Map<String, Object> arguments() {
+        return Map.of(
+                "x-queue-type", "quorum",
+                "x-dead-letter-exchange", "",
+                "x-dead-letter-routing-key", ReplicaUnderTest.TARGET);
+    }
+
+    /** Passes the first replica set to the replicas. */
+    void begin() {
         adopt(next().withInSync(a, b, c), a, b, c);
     }
 
@@ -93,6 +116,35 @@ abstract class ThreeReplicas {
         next.leader = b.incarnation();
         next.epoch = 2;
         return next;
+    }
+
+    /** Stops the queue on {@link #a} and starts it again in the same epoch, as a short partition does. */
+    void restartQueue() {
+        a.run(() -> a.shared.setUnresponsive(Set.of(b.id, c.id)));
+        a.run(() -> a.shared.setUnresponsive(Set.of()));
+    }
+
+    /** Publishes through {@link #a} until the disk alarm of each of these replicas is raised. */
+    void fillDisks(ReplicaUnderTest... replicas) {
+        for (ReplicaUnderTest one : replicas) {
+            one.node.paceDisk(true);
+            one.disks.fillMessageDisk(true);
+        }
+        millisUntil(() -> {
+            a.publish("x".repeat(7_000));
+            return Stream.of(replicas).allMatch(one -> one.shared.isDiskFull());
+        });
+    }
+
+    /** Lets time pass in steps of 100 ms until the condition holds, and returns how much has passed. */
+    long millisUntil(BooleanSupplier condition) {
+        long millis = 0;
+        for (; !condition.getAsBoolean(); millis += 100) {
+            assertThat(millis).as("the time waited").isLessThan(70_000);
+            a.node.advance(100);
+        }
+        pass(0);
+        return millis;
     }
 
     void pass(long millis) {

@@ -1,0 +1,131 @@
+package io.jumpmq.cluster.replication;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** How replicas replace messages that their disks cannot read with the copies of the others. */
+class HealingTest extends ThreeReplicas {
+
+    private static void damage(String body, ReplicaUnderTest... replicas) {
+        for (ReplicaUnderTest one : replicas) {
+            assertThat(one.disks.damage(body)).isTrue();
+        }
+    }
+
+    private void storeAndDamage(ReplicaUnderTest... replicas) {
+        a.publish("first", "damaged", "last");
+        pass(100);
+        damage("damaged", replicas);
+    }
+
+    @Test
+    void damagedMessagesAreRestoredAndDeliveredInOrder() {
+        a.publish("1", "damaged 2", "damaged 3", "4");
+        pass(100);
+        damage("damaged", a);
+        restartQueue();
+        assertThat(a.fetchAll()).containsExactly("1 again", "damaged 2 again", "damaged 3 again", "4 again");
+        a.publish("5");
+        assertThat(a.flushed()).containsExactly("1", "damaged 2", "damaged 3", "4", "5");
+        assertThat(a.shared.counters.totals().healedRecords()).isEqualTo(2);
+    }
+
+    @Test
+    void eachMessageComesFromTheFollowerThatCanReadIt() {
+        a.publish("damaged 1", "damaged 2");
+        pass(100);
+        damage("damaged", a);
+        damage("damaged 1", b);
+        damage("damaged 2", c);
+        restartQueue();
+        pass(100);
+        assertThat(a.fetchAll()).containsExactly("damaged 1 again", "damaged 2 again");
+    }
+
+    @Test
+    void aMessageThatNoReplicaCanReadIsSkipped() {
+        storeAndDamage(a, b, c);
+        restartQueue();
+        assertThat(a.fetchAll()).containsExactly("first again", "last again");
+    }
+
+    @Test
+    void theQueueWaitsForADisconnectedFollowerThatMayHaveTheOnlyCopy() {
+        storeAndDamage(a, b);
+        ReplicaSet set = leaveBehindC();
+        restartQueue();
+        a.resumeOrigins();
+        List<String> delivered = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            a.run(() -> a.running()
+                    .get(
+                            a.shared.loop,
+                            true,
+                            reply -> delivered.add(new String(
+                                    reply.orThrow("q").delivery().message().body(), UTF_8))));
+        }
+        pass(500);
+        assertThat(delivered).doesNotContain("last");
+
+        adopt(set, c);
+        assertThat(delivered).containsExactly("first", "damaged", "last");
+    }
+
+    @Test
+    void theQueueGoesOnWhenTheFollowerThatItWaitsForIsRemoved() {
+        storeAndDamage(a, b);
+        links.leave(3);
+        restartQueue();
+        pass(200);
+        Next next = next();
+        next.replicas = List.of(a, b);
+        adopt(next.withInSync(a, b), a, b);
+        assertThat(a.fetchAll()).containsExactly("first again", "last again");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aMessageThatTheStoreReportsAsDamagedIsRestored(int replica) {
+        ReplicaUnderTest one = all.get(replica);
+        storeAndDamage(one);
+        long position = c.flushedRecords().get(1).position();
+        setAside(one, position);
+        one.run(() -> one.replica.damaged(position));
+        a.publish("later");
+        pass(100);
+        assertThat(one.flushed()).containsExactly("first", "damaged", "last", "later");
+    }
+
+    @Test
+    void aNewLeaderRestoresItsDamagedMessagesBeforeItStarts() {
+        storeAndDamage(b);
+        setAside(b, c.flushedRecords().get(1).position());
+        adopt(ledByB().withInSync(a, b, c), a, c, b);
+        assertThat(b.fetchAll()).containsExactly("first again", "damaged again", "last again");
+    }
+
+    /** Makes a store notice that it cannot read a message. */
+    private static void setAside(ReplicaUnderTest one, long position) {
+        one.run(() -> one.replica.log().load(new long[] {position}, 1, -1));
+    }
+
+    @Test
+    void aCatchUpPassesOverAConfirmedMessageThatNoReplicaCanRead() {
+        ReplicaSet set = leaveBehindC();
+        storeAndDamage(a, b);
+        QueueLeader queue = a.running();
+        adopt(set, c);
+        pass(200);
+        assertThat(c.flushed()).containsExactly("first", "last");
+        assertThat(a.decided().inSync()).contains(c.id);
+        assertThat(a.running()).isSameAs(queue);
+    }
+}
