@@ -39,15 +39,13 @@ public final class SimulatedStore implements NodeStorage {
     private final DiskStore store;
     private final SteppedThreads threads;
     private final Map<String, SteppedExecutor> executors = new HashMap<>();
-    private final List<Simulation.Work> workers = List.of(
-            this::write,
-            this::flush,
-            () -> tasks("read-0").step() || tasks("read-1").step(),
-            () -> tasks("files").step());
+    private final List<Simulation.Work> workers =
+            List.of(this::write, this::flush, this::read, () -> tasks("files").step());
     private final List<Throwable> defects = new ArrayList<>();
     private long nanos;
     private boolean broken;
     private boolean flushesWait;
+    private boolean readsWait;
 
     /** Opens the store on these disks. */
     public SimulatedStore(Simulation simulation, SimulatedDisk catalogDisk, SimulatedDisk messageDisk)
@@ -129,6 +127,15 @@ public final class SimulatedStore implements NodeStorage {
     /** Advances the store's clock, which is separate from the simulation's. */
     void pass(Duration time) {
         nanos += time.toNanos();
+    }
+
+    /** Suspends or resumes the reading threads. */
+    public void holdReads(boolean on) {
+        readsWait = on;
+    }
+
+    private boolean read() {
+        return !readsWait && (tasks("read-0").step() || tasks("read-1").step());
     }
 
     /** Suspends or resumes the flushing thread. */

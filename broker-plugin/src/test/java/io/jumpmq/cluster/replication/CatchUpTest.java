@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Progress;
 import java.io.IOException;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -183,5 +185,48 @@ class CatchUpTest extends ThreeReplicas {
 
         expectInSyncWith("1", "2", "3", "4");
         assertThat(c.progress()).isGreaterThan(before).isEqualTo(a.progress());
+    }
+
+    @Test
+    void changesMadeDuringAReadThatFindsDamageReachTheFollower() {
+        ReplicaSet set = leaveBehindC();
+        a.publish("1", "2", "damaged", "4");
+        a.damage("damaged");
+        c.store.holdFlushes(true);
+        adopt(set, c);
+        a.node.stallDisk(200);
+        c.store.holdFlushes(false);
+        pass(100);
+        a.take(Settlement.ACK);
+        a.publish("5");
+        expectInSyncWith("2", "damaged", "4", "5");
+    }
+
+    @Test
+    void theLeaderPassesOverADamagedMessageThatTheFollowerHas() {
+        a.publish("lacked 1", "lacked 2", "lacked 3", "kept");
+        List<Stored> records = c.flushedRecords();
+        c.damage("lacked");
+        records.forEach(record -> c.quarantine(record.position()));
+        a.damage("kept");
+        c.store.holdFlushes(true);
+        c.run(() -> c.replica.damaged(records.get(0).position()));
+        IntStream.range(0, 3).forEach(unused -> a.take(Settlement.ACK));
+        c.store.holdFlushes(false);
+        a.publish("later");
+        expectInSyncWith("kept", "later");
+        assertThat(a.confirmed).endsWith("later");
+        assertThat(a.shared.counters.totals().healedRecords()).isZero();
+    }
+
+    @Test
+    void aCatchUpThatWaitsBehindTheReadsOfEndedSessionsBeginsWhenTheyFinish() {
+        ReplicaSet set = leaveBehindC();
+        a.publish("m");
+        a.store.holdReads(true);
+        adopt(set, c);
+        IntStream.range(0, 4).forEach(unused -> c.run(() -> c.replica.damaged(0)));
+        a.store.holdReads(false);
+        expectInSyncWith("m");
     }
 }

@@ -2,23 +2,24 @@ package io.jumpmq.cluster.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.cluster.replication.ReplicaUnderTest.QueueType;
 import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** A classic queue is replicated only while it moves, here from {@link #a} to {@link #b}. */
 class ClassicMoveTest extends ThreeReplicas {
 
     @Override
-    Map<String, Object> arguments() {
-        return Map.of();
+    QueueType type() {
+        return QueueType.CLASSIC;
     }
 
     @Override
     void begin() {
-        adopt(on(a).withInSync(a), a);
+        pass(100);
     }
 
     private Next on(ReplicaUnderTest... replicas) {
@@ -29,12 +30,16 @@ class ClassicMoveTest extends ThreeReplicas {
     }
 
     @Test
-    void aSingleReplicaConfirmsWithoutCommits() {
+    void aQueueThatHasMovedConfirmsWithoutCommitsAndKeepsTransientMessagesInMemory() {
+        adopt(on(a, b).withInSync(a), a, b);
+        adopt(on(a).withInSync(a), a);
+        a.publish(MessageProperties.NONE, "transient");
         long commits = a.replica.batches().committed();
         a.publish("m");
         pass(100);
-        assertThat(a.confirmed).containsExactly("m");
+        assertThat(a.confirmed).containsExactly("transient", "m");
         assertThat(a.replica.batches().committed()).isEqualTo(commits);
+        assertThat(a.stored()).isEqualTo(1);
     }
 
     @Test
@@ -87,5 +92,35 @@ class ClassicMoveTest extends ThreeReplicas {
         a.publish("m");
         pass(2_500);
         assertThat(a.requests).isEmpty();
+    }
+
+    @Test
+    void aQueueThatStartsDuringItsMoveCopiesTransientMessages() {
+        Next next = on(b, c);
+        next.leader = b.incarnation();
+        c.adopt(on(a).withInSync(a)); // Ends the queue that each node begins with.
+        b.adopt(on(a).withInSync(a));
+        adopt(next.withInSync(b), b, c);
+        b.resumeOrigins();
+        b.publish(MessageProperties.NONE, "transient");
+        pass(100);
+        assertThat(c.stored()).isEqualTo(1);
+    }
+
+    @Test
+    void anAcknowledgementReachesTheTargetAlthoughNothingFollowsIt() {
+        adopt(on(a, b).withInSync(a, b), a, b);
+        a.publish("m");
+        a.take(Settlement.ACK);
+        pass(GroupCommit.MAX_DELAY_MILLIS);
+        assertThat(b.stored()).isZero();
+    }
+
+    @Test
+    void theTargetFlushesTransientMessagesSoThatPublishersDoNotPause() {
+        adopt(on(a, b).withInSync(a, b), a, b);
+        a.publish(MessageProperties.NONE, "x".repeat(9_000));
+        pass(100);
+        assertThat(a.shared.lane(b.id, 0).isBacklogged()).isFalse();
     }
 }

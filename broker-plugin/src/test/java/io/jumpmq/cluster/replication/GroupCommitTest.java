@@ -3,7 +3,6 @@ package io.jumpmq.cluster.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.port.Settlement;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -14,13 +13,6 @@ import org.junit.jupiter.api.Test;
 class GroupCommitTest extends ThreeReplicas {
     private long commits() {
         return a.shared.counters.commits.sum();
-    }
-
-    /** How many messages a replica's log holds, flushed or not. */
-    private static long stored(ReplicaUnderTest one) {
-        List<Long> count = new ArrayList<>();
-        one.run(() -> one.replica.log().inventory(all -> count.add(all.live().getLongCardinality())));
-        return count.get(0);
     }
 
     @Test
@@ -36,7 +28,7 @@ class GroupCommitTest extends ThreeReplicas {
         long before = commits();
         a.store.holdFlushes(true);
         a.publish("1", "2", "3", "4");
-        assertThat(stored(b)).isEqualTo(1);
+        assertThat(b.stored()).isEqualTo(1);
 
         a.store.holdFlushes(false);
         a.node.settle();
@@ -58,7 +50,7 @@ class GroupCommitTest extends ThreeReplicas {
     void anAcknowledgementSharesTheNextMessagesFlush() {
         a.publish("1");
         a.take(Settlement.ACK);
-        assertThat(stored(b)).isEqualTo(1);
+        assertThat(b.stored()).isEqualTo(1);
 
         a.publish("2");
         assertThat(b.flushed()).containsExactly("2");
@@ -70,10 +62,10 @@ class GroupCommitTest extends ThreeReplicas {
         a.node.advance(GroupCommit.MAX_DELAY_MILLIS - 1);
         a.take(Settlement.ACK);
         a.node.advance(1);
-        assertThat(stored(b)).isEqualTo(1);
+        assertThat(b.stored()).isEqualTo(1);
 
         a.node.advance(GroupCommit.MAX_DELAY_MILLIS - 1);
-        assertThat(stored(b)).isZero();
+        assertThat(b.stored()).isZero();
     }
 
     @Test
@@ -83,6 +75,15 @@ class GroupCommitTest extends ThreeReplicas {
         a.take(Settlement.ACK);
         a.node.advance(GroupCommit.MAX_DELAY_MILLIS);
 
-        assertThat(stored(b)).isZero();
+        assertThat(b.stored()).isZero();
+    }
+
+    @Test
+    void aConfirmWaitsForNoTimerWhenTheLeaderFlushesLast() {
+        a.store.holdFlushes(true);
+        a.publish("m");
+        a.store.holdFlushes(false);
+        a.node.settle();
+        assertThat(a.confirmed).containsExactly("m");
     }
 }

@@ -14,23 +14,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** How replicas replace messages that their disks cannot read with the copies of the others. */
 class HealingTest extends ThreeReplicas {
 
-    private static void damage(String body, ReplicaUnderTest... replicas) {
-        for (ReplicaUnderTest one : replicas) {
-            assertThat(one.disks.damage(body)).isTrue();
-        }
-    }
-
     private void storeAndDamage(ReplicaUnderTest... replicas) {
         a.publish("first", "damaged", "last");
         pass(100);
-        damage("damaged", replicas);
+        List.of(replicas).forEach(one -> one.damage("damaged"));
     }
 
     @Test
     void damagedMessagesAreRestoredAndDeliveredInOrder() {
         a.publish("1", "damaged 2", "damaged 3", "4");
         pass(100);
-        damage("damaged", a);
+        a.damage("damaged");
         restartQueue();
         assertThat(a.fetchAll()).containsExactly("1 again", "damaged 2 again", "damaged 3 again", "4 again");
         a.publish("5");
@@ -42,9 +36,9 @@ class HealingTest extends ThreeReplicas {
     void eachMessageComesFromTheFollowerThatCanReadIt() {
         a.publish("damaged 1", "damaged 2");
         pass(100);
-        damage("damaged", a);
-        damage("damaged 1", b);
-        damage("damaged 2", c);
+        a.damage("damaged");
+        b.damage("damaged 1");
+        c.damage("damaged 2");
         restartQueue();
         pass(100);
         assertThat(a.fetchAll()).containsExactly("damaged 1 again", "damaged 2 again");
@@ -97,7 +91,7 @@ class HealingTest extends ThreeReplicas {
         ReplicaUnderTest one = all.get(replica);
         storeAndDamage(one);
         long position = c.flushedRecords().get(1).position();
-        setAside(one, position);
+        one.quarantine(position);
         one.run(() -> one.replica.damaged(position));
         a.publish("later");
         pass(100);
@@ -107,14 +101,9 @@ class HealingTest extends ThreeReplicas {
     @Test
     void aNewLeaderRestoresItsDamagedMessagesBeforeItStarts() {
         storeAndDamage(b);
-        setAside(b, c.flushedRecords().get(1).position());
+        b.quarantine(c.flushedRecords().get(1).position());
         adopt(ledByB().withInSync(a, b, c), a, c, b);
         assertThat(b.fetchAll()).containsExactly("first again", "damaged again", "last again");
-    }
-
-    /** Makes a store notice that it cannot read a message. */
-    private static void setAside(ReplicaUnderTest one, long position) {
-        one.run(() -> one.replica.log().load(new long[] {position}, 1, -1));
     }
 
     @Test
@@ -127,5 +116,17 @@ class HealingTest extends ThreeReplicas {
         assertThat(c.flushed()).containsExactly("first", "last");
         assertThat(a.decided().inSync()).contains(c.id);
         assertThat(a.running()).isSameAs(queue);
+    }
+
+    @Test
+    void aFollowerThatLacksAMessageDoesNotAnswerWithTheNextOne() {
+        storeAndDamage(a, b);
+        b.quarantine(c.flushedRecords().get(1).position());
+        c.store.holdReads(true);
+        restartQueue();
+        a.resumeOrigins();
+        pass(100);
+        c.store.holdReads(false);
+        assertThat(a.fetchAll()).containsExactly("first again", "damaged again", "last again");
     }
 }

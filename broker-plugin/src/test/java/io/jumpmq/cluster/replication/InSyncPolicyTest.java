@@ -184,6 +184,8 @@ class InSyncPolicyTest extends ThreeReplicas {
     void publishersAreBlockedWhileAFollowerThatConfirmsNeedHasAFullDisk() {
         leaveBehindC();
         fillDisks(b);
+        links.reset(1, 2); // The follower reports its alarm again on a new lane.
+        pass(300);
         var grant = a.requestCredit();
         pass(200);
         assertThat(isInSync(b)).isTrue();

@@ -68,10 +68,9 @@ class LeaderLaneTest extends ThreeReplicas {
     void theLaneClosesWhenMoreThan32MiBOfOtherRecordsAreUnflushed() {
         LeaderLane lane = a.shared.lane(b.id, 0);
         b.store.holdFlushes(true);
-        byte[] table = new byte[1 << 20];
-        IntStream.range(0, 32).forEach(unused -> a.run(() -> lane.sendTable(0, table)));
+        IntStream.range(0, 32).forEach(unused -> send(lane, 1 << 20));
         assertThat(a.requests).isEmpty();
-        a.run(() -> lane.sendTable(0, table));
+        send(lane, 1);
         assertThat(a.requests).containsExactly(Kind.REMOVE_IN_SYNC);
     }
 
@@ -98,5 +97,74 @@ class LeaderLaneTest extends ThreeReplicas {
         pass(100);
         assertThat(a.statusOf(c)).isEqualTo(new Follower(c.id, State.FOLLOWING, 0, 0, 0));
         assertThat(a.replica.batches()).isEqualTo(new Batches(committed + 2, 0));
+    }
+
+    @Test
+    void aFlushReportCoversOnlyTheRecordsBeforeItsRequest() {
+        links.pause(1, true);
+        a.publish("1");
+        c.store.holdFlushes(true);
+        a.publish("2");
+        links.pause(1, false);
+        pass(100);
+        assertThat(a.confirmed).containsExactly("1");
+    }
+
+    @Test
+    void aLaneIsBackloggedAboveHalfItsLimitAndHasNoRoomAtTheLimit() {
+        LeaderLane lane = a.shared.lane(b.id, 0);
+        a.publish("x".repeat(20_000));
+        assertThat(lane.isBacklogged()).isFalse();
+
+        b.store.holdFlushes(true);
+        b.run(() -> b.replica.log().saveTable(new byte[1])); // The follower has something to flush.
+        send(lane, LIMITS.laneBytes() / 2);
+        assertThat(lane.isBacklogged()).isFalse();
+        send(lane, LIMITS.laneBytes() / 2 - 1);
+        assertThat(lane.isBacklogged()).isTrue();
+        assertThat(lane.hasRoom()).isTrue();
+        send(lane, 1);
+        assertThat(lane.hasRoom()).isFalse();
+
+        b.store.holdFlushes(false);
+        a.node.settle();
+        assertThat(lane.isBacklogged()).isFalse();
+        assertThat(lane.hasRoom()).isTrue();
+    }
+
+    @Test
+    void aLaneStaysBackloggedAfterTheReportOfAnEarlierFlush() {
+        LeaderLane lane = a.shared.lane(b.id, 0);
+        links.pause(1, true);
+        a.publish("1");
+        b.store.holdFlushes(true);
+        a.publish("x".repeat(9_000));
+        links.pause(1, false);
+        a.node.settle();
+        assertThat(lane.isBacklogged()).isTrue();
+    }
+
+    @Test
+    void aLaneGoesOnWhenTheFollowerReadsAgain() {
+        links.pause(2, true);
+        IntStream.range(0, 6).forEach(unused -> send(a.shared.lane(b.id, 0), 1 << 20));
+        a.publish("m");
+        links.pause(2, false);
+        a.node.settle();
+        assertThat(a.confirmed).containsExactly("m");
+    }
+
+    @Test
+    void aDeposedLeaderDoesNotReconnect() {
+        adopt(ledByB().withInSync(b, c), a);
+        links.reset(1, 2);
+        links.reset(1, 3);
+        pass(1_500);
+        assertThat(links.open()).isZero();
+    }
+
+    /** Sends a record that belongs to no session, so that the follower ignores it. */
+    private void send(LeaderLane lane, int bytes) {
+        a.run(() -> lane.sendTable(0, new byte[bytes]));
     }
 }

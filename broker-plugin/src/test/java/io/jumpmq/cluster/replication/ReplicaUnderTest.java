@@ -1,10 +1,12 @@
 package io.jumpmq.cluster.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.log.CatalogLog;
@@ -12,6 +14,7 @@ import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -62,7 +65,16 @@ import java.util.function.Consumer;
  */
 final class ReplicaUnderTest {
     /** A classic queue on the same node that answers no publish until {@link #startTarget}. */
-    static final String TARGET = "target";
+    private static final String TARGET = "target";
+
+    enum QueueType {
+        /** A quorum queue that sends its dead letters to {@link #TARGET}. */
+        QUORUM,
+        /** A classic queue, which runs on each node without a replica set at first. */
+        CLASSIC,
+        /** The queue that holds the messages of a delayed exchange, which is bound to {@link #TARGET}. */
+        DELAYED_EXCHANGE
+    }
 
     final NodeId id;
     final SimulatedDisks disks;
@@ -86,12 +98,7 @@ final class ReplicaUnderTest {
     private QueueLeader target;
 
     ReplicaUnderTest(
-            int number,
-            Simulation simulation,
-            SimulatedLinks network,
-            TransferLimits limits,
-            int loops,
-            Map<String, Object> arguments)
+            int number, Simulation simulation, SimulatedLinks network, TransferLimits limits, int loops, QueueType type)
             throws IOException {
         id = NodeId.of(1, number);
         disks = SimulatedDisks.of(id);
@@ -121,12 +128,12 @@ final class ReplicaUnderTest {
         };
         node = new SimulatedNode(
                 simulation, withTimeouts(), new SimulatedNode.Shape(loops, 1 << 30, 1 << 20, all -> placement));
-        var unused = node.broker()
-                .commands()
-                .administer(List.of(declaration("q", arguments), declaration(TARGET, Map.of())));
+        var unused = node.broker().commands().administer(declarations(type));
         node.settle();
         apply(new Change.CatalogVersionRaised(ClusterRecord.CATALOG_VERSION));
-        queue = node.vhost().requireQueue("q");
+        queue = type == QueueType.DELAYED_EXCHANGE
+                ? node.vhost().exchange("q").holdingQueue()
+                : node.vhost().requireQueue("q");
         Links links = network.join(number, incarnation());
         List<ReplicaLoop> all = node.loops().stream()
                 .map(loop -> new ReplicaLoop(
@@ -141,7 +148,47 @@ final class ReplicaUnderTest {
         links.serve(
                 Links.Service.REPLICATION,
                 new LaneAcceptor(node.loops(), (peer, loop) -> new FollowerLane(all.get(loop.index()), peer)));
-        replica = new LocalReplica(shared, queue, queue.id(), false);
+        replica = new LocalReplica(shared, queue, queue.id(), type == QueueType.CLASSIC);
+    }
+
+    private List<Command> declarations(QueueType type) {
+        Command targetQueue = declaration(TARGET, Map.of());
+        ConnectionId operator = node.broker().operator();
+        return switch (type) {
+            case QUORUM ->
+                List.of(
+                        declaration(
+                                "q",
+                                Map.of(
+                                        "x-queue-type",
+                                        "quorum",
+                                        "x-dead-letter-exchange",
+                                        "",
+                                        "x-dead-letter-routing-key",
+                                        TARGET)),
+                        targetQueue);
+            case CLASSIC -> List.of(declaration("q", Map.of()));
+            case DELAYED_EXCHANGE ->
+                List.of(
+                        new Command.DeclareExchange(
+                                SimulatedNode.VHOST,
+                                "q",
+                                "x-delayed-message",
+                                true,
+                                false,
+                                false,
+                                FieldTable.of(Map.of("x-delayed-type", "fanout")),
+                                operator),
+                        targetQueue,
+                        new Command.Bind(
+                                SimulatedNode.VHOST,
+                                "q",
+                                DestinationKind.QUEUE,
+                                TARGET,
+                                "",
+                                FieldTable.EMPTY,
+                                operator));
+        };
     }
 
     private Command declaration(String name, Map<String, Object> arguments) {
@@ -298,6 +345,28 @@ final class ReplicaUnderTest {
             bodies.add(new String(next.message().body(), UTF_8) + (next.redelivered() ? " again" : ""));
         }
         return bodies;
+    }
+
+    /** Flushes the records that nothing waits for. */
+    void flush() {
+        run(() -> store.messages().whenFlushed(shared.loop, () -> {}));
+    }
+
+    /** Damages the stored messages that contain this text. The store notices it only when it reads them. */
+    void damage(String text) {
+        assertThat(disks.damage(text)).as("%s is on the disk", text).isTrue();
+    }
+
+    /** Makes the store notice that it cannot read a message. */
+    void quarantine(long position) {
+        run(() -> replica.log().load(new long[] {position}, 1, -1));
+    }
+
+    /** How many messages the log holds, flushed or not. */
+    long stored() {
+        List<Long> count = new ArrayList<>();
+        run(() -> replica.log().inventory(all -> count.add(all.live().getLongCardinality())));
+        return count.get(0);
     }
 
     /** The records that would survive a power loss. */

@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each change of a stored message reaches the followers, in order, also during a catch-up. */
 class ReplicatingLogTest extends ThreeReplicas {
@@ -60,13 +61,16 @@ class ReplicatingLogTest extends ThreeReplicas {
         expectChangesOn(c);
     }
 
-    @Test
-    void changesAreNotOverwrittenByAnEarlierReadOfTheCatchUp() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void changesAreNotOverwrittenByAnEarlierComparisonOrReadOfTheCatchUp(boolean isDuringARead) {
         ReplicaSet set = leaveBehindC();
         a.publish("1", "2", "3", "4");
-        a.node.stallDisk(200);
+        a.node.stallDisk(isDuringARead ? 0 : 200);
+        a.store.holdReads(true);
         adopt(set, c);
         changeFourMessages();
+        a.store.holdReads(false);
         pass(200);
         expectChangesOn(c);
     }
@@ -79,7 +83,7 @@ class ReplicatingLogTest extends ThreeReplicas {
         Progress before = b.progress();
         a.take(how);
         pass(100);
-        b.run(() -> b.node.storage().messages().whenFlushed(b.shared.loop, () -> {}));
+        b.flush();
         assertThat(b.progress()).isGreaterThan(before);
     }
 
@@ -99,5 +103,16 @@ class ReplicatingLogTest extends ThreeReplicas {
         a.node.pageOut();
         pass(100);
         assertThat(a.fetchAll()).containsExactly("1", "2", "3");
+    }
+
+    @Test
+    void aRequeuedMessageIsReadAgainIfItsBodyWasDroppedFromMemory() {
+        String body = "x".repeat(5_000);
+        a.publish(body);
+        Delivery held = a.fetch().withoutBody();
+        a.node.pageOut();
+        pass(100);
+        a.run(() -> a.running().settle(a.shared.loop, Settlement.REQUEUE, held));
+        assertThat(a.fetchAll()).containsExactly(body + " again");
     }
 }

@@ -8,11 +8,11 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.link.SimulatedLinks;
+import io.jumpmq.cluster.replication.ReplicaUnderTest.QueueType;
 import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Simulation;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 
 /** The base of tests that pass replica sets to three replicas. At first all are in sync, and {@link #a} leads. */
 abstract class ThreeReplicas {
-    private static final TransferLimits LIMITS = new TransferLimits(2, 1 << 16, 1, 1 << 14, 1 << 16);
+    static final TransferLimits LIMITS = new TransferLimits(2, 1 << 16, 1, 1 << 14, 1 << 16);
 
     private final Simulation simulation = Simulation.inOrder(1_000_000);
     final SimulatedLinks links = new SimulatedLinks(
@@ -72,21 +72,17 @@ abstract class ThreeReplicas {
 
     @BeforeEach
     void start() throws IOException {
-        a = new ReplicaUnderTest(1, simulation, links, LIMITS, 1, arguments());
-        b = new ReplicaUnderTest(2, simulation, links, LIMITS, 1, arguments());
+        a = new ReplicaUnderTest(1, simulation, links, LIMITS, 1, type());
+        b = new ReplicaUnderTest(2, simulation, links, LIMITS, 1, type());
         // With two loops, the leader has to find the one that holds the replica.
-        c = new ReplicaUnderTest(3, simulation, links, LIMITS, 2, arguments());
+        c = new ReplicaUnderTest(3, simulation, links, LIMITS, 2, type());
         all = List.of(a, b, c);
         all.forEach(one -> all.forEach(other -> one.apply(new Change.NodeStarted(other.incarnation()))));
         begin();
     }
 
-    /** The arguments of the queue. */
-    Map<String, Object> arguments() {
-        return Map.of(
-                "x-queue-type", "quorum",
-                "x-dead-letter-exchange", "",
-                "x-dead-letter-routing-key", ReplicaUnderTest.TARGET);
+    QueueType type() {
+        return QueueType.QUORUM;
     }
 
     /** Passes the first replica set to the replicas. */
