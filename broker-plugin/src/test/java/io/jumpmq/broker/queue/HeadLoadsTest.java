@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.Pager;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Settlement;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -57,6 +58,21 @@ class HeadLoadsTest {
         assertThat(test.get()).isEqualTo("b");
 
         assertThat(test.queue.isLoading()).isTrue();
+    }
+
+    @Test
+    void aRequeuedMessageOnDiskIsLoadedWithoutTheUnsettledOneThatFollowsIt() {
+        QueueConsumer first = test.join("first", 2);
+        test.publish("a", "b", "c");
+        test.cancel(first);
+        test.settle(Settlement.REQUEUE, "a");
+        test.queue.pageOut(0);
+        test.received();
+
+        test.join("second", 0);
+        test.answerLoads();
+
+        assertThat(test.received()).containsExactly("a", "c");
     }
 
     @Test

@@ -114,6 +114,7 @@ class LoadWaitsTest {
 
         test.answerLoads();
 
+        assertThat(test.queue.ready()).isOne();
         assertThat(test.queue.awaitsLoad(true, test.now())).isFalse();
     }
 

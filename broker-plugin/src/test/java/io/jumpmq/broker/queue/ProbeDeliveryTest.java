@@ -64,6 +64,19 @@ class ProbeDeliveryTest {
     }
 
     @Test
+    void aRejectedProbeIsAnAnswerSoTheQueueDoesNotRaiseItsLimitAsForASilentConsumer() {
+        failUntilProbe("m");
+
+        for (int probe = 0; probe < 12; probe++) {
+            test.settle(Settlement.REJECT, Objects.requireNonNull(test.oldest()));
+            assertThat(test.oldest()).as("right after probe %d", probe).isNull();
+            while (test.oldest() == null) {
+                test.pass(test.queue.nextDeadline() - test.now());
+            }
+        }
+    }
+
+    @Test
     void aConsumersAcknowledgementEndsTheOutage() {
         failUntilProbe("m");
 

@@ -49,7 +49,7 @@ class RelayTest {
         assertThat(test.received()).containsExactly("a");
         assertThat(test.output.deadLetters).isEmpty();
         assertThat(test.queue.statistics().messages()).isZero();
-        assertThat(test.queue.figures().pagedOut()).isZero();
+        assertThat(test.queue.statistics().footprint()).isZero();
     }
 
     @Test

@@ -131,7 +131,7 @@ class TenantTurnsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"ACK", "REQUEUE"})
+    @EnumSource(names = {"ACK", "NACK"})
     void aTenantWhoseMessagesTakeFourTimesAsLongGetsAQuarterAsManyDeliveries(Settlement outcome) {
         flood("a", 25);
         flood("b", 12);

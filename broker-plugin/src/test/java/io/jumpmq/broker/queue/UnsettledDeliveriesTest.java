@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -122,6 +123,17 @@ class UnsettledDeliveriesTest {
             test.answerLoads();
             assertThat(test.delivery("a").acquiredCount()).isEqualTo(2);
         }
+    }
+
+    @Test
+    void onlyAConsumersRequeueCountsAsAFailedAttempt() {
+        test.publish("a");
+        test.settle(Settlement.REQUEUE, Objects.requireNonNull(test.get()));
+        assertThat(test.queue.keys().failedAttempts()).isZero();
+
+        test.join("m", 0);
+        test.settle(Settlement.REQUEUE, "a");
+        assertThat(test.queue.keys().failedAttempts()).isOne();
     }
 
     @Test
