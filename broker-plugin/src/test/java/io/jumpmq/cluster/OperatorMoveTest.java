@@ -1,17 +1,23 @@
 package io.jumpmq.cluster;
 
+import static io.jumpmq.simulation.SimulatedNode.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.Move;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator moves messages from the queue a through an exchange. */
 class OperatorMoveTest extends BacklogScenario {
@@ -24,7 +30,12 @@ class OperatorMoveTest extends BacklogScenario {
     }
 
     private CompletableFuture<Move.Outcome> move(String key, int count) {
-        Move move = new Move(node.vhost(), node.vhost().requireExchange(""), key, count, "guest", message -> null);
+        return move("", key, count);
+    }
+
+    private CompletableFuture<Move.Outcome> move(String exchange, String key, int count) {
+        Move move =
+                new Move(node.vhost(), node.vhost().requireExchange(exchange), key, count, "guest", message -> null);
         CompletableFuture<Move.Outcome> done =
                 new OperatorChannel(node.broker()).move(node.vhost().queue("a"), leader(), move);
         run(200);
@@ -116,15 +127,27 @@ class OperatorMoveTest extends BacklogScenario {
         assertThat(move).isCompletedWithValue(new Move.Outcome(1, Move.Outcome.LEADER_CHANGING.stopped()));
     }
 
-    @Test
-    void aMovedMessageIsNotDiscardedByAQueueThatRemembersItsId() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"", "later"})
+    void aMovedMessageIsNotDiscardedByAQueueThatRemembersItsId(String exchange) throws IOException {
         declare(0, Map.of(), DEDUPLICATING);
+        FieldTable fanout = FieldTable.of(Map.of("x-delayed-type", "fanout"));
+        command(new Command.DeclareExchange(
+                VHOST,
+                "later",
+                "x-delayed-message",
+                true,
+                false,
+                false,
+                fanout,
+                node.broker().operator()));
+        command(RingCommands.bind(node, "later", DestinationKind.QUEUE, "b", ""));
         for (String queue : List.of("a", "b")) {
-            publisher.publishWithHeaders("", queue, "m", Map.of("x-deduplication-header", "id"));
+            publisher.publishWithHeaders("", queue, "m", Map.of("x-deduplication-header", "id", "x-delay", 10));
         }
         assertThat(drain("b")).containsExactly("m");
 
-        assertThat(move("b", 10)).isCompletedWithValue(new Move.Outcome(1, null));
+        assertThat(move(exchange, "b", 10)).isCompletedWithValue(new Move.Outcome(1, null));
 
         assertThat(drain("b")).containsExactly("m");
     }
