@@ -20,7 +20,8 @@ public final class Shell {
      * shell would drop it, so it becomes the text {@code \0}: the command then fails instead of finding another name.
      */
     public static String quote(String argument) {
-        if (argument.matches("[\\w@%+=:,./-]+")) {
+        // zsh replaces the word "=ls" with the path of the program ls.
+        if (argument.matches("(?!=)[\\w@%+=:,./-]+")) {
             return argument;
         }
         String quoted = "'" + argument.replace("'", "'\\''").replace("\0", "\\0") + "'";
