@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The parameter {@code search}, which selects the stuck keys that contain a text, in any case. A key that is listed in
  * hexadecimal is searched in that form.
  *
- * @param text in lower case; empty for all keys
+ * @param text in upper case; empty for all keys
  */
 record KeySearch(String text) {
     static final String NAME = "search";
@@ -24,7 +24,12 @@ record KeySearch(String text) {
             throw HttpError.badRequest(
                     NAME + " has " + given.length() + " characters, but may have at most " + MAX_LENGTH);
         }
-        return new KeySearch(given == null ? "" : given.toLowerCase(Locale.ROOT));
+        return new KeySearch(given == null ? "" : folded(given));
+    }
+
+    /** Lower case alone would not do: it writes a Greek sigma differently at the end of a word. */
+    private static String folded(String text) {
+        return text.toLowerCase(Locale.ROOT).toUpperCase(Locale.ROOT);
     }
 
     /** A queue's operations on the selected keys. */
@@ -34,6 +39,6 @@ record KeySearch(String text) {
 
     private boolean matches(byte[] key) {
         String listed = KeyFields.text(key);
-        return (listed == null ? HexFormat.of().formatHex(key) : listed.toLowerCase(Locale.ROOT)).contains(text);
+        return (listed == null ? HexFormat.of().withUpperCase().formatHex(key) : folded(listed)).contains(text);
     }
 }
