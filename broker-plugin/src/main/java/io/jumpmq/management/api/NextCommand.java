@@ -21,6 +21,11 @@ final class NextCommand {
         }
     }
 
+    /** The two words after {@code jumpmq} in a command's text. */
+    static String verbOf(String command) {
+        return Stream.of(command.split(" ", 4)).skip(1).limit(2).collect(Collectors.joining(" "));
+    }
+
     NextCommand with(String flag) {
         options.add(flag);
         return this;

@@ -82,6 +82,11 @@ final class ProblemResources {
         ReplicaHealth health = new ReplicaHealth(node);
         call.visibleVhosts().forEach(vhost -> addDownQueues(rows, vhost, health));
         Map<String, Object> document = limited(rows, omitted);
+        document.put(
+                "problems",
+                Listing.maps(document.get("problems")).stream()
+                        .map(row -> StepPermissions.addTo(row, call))
+                        .toList());
         document.put("unanswered_nodes", unanswered);
         return Answer.of(document);
     }

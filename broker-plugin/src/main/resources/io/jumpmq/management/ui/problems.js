@@ -85,7 +85,7 @@ function subject(view, row) {
 function problemsCard(view, { problems, omitted }) {
     const nextStep = row => [
         h("div", null, row.advice),
-        h("div", { class: "actions" }, remedy(view, row), details(view, row)),
+        h("div", { class: "actions" }, row.permitted && remedy(view, row), details(view, row)),
         h("small", { class: "muted" }, h("code", null, row.command)),
     ];
     const columns = [
