@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -71,6 +72,9 @@ public final class JumpMqCommand {
             commandLine.usage(console.err(), CommandLine.Help.Ansi.OFF);
             return ExitCodes.USAGE;
         }
+        // picocli takes a value that looks like an option for a missing value, even in --tenant=-production.
+        commandLine.setAllowOptionsAsOptionParameters(
+                Stream.of(arguments).anyMatch(word -> word.matches("(?s)--[\\w-]+=-.+")));
         int code = commandLine.execute(arguments);
         try {
             commandLine.getOut().flush();

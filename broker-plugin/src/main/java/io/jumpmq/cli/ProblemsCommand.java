@@ -24,10 +24,13 @@ import picocli.CommandLine.Option;
         name = "problems",
         description = {
             "Lists the problems of all queues, rings, shovels and nodes, each with its next step.",
-            "Exits with 0 if there is none, with 1 if there is any, and with 3 if it cannot ask the broker. See docs/problems.md."
+            "Exits with 1 if a problem is critical or a warning, with 0 if none is, and with 3 if it cannot ask the broker. See docs/problems.md."
         },
         mixinStandardHelpOptions = true)
 final class ProblemsCommand implements Callable<Integer> {
+    /** A node waits only a second for the others, and a monitor kills a check that takes a minute. */
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
+
     private final Console console;
 
     @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
@@ -42,9 +45,13 @@ final class ProblemsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        JsonNode list = fetch(ClusterCommands.client(connect));
+        JsonNode list = fetch(ClusterCommands.client(connect).withReadTimeout(READ_TIMEOUT));
         console.print(format == Format.json ? Json.pretty(list) : text(list));
-        return list.path("problems").isEmpty() ? ExitCodes.OK : ExitCodes.NO;
+        // A rate limit can hold messages back for good. If that failed the check, a monitor would not notice an outage.
+        boolean isWell = list.path("problems")
+                .valueStream()
+                .allMatch(row -> row.path("severity").asText().equals("info"));
+        return isWell ? ExitCodes.OK : ExitCodes.NO;
     }
 
     private static JsonNode fetch(ManagementClient client) {

@@ -90,11 +90,12 @@ class ProblemsTest extends KeyScenario {
         publish("", "dead", Map.of(), "a plain queue needs no consumer");
         assertThat(run("problems")).isEqualTo(new CommandLineRun(0, "No problems.\n", ""));
 
-        queues(0, "pause dead --all");
+        declare("work", ELASTIC);
+        queues(0, "pause work key");
+        awaitRow("stuck_keys");
         CommandLineRun json = run("problems", "--format", "json");
         assertThat(json.code()).isEqualTo(1);
-        assertThat(Api.json(json.out()).at("/problems/0/command").asText())
-                .isEqualTo("jumpmq queues resume dead --all");
+        assertThat(Api.json(json.out()).at("/problems/0/command").asText()).isEqualTo("jumpmq queues stuck work");
 
         CommandLineRun refused = run("problems", "--username", "nobody");
         assertThat(refused.code()).isEqualTo(3);
@@ -107,7 +108,7 @@ class ProblemsTest extends KeyScenario {
         String address = "127.0.0.1:" + broker.managementPort();
         assertThat(CommandLineRun.of("problems", "--uri", "http://guest:guest@" + address)
                         .out())
-                .contains("    jumpmq queues resume --uri http://" + address + " dead --all\n");
+                .contains("    jumpmq queues resume --uri http://" + address + " --username guest dead --all\n");
     }
 
     @ParameterizedTest

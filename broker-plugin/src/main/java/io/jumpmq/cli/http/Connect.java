@@ -81,10 +81,18 @@ public final class Connect {
     public List<String> quotedOptions() {
         List<String> words = new ArrayList<>();
         addOption(words, "--uri", uri == null ? null : uri.replaceFirst("(?s)^(\\w+://)?.*@", "$1"));
-        addOption(words, "--username", credentials.username);
+        addOption(
+                words,
+                "--username",
+                credentials.username == null && uri != null ? userOf(uri(uri)) : credentials.username);
         addOption(words, "--password-file", credentials.passwordFile);
         addOption(words, "--cacert", credentials.authorities);
         return words;
+    }
+
+    private static @Nullable String userOf(URI uri) {
+        String info = uri.getRawUserInfo();
+        return info == null ? null : URLDecoder.decode(info.split(":", 2)[0], UTF_8);
     }
 
     private static void addOption(List<String> words, String name, @Nullable Object value) {
@@ -112,7 +120,7 @@ public final class Connect {
                 : where.getRawUserInfo().split(":", 2);
         String name = first(
                 credentials.username,
-                user.length > 0 ? URLDecoder.decode(user[0], UTF_8) : null,
+                userOf(where),
                 environment.get("JUMPMQ_USERNAME"),
                 first(file.get("username"), null, null, GUEST));
         String password = first(

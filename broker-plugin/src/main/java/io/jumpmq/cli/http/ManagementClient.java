@@ -18,6 +18,7 @@ import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
@@ -47,6 +48,7 @@ public final class ManagementClient {
     private final @Nullable SSLSocketFactory tls;
     private final Supplier<Optional<LocalLogin>> local;
     private boolean isCatchUpDue;
+    private int readMillis = READ_MILLIS;
 
     /**
      * Creates a client.
@@ -124,6 +126,12 @@ public final class ManagementClient {
         return this;
     }
 
+    /** Sets how long the server may stay silent after a request. The default suits the slowest changes. */
+    public ManagementClient withReadTimeout(Duration timeout) {
+        readMillis = Math.toIntExact(timeout.toMillis());
+        return this;
+    }
+
     public JsonNode put(String path, Object document) {
         return ask("PUT", path, document);
     }
@@ -189,7 +197,7 @@ public final class ManagementClient {
             }
             connection.setRequestMethod(method);
             connection.setConnectTimeout(CONNECT_MILLIS);
-            connection.setReadTimeout(READ_MILLIS);
+            connection.setReadTimeout(readMillis);
             connection.setRequestProperty("Authorization", credentials);
             connection.setRequestProperty("Accept", "application/json");
             if (header.length > 0) {
