@@ -14,7 +14,8 @@ import java.util.Map;
 
 /**
  * Decides, for a group of resumptions, which consumers keep the unsettled deliveries that they claim, and records those
- * messages as delivered to them.
+ * messages as delivered to them. A consumer that another one keeps out of the queue keeps nothing, because the other one
+ * would overtake those messages.
  */
 final class Claims {
     /**
@@ -26,6 +27,7 @@ final class Claims {
             .thenComparing(claim -> claim.consumer() != Resumption.Claim.NO_CONSUMER);
 
     private final Claimable core;
+    private final LocalConsumers consumers;
     private final long oldestEpoch;
 
     /** The strongest claim to each position. */
@@ -37,8 +39,9 @@ final class Claims {
      * @param oldestEpoch claims from earlier leader epochs are refused, because their positions may belong to other
      *     messages now
      */
-    Claims(Claimable core, long oldestEpoch, List<PendingResumption> group) {
+    Claims(Claimable core, LocalConsumers consumers, long oldestEpoch, List<PendingResumption> group) {
         this.core = core;
+        this.consumers = consumers;
         this.oldestEpoch = oldestEpoch;
         for (PendingResumption pending : group) {
             for (Resumption.Claim claim : pending.resumption.claims()) {
@@ -52,18 +55,19 @@ final class Claims {
      * Returns, for each claim of a resumption, the attempt number by which to settle the delivery, or {@link
      * Resumed#GONE} or {@link Resumed#REFUSED}.
      *
-     * @param consumers the resumption's consumers
+     * @param numbers the numbers of the resumption's consumers, as in {@link Resumed#consumers}
      */
-    List<Integer> grant(PendingResumption pending, List<QueueConsumer> consumers) {
+    List<Integer> grant(PendingResumption pending, List<Long> numbers) {
         Map<Long, Delivery> outstanding = new HashMap<>();
         outstanding(pending.resumption.replaced()).forEach(delivery -> outstanding.put(delivery.position(), delivery));
         List<Integer> attempts = new ArrayList<>();
         for (Resumption.Claim claim : pending.resumption.claims()) {
-            QueueConsumer consumer =
-                    claim.consumer() == Resumption.Claim.NO_CONSUMER ? null : consumers.get(claim.consumer());
+            boolean hasConsumer = claim.consumer() != Resumption.Claim.NO_CONSUMER;
+            LocalConsumer joined = hasConsumer ? consumers.get(numbers.get(claim.consumer())) : null;
+            QueueConsumer consumer = joined == null ? null : joined.consumer();
             Delivery delivery = outstanding.get(claim.position());
             Stored stored = pending.claimed.get(claim.position());
-            if (claim.epoch() < oldestEpoch) {
+            if (claim.epoch() < oldestEpoch || (hasConsumer && joined == null)) {
                 attempts.add(Resumed.REFUSED);
             } else if (delivery != null) {
                 attempts.add(core.keep(delivery, consumer));

@@ -5,7 +5,6 @@ import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.leader.QueueMailbox.Hold;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
-import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.LeaderPort;
@@ -158,19 +157,17 @@ final class Resumptions {
         List<PendingResumption> group =
                 candidates.stream().filter(PendingResumption::isReady).toList();
         ReplicaSet set = queue.replicas();
-        Claims claims = new Claims(core.claims(), oldestEpoch(set), group);
+        Claims claims = new Claims(core.claims(), consumers, oldestEpoch(set), group);
         List<Joining> joining = new ArrayList<>();
-        List<Runnable> answers = new ArrayList<>();
+        Map<PendingResumption, List<Long>> numbers = new LinkedHashMap<>();
         for (PendingResumption one : group) {
             pending.remove(one.resumption.origin().id());
             stamps.resume(one.history);
-            List<Long> numbers = new ArrayList<>();
-            List<Integer> attempts = claims.grant(one, consumersOf(one, numbers, joining));
-            answers.add(() -> one.answer(new QueueReply.Answered<>(
-                    new Resumed(set == null ? 0 : set.epoch(), core.nextPosition(), List.copyOf(numbers), attempts))));
+            numbers.put(one, reattach(one, joining));
         }
         join(joining);
-        answers.forEach(Runnable::run);
+        numbers.forEach((one, own) -> one.answer(new QueueReply.Answered<>(new Resumed(
+                set == null ? 0 : set.epoch(), core.nextPosition(), List.copyOf(own), claims.grant(one, own)))));
         for (PendingResumption one : group) {
             Resumption.Replaced replaced = one.resumption.replaced();
             if (!replaced.equals(Resumption.Replaced.NOTHING)) {
@@ -191,22 +188,20 @@ final class Resumptions {
     }
 
     /**
-     * Returns a resumption's consumers. Those that are suspended at this leader are reattached; the others are created
-     * and added to {@code joining}.
+     * Returns the numbers of a resumption's consumers. Those that are suspended at this leader are reattached; the others
+     * are created and added to {@code joining}, and get their numbers when they {@link #join}.
      */
-    private List<QueueConsumer> consumersOf(PendingResumption one, List<Long> numbers, List<Joining> joining) {
-        List<QueueConsumer> all = new ArrayList<>();
+    private List<Long> reattach(PendingResumption one, List<Joining> joining) {
+        List<Long> numbers = new ArrayList<>();
         for (Resumption.Consumer resumed : one.resumption.consumers()) {
             long number = consumers.replace(resumed.replaces(), one.from, resumed);
-            LocalConsumer consumer = consumers.get(number);
-            if (consumer == null) {
-                consumer = new LocalConsumer(loop, one.from, resumed.terms(), resumed.subscriber());
+            if (number == Resumed.REFUSED) {
+                LocalConsumer consumer = new LocalConsumer(loop, one.from, resumed.terms(), resumed.subscriber());
                 joining.add(new Joining(resumed, consumer, numbers, numbers.size()));
             }
             numbers.add(number);
-            all.add(consumer.consumer());
         }
-        return all;
+        return numbers;
     }
 
     /**

@@ -249,6 +249,47 @@ class ClaimsTest {
     }
 
     @Test
+    void aConsumerThatItsSuccessorKeepsOutCannotClaimTheOldestMessages() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        Client replaced = replaceExclusiveConsumer(test);
+
+        replaced.resume();
+
+        assertThat(replaced.consumer).isEqualTo(Resumed.REFUSED);
+        assertThat(replaced.held).isEmpty();
+        test.here.settle(Settlement.ACK, "m1");
+        assertThat(test.here.held).containsOnlyKeys("m2");
+    }
+
+    @Test
+    void aConsumerThatResumesTogetherWithItsSuccessorCannotClaimTheOldestMessages() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
+        Client replaced = replaceExclusiveConsumer(test);
+        test.failOver();
+
+        replaced.resume();
+        test.here.resume();
+
+        assertThat(replaced.consumer).isEqualTo(Resumed.REFUSED);
+        assertThat(replaced.held).isEmpty();
+        test.here.settle(Settlement.ACK, "m1");
+        assertThat(test.here.held).containsOnlyKeys("m2");
+    }
+
+    /** Returns an exclusive consumer that misses a failover while it holds m1 and m2. Its successor holds m1. */
+    private static Client replaceExclusiveConsumer(LeaderUnderTest test) {
+        Client stalled = test.connect(2);
+        stalled.subscribe(2, true);
+        test.here.publish(1, 2, 3);
+        test.failOver();
+        test.here.resume();
+        test.node.advance(1_000);
+        test.here.subscribe(1, true);
+        assertThat(test.here.held).containsOnlyKeys("m1");
+        return stalled;
+    }
+
+    @Test
     void releasingARemoteOriginsDeliveriesRequeuesOnlyItsOwnUnsettledOnes() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         Client remote = test.connect(2);
