@@ -78,7 +78,7 @@ final class TenantOutages extends Outage {
         if (isOver) {
             byTenant.remove(own.tenant);
         }
-        own.tenant.setHasOutage(own.isOn());
+        own.tenant.setHasOutage(own.isOn() && !isOver);
         // An outage that returns during the recovery counts as the same one.
         if (own.isReported && (isOver || (!isKnown(own) && !own.isRecovering()))) {
             own.isReported = false;

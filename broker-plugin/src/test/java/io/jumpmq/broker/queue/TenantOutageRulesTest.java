@@ -1,0 +1,347 @@
+package io.jumpmq.broker.queue;
+
+import static io.jumpmq.broker.queue.ScriptedQueue.key;
+import static io.jumpmq.broker.queue.ScriptedQueue.names;
+import static io.jumpmq.broker.queue.ScriptedQueue.retry;
+import static io.jumpmq.broker.queue.ScriptedQueue.withTenants;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.settings.RetrySettings.Incidents;
+import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
+import io.jumpmq.metrics.QueueEvent;
+import io.jumpmq.metrics.QueueEvent.TenantOutage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The rules of outages in a queue with tenants, one at a time. {@link TenantOutageTest} runs whole incidents. */
+class TenantOutageRulesTest {
+    private static final String[] KEYS = names("a/k", 5);
+    private static final String[] OF_FIVE_TENANTS = {"b/k", "c/k", "d/k", "e/k", "f/k"};
+    private static final TenantOutage BEGAN = new TenantOutage("a", false);
+    private static final TenantOutage ENDED = new TenantOutage("a", true);
+
+    private final ScriptedQueue test = new ScriptedQueue(rules(1));
+
+    private static Rules rules(int deliveryLimit) {
+        return withTenants(Map.of()).deliveryLimit(deliveryLimit);
+    }
+
+    @BeforeEach
+    void consume() {
+        test.consume("c", 0);
+    }
+
+    /** Fails these keys twice, a second apart, so that they would reach the limit. */
+    private void failTwice(String... keys) {
+        test.publish(keys);
+        test.fail(keys);
+        test.pass(1_000);
+        test.fail(keys);
+    }
+
+    /** Tenant a has an outage of its own, and then five other tenants begin the queue's. */
+    private void beginBothOutages() {
+        test.publish(KEYS);
+        test.publish(OF_FIVE_TENANTS);
+        test.fail(KEYS);
+        test.pass(1_000);
+        test.fail(KEYS);
+        test.fail(OF_FIVE_TENANTS);
+        for (int i = 0; i < 100 && !test.hasOutage(); i++) {
+            test.awaitDelivery();
+            test.failHeld();
+        }
+        assertThat(test.hasOutage()).isTrue();
+    }
+
+    private List<QueueEvent> reports() {
+        return test.output.events.stream()
+                .filter(TenantOutage.class::isInstance)
+                .toList();
+    }
+
+    private List<String> failProbes(int count) {
+        List<String> probes = new ArrayList<>();
+        while (probes.size() < count) {
+            assertThat(test.awaitDelivery()).isBetween(0L, 5_000L);
+            probes.addAll(test.failHeld());
+        }
+        return probes;
+    }
+
+    private void getAndFail(String... keys) {
+        for (int i = 0; i < keys.length; i++) {
+            test.fail(test.get());
+        }
+    }
+
+    // One tenant.
+
+    @Test
+    void aFailingTenantGetsOnlyProbesWhateverTheOthersDo() {
+        failTwice(KEYS);
+        test.publish("a/old", "a/new", "b/k");
+        assertThat(test.held()).containsExactly("b/k");
+        test.ack("b/k");
+
+        assertThat(test.awaitDelivery()).isEqualTo(250);
+        assertThat(test.failHeld()).containsExactly("a/new");
+        assertThat(failProbes(3)).containsExactly("a/old", "a/k0", "a/k1");
+        assertThat(test.hasOutage()).isFalse();
+        assertThat(test.output.deadLetters).isEmpty();
+        assertThat(reports()).containsExactly(BEGAN);
+    }
+
+    @Test
+    void itsOutageIsReportedAsOverOnceItsRecoveryHasEnded() {
+        failTwice(KEYS);
+        test.awaitDelivery();
+
+        test.ack("a/k0");
+        assertThat(test.held()).hasSize(4);
+        assertThat(reports()).containsExactly(BEGAN);
+
+        test.pass(1_000);
+        assertThat(reports()).containsExactly(BEGAN, ENDED);
+    }
+
+    @Test
+    void itsRecoveryBringsOnlyItsOwnRetriesForward() {
+        test.publish(KEYS);
+        test.fail(KEYS);
+        test.pass(500);
+        test.publish("a/late", "b/bad");
+        test.pass(499);
+        test.fail("a/late", "b/bad");
+        test.pass(1);
+        test.fail(KEYS);
+        test.awaitDelivery();
+
+        test.ack("a/k0");
+        test.pass(100);
+
+        assertThat(test.held()).contains("a/late").doesNotContain("b/bad");
+    }
+
+    @Test
+    void aPurgeEndsItsOutageAlsoWhileItsProbeHangs() {
+        test.publish(KEYS);
+        test.fail(KEYS);
+        test.pass(100_000);
+        test.fail(KEYS);
+        test.crash("c");
+        test.consume("c", 1);
+        test.publish("a/hangs");
+        test.pass(100_000);
+        assertThat(test.hold("a")).isEqualTo(Hold.OUTAGE);
+
+        test.queue.purge();
+        test.publish("a/next#1", "a/next#2");
+        test.ack("a/hangs");
+        test.pass(5_000);
+
+        assertThat(test.hold("a")).isNull();
+    }
+
+    @Test
+    void aRejectedProbeIsAnAnswer() {
+        failTwice(KEYS);
+        test.publish(names("a/n", 30));
+
+        for (int i = 0; i < 20; i++) {
+            assertThat(test.awaitDelivery()).isGreaterThanOrEqualTo(250);
+            test.settle(Settlement.REJECT, test.held().get(0));
+            assertThat(test.held()).isEmpty();
+        }
+    }
+
+    @Test
+    void anAcknowledgedGetFreesOneOfItsKeys() {
+        failTwice(KEYS);
+        test.publish("a/moved");
+
+        test.ack(test.get());
+
+        assertThat(test.get()).isEqualTo("a/k0");
+        assertThat(test.get()).isNull();
+    }
+
+    @Test
+    void anOperatorsRetryIsSentAtOnce() {
+        failTwice(KEYS);
+
+        test.queue.keys().retry(key("a/k3"), test.now);
+
+        assertThat(test.held()).containsExactly("a/k3");
+    }
+
+    @Test
+    void turningDetectionOffResumesItAndLeavesNoTimer() {
+        failTwice(KEYS);
+
+        test.update(rules(1).retry(retry(Incidents.NONE)));
+        assertThat(test.failHeld()).containsExactlyInAnyOrder(KEYS);
+
+        assertThat(test.output.deadLetters).hasSize(5);
+        assertThat(reports()).containsExactly(BEGAN, ENDED);
+    }
+
+    @Test
+    void aPurgeEndsItsOutage() {
+        failTwice(KEYS);
+
+        test.queue.purge();
+        test.pass(250);
+        test.publish(KEYS);
+
+        assertThat(test.held()).containsExactly(KEYS);
+        assertThat(reports()).containsExactly(BEGAN, ENDED);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"59999, 4", "60000, 5"})
+    void messagesThatWereGivenUpRemainEvidenceForAMinute(long laterMillis, int givenUp) {
+        test.update(rules(0));
+        test.publish(KEYS);
+        test.fail("a/k0", "a/k1", "a/k2", "a/k3");
+
+        test.pass(laterMillis);
+        test.fail("a/k4");
+
+        assertThat(test.output.deadLetters).hasSize(givenUp);
+    }
+
+    @Test
+    void theyAreNoEvidenceOnceTheTenantHasBeenIdle() {
+        test.update(rules(0));
+
+        for (String name : KEYS) {
+            test.publish(name, "b/k");
+            test.fail(name);
+            test.ack("b/k");
+        }
+
+        assertThat(test.output.deadLetters).hasSize(5);
+    }
+
+    @Test
+    void aDeletedQueueKeepsNoTimerForATenant() {
+        failTwice(KEYS);
+
+        test.queue.delete();
+
+        assertThat(test.queue.nextDeadline()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    // The whole queue.
+
+    @Test
+    void fiveTenantsWithOneKeyEachAreAnOutageOfTheQueueAndTakeTurnsAsProbes() {
+        failTwice(OF_FIVE_TENANTS);
+
+        assertThat(failProbes(6)).containsExactly("b/k", "c/k", "d/k", "e/k", "f/k", "b/k");
+        assertThat(test.hasOutage()).isTrue();
+        assertThat(test.output.deadLetters).isEmpty();
+        assertThat(reports()).isEmpty();
+    }
+
+    @Test
+    void aTenantWithAnOutageOfItsOwnIsNotAmongTheFive() {
+        String[] others = {"b/k", "c/k", "d/k", "e/k"};
+        failTwice(KEYS);
+        test.publish(others);
+        test.fail(others);
+        test.pass(1_000);
+
+        test.failHeld();
+
+        assertThat(test.hasOutage()).isFalse();
+        assertThat(test.output.deadLetters).hasSize(4);
+    }
+
+    @Test
+    void oneSuccessReleasesAllTenants() {
+        failTwice(OF_FIVE_TENANTS);
+        test.awaitDelivery();
+
+        test.ack("b/k");
+
+        assertThat(test.held()).containsExactlyInAnyOrder("c/k", "d/k", "e/k", "f/k");
+    }
+
+    @Test
+    void theQueuesOutageEndsOnceFewerThanFiveFailingKeysAreLeft() {
+        failTwice(OF_FIVE_TENANTS);
+        test.awaitDelivery();
+
+        test.settle(Settlement.REJECT, "b/k");
+        test.awaitDelivery();
+
+        assertThat(test.hasOutage()).isFalse();
+        assertThat(test.held()).hasSize(4);
+    }
+
+    @Test
+    void theUntriedKeysOfATenantWithAnOutageDoNotTakeAllProbes() {
+        beginBothOutages();
+        test.publish(names("a/n", 50));
+
+        assertThat(failProbes(18)).filteredOn(name -> name.startsWith("a/")).hasSizeBetween(1, 5);
+    }
+
+    @Test
+    void aTenantKeepsItsOwnOutageWhenTheQueueRecovers() {
+        beginBothOutages();
+        failProbes(12);
+        test.publish("g/k");
+
+        test.ack("g/k");
+        test.pass(100);
+
+        assertThat(test.held()).contains(OF_FIVE_TENANTS);
+        assertThat(test.held()).filteredOn(name -> name.startsWith("a/")).hasSizeLessThan(2);
+        test.pass(5_000);
+        assertThat(test.held()).anyMatch(name -> name.startsWith("a/"));
+    }
+
+    @Test
+    void anOperatorsRetryPassesBothOutages() {
+        beginBothOutages();
+        failProbes(170);
+
+        test.queue.keys().retry(key("a/k0"), test.now);
+
+        assertThat(test.held()).containsExactly("a/k0");
+    }
+
+    // Gets.
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void whileAllGetsOfOneTenantOrOfFiveFailOneRetryComesEarly(boolean isOneTenant) {
+        String[] keys = isOneTenant ? KEYS : OF_FIVE_TENANTS;
+        test.crash("c");
+        test.publish(keys);
+        for (long delayMillis : List.of(1_000L, 2_000L, 4_000L)) {
+            getAndFail(keys);
+            test.pass(delayMillis);
+        }
+
+        getAndFail(keys);
+
+        assertThat(Stream.of(keys).map(name -> test.stuck(name).nextAttemptInMillis()))
+                .containsExactlyInAnyOrder(5_000L, 8_000L, 8_000L, 8_000L, 8_000L);
+
+        test.pass(5_000);
+        test.ack(test.get());
+        assertThat(test.get()).isNotNull();
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.broker.queue.retry;
+
+import org.jspecify.annotations.NullMarked;
