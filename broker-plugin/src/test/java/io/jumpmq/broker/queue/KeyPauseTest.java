@@ -5,6 +5,7 @@ import static io.jumpmq.broker.queue.ScriptedQueue.elastic;
 import static io.jumpmq.broker.queue.ScriptedQueue.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.settings.RetrySettings;
@@ -12,6 +13,7 @@ import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stats.StuckKey.State;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -145,6 +147,18 @@ class KeyPauseTest {
     }
 
     @Test
+    void pausesWithoutADurationAreStoredOnceAndInTheFormatOfEarlierReleases() {
+        reachLimit();
+        pause("a");
+        Set<Long> records = Set.copyOf(test.log.states.keySet());
+
+        failOver();
+
+        assertThat(test.log.states).hasSize(2).containsOnlyKeys(records);
+        assertThat(test.log.states.values()).allMatch(StateSlot.PAUSES::has);
+    }
+
+    @Test
     void aNewLeaderEndsThePauseOfAMessageThatHasLeft() {
         reachLimit();
         test.log.kept.pollFirstEntry();
@@ -193,5 +207,14 @@ class KeyPauseTest {
 
         resume("b");
         assertThat(test.queue.keys().figures()).isEqualTo(new StuckFigures(0, 0, 0, 0, 0, 0, Long.MAX_VALUE));
+    }
+
+    @Test
+    void aDeletedQueueKeepsNoTimerForAPause() {
+        pauseFor("a", 1_000);
+
+        test.queue.delete();
+
+        assertThat(test.queue.nextDeadline()).isEqualTo(Long.MAX_VALUE);
     }
 }

@@ -87,6 +87,15 @@ class OutageRulesTest {
     }
 
     @Test
+    void aPausedKeyDoesNotUseUpAProbe() {
+        beginOutage();
+
+        test.queue.keys().pause(key("k0"), test.now);
+
+        assertThat(test.awaitDelivery()).isEqualTo(500);
+    }
+
+    @Test
     void theNewestUntriedKeyIsTheFirstProbe() {
         beginOutageWithBacklog();
 
@@ -252,6 +261,18 @@ class OutageRulesTest {
     }
 
     @Test
+    void aDeliveryWithoutAcknowledgementAlsoEndsTheRecovery() {
+        beginOutageWithBacklog();
+        test.ack(awaitProbe());
+        test.crash("c");
+        test.consumeWithoutAck("auto");
+
+        test.awaitDelivery();
+
+        assertThat(test.failures().isThrottled()).isFalse();
+    }
+
+    @Test
     void turningDetectionOffReleasesAllKeysAndCountsTheirFailures() {
         beginOutageWithBacklog();
 
@@ -353,6 +374,19 @@ class OutageRulesTest {
         test.ack("healthy");
 
         assertThat(test.held()).containsExactlyInAnyOrder(KEYS);
+    }
+
+    @Test
+    void theFailuresOfGetsCountAgainAfterASuccess() {
+        failGets();
+        test.publish("healthy", "bad");
+        test.get();
+        test.get();
+        test.ack("healthy");
+
+        test.fail("bad");
+
+        assertThat(test.stuck("bad").exemption()).isNull();
     }
 
     @Test

@@ -101,6 +101,31 @@ class TenantOutageRulesTest {
     }
 
     @Test
+    void aTenantIsHeldBackOnlyOnceItsOutageHasBegun() {
+        test.publish(KEYS);
+        test.fail(KEYS);
+        assertThat(test.hold("a")).isNull();
+
+        test.pass(1_000);
+        test.fail(KEYS);
+        test.pass(250);
+        assertThat(test.hold("a")).isEqualTo(Hold.OUTAGE);
+    }
+
+    @Test
+    void withoutDetectionItsFailuresCountAndItsOutageIsOnlyReported() {
+        test.update(rules(1).retry(retry(Incidents.NONE)));
+        test.publish(KEYS);
+        test.fail(KEYS);
+        test.pass(5_000);
+
+        test.fail(KEYS);
+
+        assertThat(test.output.deadLetters).hasSize(5);
+        assertThat(reports()).containsExactly(BEGAN, ENDED);
+    }
+
+    @Test
     void itsOutageIsReportedAsOverOnceItsRecoveryHasEnded() {
         failTwice(KEYS);
         test.awaitDelivery();
@@ -152,6 +177,25 @@ class TenantOutageRulesTest {
     }
 
     @Test
+    void tenantsWhoseOutagesBeginTogetherAllGetProbes() {
+        failTwice(Stream.of(KEYS, names("b/k", 5)).flatMap(Stream::of).toArray(String[]::new));
+
+        assertThat(failProbes(2)).containsExactlyInAnyOrder("a/k0", "b/k0");
+    }
+
+    @Test
+    void theRareProbesOfALongOutageDoNotDelayThoseOfAnotherTenant() {
+        String[] others = names("b/k", 5);
+        failTwice(KEYS);
+        failProbes(40);
+
+        failTwice(others);
+
+        assertThat(test.awaitDelivery()).isEqualTo(500);
+        assertThat(test.held()).containsExactly("b/k0");
+    }
+
+    @Test
     void aRejectedProbeIsAnAnswer() {
         failTwice(KEYS);
         test.publish(names("a/n", 30));
@@ -184,12 +228,13 @@ class TenantOutageRulesTest {
     }
 
     @Test
-    void turningDetectionOffResumesItAndLeavesNoTimer() {
+    void turningDetectionOffResumesItAndCountsItsFailures() {
         failTwice(KEYS);
 
         test.update(rules(1).retry(retry(Incidents.NONE)));
-        assertThat(test.failHeld()).containsExactlyInAnyOrder(KEYS);
 
+        assertThat(test.hold("a")).isNull();
+        assertThat(test.failHeld()).containsExactlyInAnyOrder(KEYS);
         assertThat(test.output.deadLetters).hasSize(5);
         assertThat(reports()).containsExactly(BEGAN, ENDED);
     }
@@ -233,8 +278,8 @@ class TenantOutageRulesTest {
     }
 
     @Test
-    void aDeletedQueueKeepsNoTimerForATenant() {
-        failTwice(KEYS);
+    void aDeletedQueueKeepsNoTimer() {
+        beginBothOutages();
 
         test.queue.delete();
 
@@ -254,6 +299,16 @@ class TenantOutageRulesTest {
     }
 
     @Test
+    void aTenantWhoseKeyIsPausedPassesItsTurnOn() {
+        failTwice(OF_FIVE_TENANTS);
+
+        test.queue.keys().pause(key("b/k"), test.now);
+
+        assertThat(test.awaitDelivery()).isEqualTo(500);
+        assertThat(test.held()).containsExactly("c/k");
+    }
+
+    @Test
     void aTenantWithAnOutageOfItsOwnIsNotAmongTheFive() {
         String[] others = {"b/k", "c/k", "d/k", "e/k"};
         failTwice(KEYS);
@@ -269,12 +324,13 @@ class TenantOutageRulesTest {
 
     @Test
     void oneSuccessReleasesAllTenants() {
-        failTwice(OF_FIVE_TENANTS);
+        failTwice("b/k", "c/k", "d/k", "e/k", "f/k", "f/second", "f/third");
         test.awaitDelivery();
 
         test.ack("b/k");
+        test.pass(100);
 
-        assertThat(test.held()).containsExactlyInAnyOrder("c/k", "d/k", "e/k", "f/k");
+        assertThat(test.held()).containsExactlyInAnyOrder("c/k", "d/k", "e/k", "f/k", "f/second", "f/third");
     }
 
     @Test
@@ -295,6 +351,38 @@ class TenantOutageRulesTest {
         test.publish(names("a/n", 50));
 
         assertThat(failProbes(18)).filteredOn(name -> name.startsWith("a/")).hasSizeBetween(1, 5);
+    }
+
+    @Test
+    void aRejectedProbeOfTheQueueIsAnAnswer() {
+        failTwice(OF_FIVE_TENANTS);
+        failProbes(150);
+        test.publish(names("g/n", 5));
+        test.awaitDelivery();
+
+        test.settle(Settlement.REJECT, test.held().get(0));
+
+        assertThat(test.awaitDelivery()).isEqualTo(5_000);
+    }
+
+    @Test
+    void aTenantNoLongerWaitsForItsTurnOnceItsFailingMessagesAreSkipped() {
+        beginBothOutages();
+        assertThat(Stream.generate(() -> failProbes(1).get(0)).limit(20).anyMatch(name -> name.startsWith("a/")))
+                .isTrue();
+        test.publish("a/healthy");
+        for (String name : KEYS) {
+            KeyControl keys = test.queue.keys();
+            keys.find(key(name), test.stuck(name).position(), found -> keys.skip(found, test.now));
+        }
+        assertThat(test.output.deadLetters).hasSize(5);
+
+        for (int i = 0; i < 20; i++) {
+            test.pass(250);
+            test.held().stream().filter(name -> name.endsWith("/k")).forEach(test::fail);
+        }
+
+        assertThat(test.held()).containsExactly("a/healthy");
     }
 
     @Test

@@ -194,18 +194,21 @@ class TenantTrialTest {
     @Test
     void noTenantIsSuspectedDuringAnOutageOfTheQueue() {
         String[] others = {"b/k", "c/k", "d/k", "e/k", "f/k"};
-        failTrial("a/fatal", "a/1", "a/2");
-        test.update(rules(Map.of("a", PAUSED)));
+        failTrial("a/fatal", "a/1");
         test.consume("c", 0);
+        test.crash("c");
+        test.pass(60_000);
+        test.update(withTenants(Map.of()).deliveryLimit(0));
+        test.consume("c", 0);
+        test.publish("a/2", "a/3");
         test.publish(others);
-        test.update(withTenants(Map.of("a", PAUSED)).deliveryLimit(0));
         test.fail(others);
         assertThat(test.hasOutage()).isTrue();
+        assertThat(test.hold("a")).isEqualTo(Hold.TRIAL);
         test.awaitDelivery();
+
         test.restart("c");
 
-        test.update(rules(Map.of()));
-
-        assertThat(test.held()).contains("a/1", "a/2");
+        assertThat(test.held()).contains("a/2", "a/3");
     }
 }
