@@ -139,7 +139,8 @@ public final class Deliveries implements Claimable {
     private boolean passesBack(QueueEntry entry, Settlement how) {
         if (entry.relayed()) {
             storage.discard(entry);
-            relays.settled(entry, retries.passBack(entry, how));
+            retries.forget(entry);
+            relays.settled(entry, how);
         }
         return entry.relayed();
     }

@@ -219,16 +219,6 @@ public final class Retries {
         }
     }
 
-    /**
-     * Forgets a relayed message that returns to its own queue, and returns the settlement for that queue. There, the
-     * departure of a suspect's consumer can be a failure, so it is reported only if it happened during the trial.
-     */
-    public Settlement passBack(QueueEntry entry, Settlement how) {
-        boolean isUntried = how.isDeparture() && suspects.isUntried(entry);
-        forget(entry);
-        return isUntried ? Settlement.RELEASE : how;
-    }
-
     /** Restores a message's delivery counts just before it is delivered. They are lost if the message was paged out. */
     public void recall(QueueEntry entry) {
         KeyState state = keys.failureOf(entry);

@@ -305,12 +305,6 @@ public final class Suspects {
         return suspect != null && suspect.departures >= DEPARTURES_OF_SUSPECT;
     }
 
-    /** Whether a message is a suspect, and its latest delivery was no trial. */
-    boolean isUntried(QueueEntry entry) {
-        Suspect suspect = find(entry);
-        return suspect != null && suspect.departures >= DEPARTURES_OF_SUSPECT && suspect.trial == Trial.NONE;
-    }
-
     /** Adds a retiring queue's suspect, which this queue relays. It gets one trial, with the longest time limit. */
     public void addRelayed(QueueEntry entry) {
         Suspect suspect = new Suspect();
@@ -369,7 +363,6 @@ public final class Suspects {
             current.trial = Trial.AMONG_OTHERS;
             tenants.timedOut(currentTenant);
             searchEndMillis = Math.min(searchEndMillis, nowMillis);
-            turns.ready(currentPosition);
         }
         end();
     }
@@ -381,8 +374,6 @@ public final class Suspects {
 
     void close() {
         byPosition.clear();
-        tenants.forgetAll();
-        held.clear();
         current = null;
         timeoutAtMillis = QueueEntry.NEVER;
     }
