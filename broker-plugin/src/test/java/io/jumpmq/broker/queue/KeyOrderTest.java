@@ -22,6 +22,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KeyOrderTest {
     private KeyedQueue test = new KeyedQueue(KeyedQueue.elastic());
 
+    private static Rules withTenants(int bucketPrefetch) {
+        TenantSettings tenants = new TenantSettings(null, 1, TenantRules.DEFAULT, Map.of());
+        return KeyedQueue.rules(new ElasticSettings(
+                KeyedQueue.BUCKETS, null, null, bucketPrefetch, 0, 0, Map.of(), Balance.KEYS, tenants));
+    }
+
     @ParameterizedTest
     @EnumSource
     void aKeysNextMessageWaitsForItsLastOneWhileOtherKeysOfTheBucketPass(Balance balance) {
@@ -123,16 +129,17 @@ class KeyOrderTest {
     @Test
     void aNewMessageStaysBehindThoseOfItsKeyThatStillWaitBehindOtherKeys() {
         test.shareBucket("a", "b", "c", "d", "e");
+        test.publish("a:1", "a:2", "b", "c", "d", "e", "a:3");
         test.join("m", 1);
 
-        test.publish("a:1", "a:2", "b", "c", "d", "e", "a:3", "a:4");
+        test.publish("a:4");
 
         assertThat(test.workOff()).filteredOn(name -> name.startsWith("a")).containsExactly("a:1", "a:2", "a:3", "a:4");
     }
 
     @Test
     void afterAFailoverATenantsNewMessageDoesNotPassThoseWhoseBucketsAreStillUnknown() {
-        Rules rules = KeyedQueue.withTenants(Balance.KEYS, Map.of());
+        Rules rules = withTenants(PER_KEY);
         test = new KeyedQueue(rules);
         test.publish("t.a:1");
         test = test.failOver(rules);
@@ -147,9 +154,7 @@ class KeyOrderTest {
     @ParameterizedTest
     @ValueSource(ints = {PER_KEY, 0})
     void aBucketClosesAndOpensForAllItsTenants(int bucketPrefetch) {
-        TenantSettings tenants = new TenantSettings(null, 1, TenantRules.DEFAULT, Map.of());
-        test = new KeyedQueue(KeyedQueue.rules(new ElasticSettings(
-                KeyedQueue.BUCKETS, null, null, bucketPrefetch, 0, 0, Map.of(), Balance.KEYS, tenants)));
+        test = new KeyedQueue(withTenants(bucketPrefetch));
         test.shareBucket("t.a", "other.a");
         test.publish("t.a", "other.a");
         test.get();
@@ -157,6 +162,19 @@ class KeyOrderTest {
         assertThat(test.received()).isEmpty();
 
         test.acknowledge("t.a");
+
+        assertThat(test.received()).containsExactly("other.a");
+    }
+
+    @Test
+    void aSettlementWithinTheBucketPrefetchLetsAnotherTenantOfTheBucketContinue() {
+        test = new KeyedQueue(withTenants(2));
+        test.shareBucket("t.a", "other.a");
+        test.join("m", 0);
+        test.publish("t.a:1", "t.a:2", "other.a");
+        assertThat(test.received()).containsExactly("t.a:1", "t.a:2");
+
+        test.acknowledge("t.a:1");
 
         assertThat(test.received()).containsExactly("other.a");
     }

@@ -92,6 +92,19 @@ class LoadWaitsTest {
     }
 
     @Test
+    void aGetDoesNotWaitForATenantsMessageThatCannotBeRead() {
+        KeyedQueue test = onDisk(Type.TENANTS, "t.a");
+        test.log.damaged.add(0L);
+        test.log.stopsAtDamage = true;
+        test.publish("other.a:1", "other.a:2");
+        test.queue.take(test.log.kept.lastEntry().getValue(), test.now());
+
+        test.answerLoads();
+
+        assertThat(test.queue.awaitsLoad(true, test.now())).isFalse();
+    }
+
+    @Test
     void aTenantsBacklogIsReadOnlyAsFarAsAConsumerHasCapacity() {
         KeyedQueue test = withUnsortedBacklog();
         QueueConsumer consumer = test.join("m", 1);

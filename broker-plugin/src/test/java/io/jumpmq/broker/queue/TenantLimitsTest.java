@@ -206,8 +206,8 @@ class TenantLimitsTest {
     @Test
     void theBacklogOfATenantThatWasHeldBackWithinTheLastSecondIsNoLag() {
         start(pausedFor(500));
-        test.join("m", 1);
         test.publish("other.a");
+        test.join("m", 1);
         test.pass(400);
         test.publish("t.a", "t.b");
 
