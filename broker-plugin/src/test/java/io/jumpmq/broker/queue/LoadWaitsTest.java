@@ -39,6 +39,15 @@ class LoadWaitsTest {
         return test.failOver(type.rules());
     }
 
+    /** As {@link #onDisk}, with a damaged message that the queue must not skip. */
+    private static KeyedQueue unreadable(Type type, String name) {
+        KeyedQueue test = new KeyedQueue(type.rules());
+        test.publish(name);
+        test.log.damaged.add(test.log.kept.firstKey());
+        test.log.stopsAtDamage = true;
+        return test.failOver(type.rules());
+    }
+
     @ParameterizedTest
     @EnumSource
     void aGetWaitsUntilTheNextMessageIsLoaded(Type type) {
@@ -93,9 +102,7 @@ class LoadWaitsTest {
 
     @Test
     void aGetDoesNotWaitForATenantsMessageThatCannotBeRead() {
-        KeyedQueue test = onDisk(Type.TENANTS, "t.a");
-        test.log.damaged.add(0L);
-        test.log.stopsAtDamage = true;
+        KeyedQueue test = unreadable(Type.TENANTS, "t.a");
         test.publish("other.a:1", "other.a:2");
         test.queue.take(test.log.kept.lastEntry().getValue(), test.now());
 
@@ -120,14 +127,12 @@ class LoadWaitsTest {
     @ParameterizedTest
     @EnumSource(names = {"CLASSIC", "ELASTIC"})
     void aGetDoesNotWaitForAMessageThatCannotBeRead(Type type) {
-        KeyedQueue test = onDisk(type, "a");
-        test.log.damaged.add(0L);
-        test.log.stopsAtDamage = true;
+        KeyedQueue test = unreadable(type, "a");
         test.queue.awaitsLoad(true, test.now());
 
         test.answerLoads();
 
-        assertThat(test.queue.ready()).isOne();
+        assertThat(test.queue.figures().stopped()).isTrue();
         assertThat(test.queue.awaitsLoad(true, test.now())).isFalse();
     }
 
