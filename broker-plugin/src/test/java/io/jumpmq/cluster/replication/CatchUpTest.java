@@ -207,26 +207,15 @@ class CatchUpTest extends ThreeReplicas {
         a.publish("lacked 1", "lacked 2", "lacked 3", "kept");
         List<Stored> records = c.flushedRecords();
         c.damage("lacked");
-        records.forEach(record -> c.quarantine(record.position()));
         a.damage("kept");
-        c.store.holdFlushes(true);
-        c.run(() -> c.replica.damaged(records.get(0).position()));
+        a.store.holdReads(true);
+        records.forEach(stored -> c.quarantine(stored.position()));
         IntStream.range(0, 3).forEach(unused -> a.take(Settlement.ACK));
-        c.store.holdFlushes(false);
+        a.store.holdReads(false);
+        pass(100);
         a.publish("later");
         expectInSyncWith("kept", "later");
         assertThat(a.confirmed).endsWith("later");
         assertThat(a.shared.counters.totals().healedRecords()).isZero();
-    }
-
-    @Test
-    void aCatchUpThatWaitsBehindTheReadsOfEndedSessionsBeginsWhenTheyFinish() {
-        ReplicaSet set = leaveBehindC();
-        a.publish("m");
-        a.store.holdReads(true);
-        adopt(set, c);
-        IntStream.range(0, 4).forEach(unused -> c.run(() -> c.replica.damaged(0)));
-        a.store.holdReads(false);
-        expectInSyncWith("m");
     }
 }

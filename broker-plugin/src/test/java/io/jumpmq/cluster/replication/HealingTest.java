@@ -92,7 +92,6 @@ class HealingTest extends ThreeReplicas {
         storeAndDamage(one);
         long position = c.flushedRecords().get(1).position();
         one.quarantine(position);
-        one.run(() -> one.replica.damaged(position));
         a.publish("later");
         pass(100);
         assertThat(one.flushed()).containsExactly("first", "damaged", "last", "later");
@@ -101,6 +100,7 @@ class HealingTest extends ThreeReplicas {
     @Test
     void aNewLeaderRestoresItsDamagedMessagesBeforeItStarts() {
         storeAndDamage(b);
+        a.store.holdReads(true); // Otherwise the old leader restores it.
         b.quarantine(c.flushedRecords().get(1).position());
         adopt(ledByB().withInSync(a, b, c), a, c, b);
         assertThat(b.fetchAll()).containsExactly("first again", "damaged again", "last again");
@@ -121,8 +121,8 @@ class HealingTest extends ThreeReplicas {
     @Test
     void aFollowerThatLacksAMessageDoesNotAnswerWithTheNextOne() {
         storeAndDamage(a, b);
-        b.quarantine(c.flushedRecords().get(1).position());
         c.store.holdReads(true);
+        b.quarantine(c.flushedRecords().get(1).position());
         restartQueue();
         a.resumeOrigins();
         pass(100);

@@ -65,10 +65,15 @@ class ReplicatingLogTest extends ThreeReplicas {
     @ValueSource(booleans = {false, true})
     void changesAreNotOverwrittenByAnEarlierComparisonOrReadOfTheCatchUp(boolean isDuringARead) {
         ReplicaSet set = leaveBehindC();
-        a.publish("1", "2", "3", "4");
-        a.node.stallDisk(isDuringARead ? 0 : 200);
-        a.store.holdReads(true);
+        a.publish("first read", "first read", "1", "2", "3", "4");
+        a.store.holdReads(!isDuringARead);
+        c.store.holdFlushes(true);
         adopt(set, c);
+        a.store.holdReads(true);
+        c.store.holdFlushes(false);
+        pass(100);
+        a.take(Settlement.ACK);
+        a.take(Settlement.ACK);
         changeFourMessages();
         a.store.holdReads(false);
         pass(200);

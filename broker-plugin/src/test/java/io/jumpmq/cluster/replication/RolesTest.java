@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.stored.Progress;
 import java.util.List;
 import java.util.Set;
@@ -177,5 +178,19 @@ class RolesTest extends ThreeReplicas {
 
         pass(600);
         assertThat(c.decided().leader()).isEqualTo(c.incarnation());
+    }
+
+    @Test
+    void aRestartedOnlyReplicaLeadsInItsOldEpochUntilASecondOneIsInSync() {
+        Next next = next();
+        next.leader = new Incarnation(a.id, 0);
+        next.minimum = 1;
+        next.replicas = List.of(a);
+        adopt(next.withInSync(a), a);
+        next.replicas = List.of(a, b);
+        adopt(next.withInSync(a), a);
+        assertThat(a.running()).isNotNull();
+        adopt(next.withInSync(a, b), a);
+        assertThat(a.running()).isNull();
     }
 }
