@@ -99,6 +99,20 @@ class KeyPauseTest {
         assertThat(test.held()).containsExactly("c", "b");
     }
 
+    @Test
+    void skippingAllKeysLeavesOutAPausedKeyWithoutAFailingMessage() {
+        reachLimit();
+        pause("b");
+        test.publish("b");
+
+        assertThat(test.queue
+                        .keys()
+                        .affected(KeyOperations.Action.SKIP, 0, 10, test.now)
+                        .oldestFirst())
+                .extracting(StuckKey::key)
+                .containsExactly(key("a"));
+    }
+
     @ParameterizedTest
     @CsvSource({"300, 1000", "1700, 1700"})
     void aKeyWaitsForBothItsDelayAndItsPause(long pauseMillis, long waitMillis) {
