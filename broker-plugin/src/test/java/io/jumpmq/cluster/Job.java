@@ -47,6 +47,9 @@ final class Job {
     /** Whether an attempt has failed because of an outage. */
     boolean hasMetOutage;
 
+    /** Whether a consumer has held it while a message of a fatal tenant crashed that consumer. */
+    boolean hasMetFatalTenant;
+
     /** Whether an operator has fetched it in order to move it. It may then arrive out of order or twice. */
     boolean isMoved;
 

@@ -26,12 +26,14 @@ import java.util.Map;
  * <li>{@link ShovelOperator}: they redefine and restart shovels.
  * <li>{@link WorkFaults}: with most seeds, nodes crash, stall and are partitioned.
  * <li>{@link WorkIncidents}: with most seeds, a queue meets an outage, a hang, a crash loop and a pause.
- * <li>{@link TenantIncidents}: in runs with tenants, one of them floods, fails, and is limited, paused, purged and redriven.
+ * <li>{@link TenantIncidents}: in runs with tenants, one of them floods, fails, crashes consumers, and is limited,
+ *     paused, purged and redriven.
  * </ul>
  *
- * <p>Some runs end with a node permanently down, and meet another incident then. In the end the running nodes must serve every key, and no ring wait,
- * retirement or finite shovel may remain. Every confirmed message must have been processed; on the ring, it may instead
- * have been dead-lettered or counted as dropped. The {@link WorkLedger} checks order, duplicates, pauses and limits.
+ * <p>Some runs end with a node permanently down, and meet another incident then. In the end the running nodes must
+ * serve every key, and no ring wait, retirement, finite shovel or row in the list of problems may remain. Every confirmed
+ * message must have been processed; on the ring, it may instead have been dead-lettered or counted as dropped.
+ * The {@link WorkLedger} checks order, duplicates, pauses and limits.
  */
 final class KeyedWorkStory extends Story {
     private static final int STEPS = 50;
@@ -292,6 +294,8 @@ final class KeyedWorkStory extends Story {
         queues.await(
                 "every confirmed message is delivered or counted",
                 () -> jobs.missingOnRing().size() <= drops());
+        clients.idle(2 * WorkNodes.REVIEW_MILLIS / ReplicatedCluster.TICK_MILLIS); // The statistics are then current.
+        queues.await("no queue reports a problem", () -> nodes.problems().isEmpty());
         jobs.checkOrderBehindShovels();
         counts.add("retired messages", ring.retiredMessages());
         ring.lostOrders().forEach(cause -> counts.add("runs that gave up order: " + cause));
@@ -321,6 +325,7 @@ final class KeyedWorkStory extends Story {
     protected String describe() {
         List<Job> missing = jobs.missingOnRing();
         return cluster.describe() + "\n" + plan + "\n" + ring.describe() + "\n" + drops() + " drops, " + missing.size()
-                + " missing: " + missing.stream().limit(10).toList() + shovels.describe();
+                + " missing: " + missing.stream().limit(10).toList() + shovels.describe() + "\nproblems: "
+                + nodes.problems();
     }
 }

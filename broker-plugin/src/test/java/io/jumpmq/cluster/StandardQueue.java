@@ -14,12 +14,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The steps that the incidents of a {@link KeyedWorkStory} share: they route all keys to the {@linkplain WorkQueue#STANDARD
- * standard queue}, give it messages, disturb it, and wait for its consumers.
+ * standard queue}, give it messages, disturb it, and wait for its consumers and for its row in the list of problems.
  */
 final class StandardQueue {
     static final List<String> KEYS =
@@ -41,6 +43,9 @@ final class StandardQueue {
 
     /** Whether the incident's messages may be anywhere, because the queue retires or a late ring change has arrived. */
     private boolean isDiverted;
+
+    /** Whether the incident has replaced the queue's leader. */
+    private boolean hasNewLeader;
 
     /** Whether a node stays dead, so that no other may fail. */
     private boolean lacksNode;
@@ -79,6 +84,7 @@ final class StandardQueue {
                 "the ring's waits end, and its queue is not paused",
                 () -> !nodes.hasRingWaits() && queues.isRunning(node, STANDARD));
         isDiverted = false;
+        hasNewLeader = false;
         cluster.trace("incident: " + incident);
         return node;
     }
@@ -133,13 +139,14 @@ final class StandardQueue {
             clients.idle(9);
             noteRetirement();
         }
-        counts.add("new leaders during " + during, leaderAccordingTo(other) == leader ? 0 : 1);
+        hasNewLeader = leaderAccordingTo(other) != leader;
+        counts.add("new leaders during " + during, hasNewLeader ? 1 : 0);
         if (!lacksNode) {
             nodes.heal();
         }
     }
 
-    private ClusteredNode leaderAccordingTo(ClusteredNode node) {
+    ClusteredNode leaderAccordingTo(ClusteredNode node) {
         return cluster.node(record(node, STANDARD).leaderNode().node());
     }
 
@@ -151,6 +158,30 @@ final class StandardQueue {
     /** Waits for a condition, or until the queue retires. */
     void await(String what, BooleanSupplier condition) {
         queues.await(what, () -> noteRetirement() || condition.getAsBoolean());
+    }
+
+    /**
+     * Waits until the queue's leader reports a problem, or until the queue retires. No operator resumes the queue meanwhile.
+     *
+     * @param tenant the tenant that the row must name; null for a problem of the whole queue
+     */
+    void awaitProblem(String kind, @Nullable String tenant) {
+        awaitProblem(kind, tenant, () -> false);
+    }
+
+    /** The same for a problem that may end by itself. */
+    void awaitProblem(String kind, @Nullable String tenant, BooleanSupplier hasEnded) {
+        clients.await(
+                "the list of problems has the row " + kind,
+                () -> noteRetirement() || hasEnded.getAsBoolean() || reports(kind, tenant));
+        counts.add("reports of " + kind + (hasNewLeader ? " by a new leader" : ""), reports(kind, tenant) ? 1 : 0);
+    }
+
+    private boolean reports(String kind, @Nullable String tenant) {
+        return nodes.problems().stream()
+                .anyMatch(row -> row.queue().equals(STANDARD)
+                        && row.kind().equals(kind)
+                        && Objects.equals(row.tenant(), tenant));
     }
 
     void awaitProcessed(List<Job> healthy, String event) {

@@ -18,12 +18,13 @@ import java.util.stream.IntStream;
 
 /**
  * The incidents of a {@link KeyedWorkStory} that concern one tenant of the {@link StandardQueue}, or its limits. Each has a
- * tenant of its own, and the other tenants must be served meanwhile.
+ * tenant of its own, and the other tenants must be served meanwhile. The list of problems must name a tenant that fails or is paused.
  */
 final class TenantIncidents {
     enum Kind {
         FLOOD,
         TENANT_OUTAGE,
+        FATAL_TENANT,
         TENANT_PAUSE,
         MAX_UNACKED,
         REDRIVE
@@ -67,6 +68,7 @@ final class TenantIncidents {
         switch (kind) {
             case FLOOD -> flood(node);
             case TENANT_OUTAGE -> outage(node);
+            case FATAL_TENANT -> crashConsumers(node);
             case TENANT_PAUSE -> pause(node);
             case MAX_UNACKED -> limitUnacked(node);
             case REDRIVE -> redrive(node);
@@ -133,6 +135,7 @@ final class TenantIncidents {
         clients.run(dice.below(200));
         standard.awaitProcessed(standard.publishToEachKey(node), "tenants served beside an outage");
         standard.disturb(Kind.TENANT_OUTAGE);
+        standard.awaitProblem("tenant_outage", tenant);
         standard.await("the outage ends", () -> {
             clients.run(dice.oneIn(10) ? 1 : 0);
             return cluster.nowMillis() >= end;
@@ -141,14 +144,52 @@ final class TenantIncidents {
         standard.awaitProcessed(failing, "outages of a tenant without a loss");
     }
 
+    /**
+     * Each of the tenant's messages crashes its consumer, until the consumers are repaired. The next leader must find the
+     * tenant again. No message may reach the delivery limit, of this tenant or another.
+     */
+    private void crashConsumers(ClusteredNode node) throws IOException {
+        clients.crashFor(this::isOwn);
+        List<Job> fatal = publish(node, 30);
+        List<Job> others = standard.publishToEachKey(node);
+        clients.run(dice.below(200));
+        standard.replaceLeader(Kind.FATAL_TENANT);
+        standard.awaitProcessed(others, "tenants served beside a fatal one");
+        standard.awaitProblem("tenant_outage", tenant);
+        serveOthersThroughTrial(standard.recover());
+        clients.crashFor(job -> false);
+        standard.awaitProcessed(fatal, "fatal tenants without a loss");
+    }
+
+    /** Keeps the consumers busy until the suspected tenant crashes one again. That must interrupt no other tenant's message. */
+    private void serveOthersThroughTrial(ClusteredNode node) {
+        clients.idle(25); // Lets the deliveries from before the suspicion end.
+        ClusteredNode leader = standard.leaderAccordingTo(node);
+        long crashes = counts.of(WorkClients.TENANT_CRASHES);
+        List<Job> others = new ArrayList<>();
+        standard.await("the tenant has its next trial", () -> {
+            if (standard.areProcessed(others)) {
+                others.addAll(standard.publishToEachKey(node));
+            }
+            return counts.of(WorkClients.TENANT_CRASHES) > crashes;
+        });
+        standard.awaitProcessed(others, "tenants served beside a suspected one");
+        if (!standard.noteRetirement() && standard.leaderAccordingTo(node) == leader) {
+            assertThat(others).as("the messages beside a trial").noneMatch(job -> job.hasMetFatalTenant);
+            counts.add("trials that interrupted no other tenant");
+        }
+    }
+
     /** An operator pauses the tenant and limits its length. That must outlast the leader. Then it is resumed, perhaps purged. */
     private void pause(ClusteredNode node) throws IOException {
         override(node, Rule.MAX_LENGTH, MAX_LENGTH);
         override(node, Rule.PAUSE, Long.MAX_VALUE);
         forbid(this::isOwn, "its tenant is paused");
         List<Job> accepted = publish(node, 2 * MAX_LENGTH);
+        standard.awaitProblem("tenant_paused", tenant);
         standard.replaceLeader(Kind.TENANT_PAUSE);
         ClusteredNode next = standard.recover();
+        standard.awaitProblem("tenant_paused", tenant);
         List<Job> later = publish(next, 2);
         List<Job> others = standard.publishToEachKey(next);
         if (!standard.noteRetirement()) {

@@ -16,6 +16,8 @@ final class WorkClients {
     static final List<String> KEYS =
             IntStream.range(0, 8).mapToObj(i -> "k" + i).toList();
 
+    static final String TENANT_CRASHES = "crashes by a fatal tenant";
+
     private static final int MAX_UNANSWERED = 8;
 
     /**
@@ -51,6 +53,9 @@ final class WorkClients {
 
     /** The jobs that those consumers reject without requeueing. */
     private Predicate<Job> refused = job -> false;
+
+    /** The jobs that crash those consumers, because their tenant is fatal. */
+    private Predicate<Job> crashing = job -> false;
 
     /** The fate of an incident that affects the standard queue's consumers now; {@link Fate#HEALTHY} for none. */
     private Fate affectedBy = Fate.HEALTHY;
@@ -103,6 +108,10 @@ final class WorkClients {
 
     void refuse(Predicate<Job> affected) {
         refused = affected;
+    }
+
+    void crashFor(Predicate<Job> affected) {
+        crashing = affected;
     }
 
     /** The different jobs that a queue's consumers have not settled. */
@@ -231,6 +240,7 @@ final class WorkClients {
     /** Keeps two consumers at each queue, and lets each settle one delivery. */
     private void work() {
         nodes.startShovels();
+        nodes.review();
         if (nodes.hasRetirements()) {
             jobs.retiring();
         }
@@ -295,6 +305,10 @@ final class WorkClients {
             counts.add("failures in outages");
             job.hasMetOutage = true;
             requeue(consumer);
+        } else if (crashing.test(job)) {
+            counts.add(TENANT_CRASHES);
+            consumer.held().forEach(held -> held.hasMetFatalTenant = true);
+            consumer.hangUp();
         } else if (job.fate != affectedBy || affectedBy == Fate.HEALTHY) {
             return false;
         } else if (job.fate == Fate.HANGING) {

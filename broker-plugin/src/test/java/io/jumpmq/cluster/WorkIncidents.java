@@ -13,6 +13,7 @@ import java.util.Map;
  * The incidents of a {@link KeyedWorkStory}. Each strikes the {@linkplain WorkQueue#STANDARD standard queue} while that
  * has messages of many keys. Meanwhile its leader may crash or move, the ring may change, and a queue may retire. The
  * queue must get through each incident by itself, and the {@link WorkLedger} checks what that costs healthy messages.
+ * The list of problems must show an outage, a pause and a long hang.
  */
 final class WorkIncidents {
     enum Kind {
@@ -22,10 +23,13 @@ final class WorkIncidents {
         PAUSE
     }
 
+    private record Misbehaviour(Job culprit, List<Job> healthy) {}
+
     private static final int TIMEOUT_MILLIS = 3_000;
     private static final int LONG_TIMEOUT_MILLIS = 1_800_000;
     private static final int PAUSE_MILLIS = 15_000;
 
+    private final WorkPlan plan;
     private final Dice dice;
     private final EventCounts counts;
     private final ReplicatedCluster cluster;
@@ -35,6 +39,7 @@ final class WorkIncidents {
     private final StandardQueue standard;
 
     WorkIncidents(WorkContext context, WorkClients clients, QueueOperator queues, StandardQueue standard) {
+        this.plan = context.plan();
         this.dice = context.dice();
         this.counts = context.counts();
         this.cluster = context.cluster();
@@ -49,7 +54,7 @@ final class WorkIncidents {
         switch (kind) {
             case OUTAGE -> outage(node);
             case HANG -> hang(node);
-            case CRASH_LOOP -> misbehave(node, Fate.CRASH_LOOP);
+            case CRASH_LOOP -> awaitDeadLetter(misbehave(node, Fate.CRASH_LOOP));
             case PAUSE -> pause(node);
         }
         standard.end();
@@ -63,26 +68,41 @@ final class WorkIncidents {
         clients.run(dice.below(200));
         standard.disturb(Kind.OUTAGE);
         // A retirement takes the failing keys away, and a queue with few keys cannot recognise an outage.
+        standard.awaitProblem("outage", null);
         standard.await("the outage ends", () -> cluster.nowMillis() >= end);
         clients.setServiceDownFor(job -> false);
         standard.awaitProcessed(healthy, "outages without a loss");
     }
 
+    /** A message hangs. In some runs, the operator sets a timeout only when a new leader reports that. */
     private void hang(ClusteredNode node) throws IOException {
-        standard.setPolicy(node, Map.of("consumer-timeout", TIMEOUT_MILLIS));
-        misbehave(node, Fate.HANGING);
+        if (!plan.hangsLong()) {
+            standard.setPolicy(node, Map.of("consumer-timeout", TIMEOUT_MILLIS));
+        }
+        Misbehaviour hang = misbehave(node, Fate.HANGING);
+        if (plan.hangsLong()) {
+            standard.replaceLeader(Kind.HANG);
+            standard.awaitProblem("hanging", null);
+            standard.setPolicy(standard.recover(), Map.of("consumer-timeout", TIMEOUT_MILLIS));
+        }
+        awaitDeadLetter(hang);
         standard.setPolicy(standard.recover(), Map.of("consumer-timeout", LONG_TIMEOUT_MILLIS));
     }
 
-    /** One message has this fate at every attempt. The queue must dead-letter it, and deliver all others. */
-    private void misbehave(ClusteredNode node, Fate fate) throws IOException {
+    /** One message has this fate at every attempt. */
+    private Misbehaviour misbehave(ClusteredNode node, Fate fate) throws IOException {
         clients.setAffectedBy(fate);
         Job culprit = clients.publish(node, RING, dice.pick(StandardQueue.KEYS), fate);
         List<Job> healthy = standard.publishToEachKey(node);
         clients.run(dice.below(200));
         standard.disturb(fate == Fate.HANGING ? Kind.HANG : Kind.CRASH_LOOP);
-        standard.await(culprit + " is dead-lettered", () -> jobs.isDead(culprit));
-        standard.awaitProcessed(healthy, "dead letters that end " + fate);
+        return new Misbehaviour(culprit, healthy);
+    }
+
+    /** The queue must dead-letter the culprit, and deliver all other messages. */
+    private void awaitDeadLetter(Misbehaviour incident) {
+        standard.await(incident.culprit + " is dead-lettered", () -> jobs.isDead(incident.culprit));
+        standard.awaitProcessed(incident.healthy, "dead letters that end " + incident.culprit.fate);
         clients.setAffectedBy(Fate.HEALTHY);
     }
 
@@ -92,8 +112,10 @@ final class WorkIncidents {
         queues.pauseQueue(STANDARD, endsByItself ? PAUSE_MILLIS : Long.MAX_VALUE);
         clients.await("the pause is confirmed", () -> jobs.isPaused(STANDARD));
         List<Job> healthy = standard.publishToEachKey(node);
+        standard.awaitProblem("paused", null);
         standard.replaceLeader(Kind.PAUSE);
         clients.run(100);
+        standard.awaitProblem("paused", null, () -> !jobs.isPaused(STANDARD));
         counts.add("paused queues with a new leader", jobs.isPaused(STANDARD) ? 1 : 0);
         if (endsByItself) {
             clients.await("the pause ends by itself", () -> standard.areProcessed(healthy));

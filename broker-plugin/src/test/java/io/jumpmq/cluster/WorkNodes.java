@@ -4,10 +4,14 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Retirement;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.shovel.Shovels;
+import io.jumpmq.management.api.ListedProblem;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.session.amqp091.BasicFormat;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -15,13 +19,17 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** The nodes of a {@link KeyedWorkStory}: which of them serve, what their catalogs say, and what they have dropped. */
+/** The nodes of a {@link KeyedWorkStory}: which of them serve, what their catalogs say, and what they report and drop. */
 final class WorkNodes {
+    /** A real node reviews its queues less often, which would make each wait for a problem longer. */
+    static final int REVIEW_MILLIS = 1_000;
+
     private final ReplicatedCluster cluster;
     private final WorkLedger jobs;
     private final Map<Broker, Shovels> shovels = new HashMap<>();
     private final Map<DropReason, Long> dropsOfCrashedNodes = new EnumMap<>(DropReason.class);
     private ClusteredNode drained;
+    private long nextReviewMillis;
 
     WorkNodes(ReplicatedCluster cluster, WorkLedger jobs) {
         this.jobs = jobs;
@@ -60,6 +68,30 @@ final class WorkNodes {
     boolean hasRingWaits() {
         return running()
                 .anyMatch(node -> !node.broker().vhost().ringWaits().all().isEmpty());
+    }
+
+    /** Lets the queues update their verdicts and statistics, if that is due. */
+    void review() {
+        if (cluster.nowMillis() >= nextReviewMillis) {
+            nextReviewMillis = cluster.nowMillis() + REVIEW_MILLIS;
+            running().forEach(node -> broker(node).queues().reviewConsumers());
+        }
+    }
+
+    /** The problems that the running nodes report for the queues that they lead. */
+    List<ListedProblem> problems() {
+        List<ListedProblem> problems = new ArrayList<>();
+        running().forEach(node -> {
+            VirtualHost vhost = node.broker().vhost();
+            vhost.ordinaryQueues().forEach(queue -> {
+                QueueLeader leader =
+                        broker(node).queues().localQueue(queue.site().id());
+                if (leader != null) {
+                    problems.addAll(ListedProblem.of(vhost, queue, leader, cluster.nowMillis()));
+                }
+            });
+        });
+        return problems;
     }
 
     /** Starts the shovels of the nodes that have started since the last call. */

@@ -17,6 +17,7 @@ import java.util.List;
  *     consumers. If so, a queue whose consumers are redeployed gets no new ones until the next deployment
  * @param hasIncidents whether the ring has a {@linkplain WorkQueue#STANDARD standard queue}, which {@link
  *     WorkIncidents} strike
+ * @param hangsLong whether a message hangs until the list of problems shows it, which takes 30 s
  * @param hasTenants whether messages name their tenants, and most elastic queues have tenants and limits
  */
 record WorkPlan(
@@ -29,6 +30,7 @@ record WorkPlan(
         long timeoutMillis,
         boolean retiresAbandonedQueues,
         boolean hasIncidents,
+        boolean hangsLong,
         boolean hasTenants) {
     static WorkPlan draw(long seed, boolean hasTenants, Dice dice) {
         boolean hasFailures = seed % 3 != 0;
@@ -43,6 +45,7 @@ record WorkPlan(
                 protectsOrder ? 0 : dice.pick(List.of(0, 0, 2_000, 10_000)),
                 seed % 4 == 0,
                 hasTenants || seed % 11 < 7,
+                seed % 9 == 8,
                 hasTenants);
     }
 }
