@@ -120,13 +120,15 @@ class HealingTest extends ThreeReplicas {
 
     @Test
     void aFollowerThatLacksAMessageDoesNotAnswerWithTheNextOne() {
-        storeAndDamage(a, b);
+        storeAndDamage(a);
         c.store.holdReads(true);
-        b.quarantine(c.flushedRecords().get(1).position());
+        long position = c.flushedRecords().get(1).position();
+        b.run(() -> b.replica.log().delete(position));
         restartQueue();
         a.resumeOrigins();
+        a.run(() -> a.running().get(a.shared.loop, true, reply -> {}));
         pass(100);
         c.store.holdReads(false);
-        assertThat(a.fetchAll()).containsExactly("first again", "damaged again", "last again");
+        assertThat(a.fetchAll()).containsExactly("damaged again", "last again");
     }
 }

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
 import io.jumpmq.broker.runtime.ReplicationStatus.Batches;
 import io.jumpmq.broker.runtime.ReplicationStatus.Follower;
 import io.jumpmq.broker.runtime.ReplicationStatus.State;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -156,7 +157,10 @@ class LeaderLaneTest extends ThreeReplicas {
 
     @Test
     void aDeposedLeaderDoesNotReconnect() {
+        List<LeaderLane> lanes = List.of(a.shared.lane(b.id, 0), a.shared.lane(c.id, 0), a.shared.lane(c.id, 1));
+        assertThat(lanes).filteredOn(LeaderLane::hasFollowers).hasSize(2);
         adopt(ledByB().withInSync(b, c), a);
+        assertThat(lanes).noneMatch(LeaderLane::hasFollowers);
         links.reset(1, 2);
         links.reset(1, 3);
         pass(1_500);

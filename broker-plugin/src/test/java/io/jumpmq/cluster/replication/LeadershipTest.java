@@ -87,4 +87,22 @@ class LeadershipTest extends ThreeReplicas {
         a.node.settle();
         assertThat(leadership.safety().isAwaited()).isFalse();
     }
+
+    @Test
+    void theLogReportsALaggingFollowerOnlyWhileItIsBacklogged() {
+        assertThat(leadership.log().hasLaggingFollower()).isFalse();
+        c.store.holdFlushes(true);
+        a.publish("x".repeat(9_000));
+        assertThat(leadership.log().hasLaggingFollower()).isTrue();
+    }
+
+    @Test
+    void confirmsNeedAnotherFollowerOnlyBelowAMajority() {
+        links.leave(3);
+        pass(100);
+        assertThat(leadership.needsFollowers()).isFalse();
+        links.leave(2);
+        pass(100);
+        assertThat(leadership.needsFollowers()).isTrue();
+    }
 }
