@@ -47,4 +47,16 @@ class DelayedExchangeLeaderTest extends ThreeReplicas {
         a.flush();
         assertThat(a.flushed()).isEmpty();
     }
+
+    @Test
+    void aPagedOutMessageIsReadAndPublishedWhenItIsDue() {
+        adopt(a.decided(), b, c);
+        a.resumeOrigins();
+        a.startTarget();
+        a.publish(MessageProperties.ofHeaders(FieldTable.of(Map.of("x-delay", 500))), "m");
+        restartQueue(); // Only the store has the message now.
+        a.resumeOrigins();
+        assertThat(millisUntil(() -> a.stored() == 0)).isBetween(500L, 600L);
+        assertThat(a.purgeTarget()).isEqualTo(1);
+    }
 }

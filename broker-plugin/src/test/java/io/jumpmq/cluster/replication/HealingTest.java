@@ -131,4 +131,52 @@ class HealingTest extends ThreeReplicas {
         c.store.holdReads(false);
         assertThat(a.fetchAll()).containsExactly("damaged again", "last again");
     }
+
+    @Test
+    void aFollowerSendsAMessageThatIsLargerThanItsLanesBuffer() {
+        String body = "damaged" + "x".repeat(3 << 20);
+        a.publish(body);
+        pass(100);
+        a.damage("damaged");
+        restartQueue();
+        assertThat(a.fetchAll()).singleElement().matches((body + " again")::equals);
+    }
+
+    @Test
+    void aNewLeaderRestoresAKnownDamagedMessageAlthoughNobodyReadsIt() {
+        storeAndDamage(b);
+        a.store.holdReads(true); // Otherwise the old leader restores it.
+        b.quarantine(c.flushedRecords().get(1).position());
+        adopt(ledByB().withInSync(a, b, c), a, c, b);
+        b.flush();
+        assertThat(b.flushed()).containsExactly("first", "damaged", "last");
+    }
+
+    @Test
+    void aReturningFollowerIsAskedForAMessageBeforeItHasCaughtUp() {
+        storeAndDamage(a, b);
+        ReplicaSet set = leaveBehindC();
+        a.quarantine(c.flushedRecords().get(1).position());
+        pass(300);
+        c.store.holdFlushes(true);
+        c.adopt(set);
+        a.flush();
+        assertThat(a.flushed()).containsExactly("first", "damaged", "last");
+    }
+
+    @Test
+    void aPublisherGetsNoConfirmForAMessageThatNoReplicaCanRead() {
+        Next next = next();
+        next.epoch = 2;
+        ReplicaSet set = next.withInSync(a, b, c);
+        adopt(set, a);
+        a.resumeOrigins();
+        a.publish("damaged");
+        a.damage("damaged");
+        adopt(set, b, c);
+        pass(100);
+        a.resumeOrigins();
+        a.publish("later");
+        assertThat(a.confirmed).containsExactly("later");
+    }
 }

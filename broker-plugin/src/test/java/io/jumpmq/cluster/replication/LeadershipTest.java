@@ -105,4 +105,21 @@ class LeadershipTest extends ThreeReplicas {
         pass(100);
         assertThat(leadership.needsFollowers()).isTrue();
     }
+
+    @Test
+    void theQueueStartsAgainAfterTheLossOfAMessageThatIsNotSafe() {
+        pass(300);
+        a.run(() -> leadership.lost(a.decided().firstPosition()));
+        assertThat(a.running()).isNull();
+        pass(100);
+        assertThat(a.running()).isNotNull();
+    }
+
+    @Test
+    void theQueueKeepsRunningAfterTheLossOfASafeMessageOrOneOfAnEarlierEpoch() {
+        a.run(() -> leadership.lost(a.decided().firstPosition() - 1));
+        a.publish("m");
+        a.run(() -> leadership.lost(a.flushedRecords().get(0).position()));
+        assertThat(a.running()).isNotNull();
+    }
 }

@@ -151,6 +151,20 @@ final class ReplicaUnderTest {
         replica = new LocalReplica(shared, queue, queue.id(), type == QueueType.CLASSIC);
     }
 
+    /** The replica of a further quorum queue on the node of {@code host}, which must have one loop. */
+    ReplicaUnderTest(ReplicaUnderTest host, String name) {
+        id = host.id;
+        disks = host.disks;
+        store = host.store;
+        node = host.node;
+        shared = host.shared;
+        context = host.context;
+        var unused = node.broker().commands().administer(List.of(declaration(name, Map.of("x-queue-type", "quorum"))));
+        node.settle();
+        queue = node.vhost().requireQueue(name);
+        replica = new LocalReplica(shared, queue, queue.id(), false);
+    }
+
     private List<Command> declarations(QueueType type) {
         Command targetQueue = declaration(TARGET, Map.of());
         ConnectionId operator = node.broker().operator();
@@ -246,6 +260,13 @@ final class ReplicaUnderTest {
 
     void startTarget() {
         run(() -> target.start(Recovered.NOTHING, 0));
+    }
+
+    /** Removes all messages from the started {@link #TARGET}, and returns their number. */
+    int purgeTarget() {
+        List<Integer> purged = new ArrayList<>();
+        run(() -> target.purge(shared.loop, reply -> purged.add(reply.orThrow(TARGET))));
+        return purged.get(0);
     }
 
     Incarnation incarnation() {

@@ -93,6 +93,23 @@ class ReplicatingLogTest extends ThreeReplicas {
     }
 
     @Test
+    void anAnnotationRaisesTheProgressCounter() throws IOException {
+        a.publish("1");
+        Delivery held = a.fetch();
+        Progress before = b.progress();
+        a.run(() -> a.running()
+                .annotate(a.shared.loop, held, held.message().header().with("x-note", "busy")));
+        pass(100);
+        b.flush();
+        assertThat(b.progress()).isGreaterThan(before);
+    }
+
+    @Test
+    void noTwoReadsOfAReplicaShareAnId() {
+        assertThat(IntStream.generate(a.replica::nextTicket).limit(100)).doesNotHaveDuplicates();
+    }
+
+    @Test
     void aPurgeDeletesThePagedOutMessagesOfAllReplicas() {
         a.publish("1", "2", "3");
         a.node.pageOut();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.queue.port.DeleteRequest;
+import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -138,5 +139,41 @@ class ServingTest extends ThreeReplicas {
         a.run(a.replica::drop);
         adopt(set, a);
         assertThat(a.running()).isNull();
+    }
+
+    private void restartQueueAndHoldItsFirstRead() {
+        a.store.holdReads(true);
+        restartQueue();
+        a.node.pause(a.shared.loop, true);
+        a.store.holdReads(false);
+        a.node.settle(); // The store summarises its messages for the start.
+        a.store.holdReads(true);
+        a.node.pause(a.shared.loop, false);
+        a.node.settle();
+    }
+
+    @Test
+    void aQueueThatStartsAgainIgnoresTheLateResultOfAnEarlierRead() {
+        a.publish("damaged");
+        a.damage("damaged");
+        all.forEach(one -> one.store.holdReads(one != a));
+        restartQueue(); // The queue's first read now waits for a follower's copy.
+        a.resumeOrigins();
+        a.run(() -> a.running().purge(a.shared.loop, reply -> {}));
+        a.publish("new");
+
+        restartQueueAndHoldItsFirstRead();
+        a.resumeOrigins();
+        List<Fetched> answers = new ArrayList<>();
+        a.run(() -> a.running().get(a.shared.loop, true, reply -> answers.add(reply.orThrow("q"))));
+        b.store.holdReads(false);
+        pass(100);
+        assertThat(a.shared.counters.totals().healedRecords()).isEqualTo(1);
+        assertThat(answers).isEmpty();
+
+        a.store.holdReads(false);
+        pass(100);
+        assertThat(answers).hasSize(1);
+        assertThat(answers.get(0).delivery().message().body()).asString().isEqualTo("new");
     }
 }
