@@ -19,7 +19,11 @@ import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.release.Contents;
 import io.jumpmq.release.Endpoint;
 import io.jumpmq.release.KeyedWorkload;
+import io.jumpmq.release.LastingTransferWorkload;
+import io.jumpmq.release.PauseWorkload;
+import io.jumpmq.release.TenantWorkload;
 import io.jumpmq.release.TransferWorkload;
+import io.jumpmq.release.Workload;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -62,11 +66,12 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>The other fixtures are named after the release that wrote them and the way in which it ended. {@code
  * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.Workload}, since 0.2.0 also a {@link
- * KeyedWorkload}, and since 0.3.0 a {@link TransferWorkload}; the JSON file beside each holds what that release read
- * back.
+ * KeyedWorkload}, since 0.3.0 a {@link TransferWorkload}, and since 0.4.0 a {@link TenantWorkload}, a {@link
+ * PauseWorkload} and a {@link LastingTransferWorkload}; the JSON file beside each holds what that release read back.
  */
 class OldStoreTest {
     private static final Path STORES = Path.of("src/test/resources/stores");
+    private static final Path OBSERVATIONS = Path.of("src/test/resources/releases/workload-observations.json");
 
     private static void unpack(String name, Path into) throws IOException {
         try (InputStream file = Objects.requireNonNull(OldStoreTest.class.getResourceAsStream("/stores/" + name));
@@ -109,12 +114,7 @@ class OldStoreTest {
         Path directory = folder.resolve("data");
         unpack("before-identities.zip", directory);
         for (int start = 0; start < 2; start++) {
-            try (JumpMq broker = JumpMq.builder()
-                    .host("127.0.0.1")
-                    .port(0)
-                    .management(0)
-                    .dataDirectory(directory)
-                    .start()) {
+            try (JumpMq broker = start(directory)) {
                 assertThat(ring(broker)).contains("\"digest\":\"94bbd4ac19b7daa8\"");
                 ConnectionFactory factory = new ConnectionFactory();
                 factory.setUri(broker.uri());
@@ -170,15 +170,36 @@ class OldStoreTest {
         unpack(fixture + ".zip", directory);
         assertPassesStoreCheck(directory);
         for (int start = 0; start < 2; start++) {
-            try (JumpMq broker = JumpMq.builder()
-                    .host("127.0.0.1")
-                    .port(0)
-                    .management(0)
-                    .dataDirectory(directory)
-                    .start()) {
+            try (JumpMq broker = start(directory)) {
                 assertHolds(fixture, List.of(broker), start == 1);
             }
         }
+    }
+
+    /** A fixture holds whatever its release read back, so this test compares the observations with the right values. */
+    @Test
+    @Tag("slow")
+    void thisBuildKeepsTenantsPausesAndLastingTransfersAcrossARestart(@TempDir Path directory) throws Exception {
+        try (JumpMq broker = start(directory)) {
+            List<Endpoint> nodes = List.of(Endpoint.of(broker));
+            Workload.fill(nodes).close();
+            TenantWorkload.fill(nodes);
+            PauseWorkload.fill(nodes);
+            LastingTransferWorkload.fill(nodes);
+        }
+        assertPassesStoreCheck(directory);
+        try (JumpMq broker = start(directory)) {
+            assertHoldsTenantsAndPauses(Endpoint.of(broker), new ObjectMapper().readTree(OBSERVATIONS.toFile()));
+        }
+    }
+
+    private static JumpMq start(Path directory) throws IOException {
+        return JumpMq.builder()
+                .host("127.0.0.1")
+                .port(0)
+                .management(0)
+                .dataDirectory(directory)
+                .start();
     }
 
     @ParameterizedTest
@@ -187,12 +208,7 @@ class OldStoreTest {
             throws Exception {
         unpack(fixture + ".zip", directory);
         migrate(directory, format);
-        try (JumpMq broker = JumpMq.builder()
-                .host("127.0.0.1")
-                .port(0)
-                .management(0)
-                .dataDirectory(directory)
-                .start()) {
+        try (JumpMq broker = start(directory)) {
             assertHolds(fixture, List.of(broker), true);
         }
     }
@@ -308,7 +324,7 @@ class OldStoreTest {
     private static void awaitAllQueues(JumpMq node) {
         await().untilAsserted(() -> assertThat(Endpoint.of(node).get("queues"))
                 .isNotEmpty()
-                .allMatch(queue -> queue.path("state").asText().equals("running")));
+                .allMatch(queue -> queue.path("state").asText().matches("running|paused")));
     }
 
     private static void assertPassesStoreCheck(Path directory) {
@@ -332,7 +348,9 @@ class OldStoreTest {
         }
         for (JumpMq node : nodes) {
             JsonNode catalog = Contents.catalog(Endpoint.of(node), nodes.size() > 1);
-            removeDeferredBindings(catalog);
+            if (!hasTenants(expected)) {
+                removeDeferredBindings(catalog);
+            }
             assertContains(catalog, expected.path("catalog"), "catalog");
         }
         if (takeMessages) {
@@ -349,7 +367,21 @@ class OldStoreTest {
                 assertContains(
                         TransferWorkload.observe(Endpoint.of(nodes.get(0))), expected.path("transfers"), "transfers");
             }
+            if (hasTenants(expected)) {
+                assertHoldsTenantsAndPauses(Endpoint.of(nodes.get(0)), expected);
+            }
         }
+    }
+
+    /** Whether the fixture is of release 0.4.0 or later. */
+    private static boolean hasTenants(JsonNode expected) {
+        return expected.has("tenants");
+    }
+
+    private static void assertHoldsTenantsAndPauses(Endpoint node, JsonNode expected) throws Exception {
+        assertContains(TenantWorkload.observe(node), expected.required("tenants"), "tenants");
+        assertContains(PauseWorkload.observe(node), expected.required("pauses"), "pauses");
+        assertContains(LastingTransferWorkload.observe(node), expected.required("lasting"), "lasting");
     }
 
     /**

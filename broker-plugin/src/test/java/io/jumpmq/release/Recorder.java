@@ -50,6 +50,9 @@ public final class Recorder {
         KeyedWorkload.fill(nodes);
         KeyedWorkload.balance(nodes);
         TransferWorkload.fill(nodes);
+        TenantWorkload.fill(nodes);
+        PauseWorkload.fill(nodes);
+        LastingTransferWorkload.fill(nodes);
         Workload.delayMessages(holding.createChannel());
         CountDownLatch closed = new CountDownLatch(1);
         holding.addShutdownListener(cause -> closed.countDown());
@@ -63,6 +66,9 @@ public final class Recorder {
         contents.set("messages", Contents.takeMessages(nodes.get(0)));
         contents.set("keyed", KeyedWorkload.observe(nodes.get(0)));
         contents.set("transfers", TransferWorkload.observe(nodes.get(0)));
+        contents.set("tenants", TenantWorkload.observe(nodes.get(0)));
+        contents.set("pauses", PauseWorkload.observe(nodes.get(0)));
+        contents.set("lasting", LastingTransferWorkload.observe(nodes.get(0)));
         Endpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
     }
 
