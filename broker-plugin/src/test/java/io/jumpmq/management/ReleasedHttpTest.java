@@ -14,7 +14,10 @@ import io.jumpmq.management.http.HttpThreads;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.release.Endpoint;
 import io.jumpmq.release.KeyedWorkload;
+import io.jumpmq.release.LastingTransferWorkload;
+import io.jumpmq.release.PauseWorkload;
 import io.jumpmq.release.ReleasedList;
+import io.jumpmq.release.TenantWorkload;
 import io.jumpmq.release.TransferWorkload;
 import io.jumpmq.release.Workload;
 import io.jumpmq.security.Authenticator;
@@ -62,6 +65,8 @@ class ReleasedHttpTest {
                 .dataDirectory(folder.resolve("single"))
                 .start();
         fill(List.of(single));
+        TenantWorkload.fill(List.of(Endpoint.of(single)));
+        PauseWorkload.fill(List.of(Endpoint.of(single)));
         cluster = EmbeddedCluster.start(
                 3,
                 folder,
@@ -75,6 +80,40 @@ class ReleasedHttpTest {
         }
         // These queues come last, because a waiting transfer keeps them from becoming idle.
         TransferWorkload.fill(List.of(Endpoint.of(single)));
+        LastingTransferWorkload.fill(List.of(Endpoint.of(single)));
+        delayRetry(single);
+        // A pause and the problems come from sampled statistics too.
+        await().until(() ->
+                Endpoint.of(single).get("queues/pauses/timed-queue-classic").hasNonNull("resumes_in_milliseconds"));
+        awaitProblems(single, "stuck_keys", "paused", "tenant_paused");
+        awaitProblems(cluster.get(0), "stuck_keys");
+    }
+
+    /** Makes a key of the queue {@code failing} wait for a retry. */
+    private static void delayRetry(JumpMq node) throws Exception {
+        Endpoint api = Endpoint.of(node);
+        try (Connection connection = api.connect()) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            channel.queueDeclare(
+                    "failing",
+                    true,
+                    false,
+                    false,
+                    Map.of("x-elastic", true, "x-delayed-retry-type", "all", "x-delayed-retry-min", 3_600_000));
+            channel.basicPublish("", "failing", null, new byte[1]);
+            channel.waitForConfirmsOrDie();
+            channel.basicReject(channel.basicGet("failing", false).getEnvelope().getDeliveryTag(), true);
+            await().until(() -> api.get("queues/shop/failing/keys/stuck/retry")
+                            .path("total")
+                            .asInt()
+                    == 1);
+        }
+    }
+
+    private static void awaitProblems(JumpMq node, String... kinds) {
+        await().untilAsserted(() -> assertThat(Endpoint.of(node).get("problems").findValuesAsText("kind"))
+                .contains(kinds));
     }
 
     private static void fill(List<JumpMq> nodes) throws Exception {
@@ -155,10 +194,28 @@ class ReleasedHttpTest {
                             Api.encoded(channel.path("connection_name").asText()))
                     .replace("{channel}", Api.encoded(channel.path("name").asText()))
                     .replace("{port}", Integer.toString(node.port()));
-            Endpoint.Response response = api.send(parts[0], path, parts[2].strip());
+            String body = parts[2].strip();
+            if (body.contains("{sequence}")) { // It comes from the preview, which has the same path.
+                body = body.replace(
+                        "{sequence}",
+                        api.get(path)
+                                .required("keys")
+                                .required(0)
+                                .required("sequence")
+                                .toString());
+            }
+            Endpoint.Response response =
+                    path.equals("problems") ? completeProblems(api) : api.send(parts[0], path, body);
             responses.add(request, "status " + response.status()).addFields(request, response.body());
         }
         return responses;
+    }
+
+    /** The list of problems omits the rows of a node that needs more than a second, so this may ask repeatedly. */
+    private static Endpoint.Response completeProblems(Endpoint api) {
+        return await().until(
+                        () -> api.send("GET", "problems", ""),
+                        response -> response.body().path("unanswered_nodes").isEmpty());
     }
 
     @Test
