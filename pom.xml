@@ -440,6 +440,20 @@
           <groupId>org.pitest</groupId>
           <artifactId>pitest-maven</artifactId>
           <version>${pitest-plugin.version}</version>
+          <configuration>
+            <!-- The profile "pit" has an execution for each subject. A module skips the subjects of the other modules. -->
+            <skip>true</skip>
+            <parseSurefireConfig>false</parseSurefireConfig>
+            <excludedGroups>slow,sweep,long</excludedGroups>
+            <excludedMethods>toString</excludedMethods>
+            <jvmArgs>-Xmx768m,-XX:+UseSerialGC,-XX:TieredStopAtLevel=1</jvmArgs>
+            <threads>2</threads>
+            <!-- A timeout counts as a killed mutant, so a JVM that is still loading its classes must not reach it. -->
+            <timeoutConstant>5000</timeoutConstant>
+            <timeoutFactor>2</timeoutFactor>
+            <outputFormats>HTML,CSV</outputFormats>
+            <verbosity>NO_SPINNER</verbosity>
+          </configuration>
           <dependencies>
             <dependency>
               <groupId>org.pitest</groupId>

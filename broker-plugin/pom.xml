@@ -888,30 +888,105 @@
       </build>
     </profile>
     <profile>
-      <!-- Mutation tests, outside the gate: see docs/testing-replication.md. -->
+      <!-- Mutation tests, outside the gate: see docs/mutation-tests.md. Each execution is one subject.
+           A name that starts with ~ is a regular expression, in which \b.* adds the nested classes. -->
       <id>pit</id>
-      <properties>
-        <pit.classes>io.jumpmq.cluster.replication.*,io.jumpmq.cluster.failover.*,io.jumpmq.broker.queue.elastic.*,io.jumpmq.broker.catalog.decision.ReplicaDraft,io.jumpmq.broker.runtime.Claim*,io.jumpmq.broker.runtime.*Resumption*</pit.classes>
-        <pit.tests>io.jumpmq.cluster.replication.*Test,io.jumpmq.cluster.failover.*Test,io.jumpmq.broker.queue.*Test,io.jumpmq.broker.catalog.*Test</pit.tests>
-      </properties>
       <build>
         <plugins>
           <plugin>
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>
-            <configuration>
-              <targetClasses>${pit.classes}</targetClasses>
-              <targetTests>${pit.tests}</targetTests>
-              <parseSurefireConfig>false</parseSurefireConfig>
-              <excludedGroups>slow,sweep,long</excludedGroups>
-              <threads>2</threads>
-            </configuration>
             <executions>
               <execution>
-                <phase>test-compile</phase>
-                <goals>
-                  <goal>mutationCoverage</goal>
-                </goals>
+                <id>transfers</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/transfers</reportsDirectory>
+                  <targetClasses>
+                    <param>~io.jumpmq.broker.(ExchangeTarget|OperatorMove)\b.*</param>
+                    <param>~io.jumpmq.broker.leader.(BacklogMove|BacklogRelay|RedriveMove|RetiringBacklog|TransferFence)\b.*</param>
+                    <param>~io.jumpmq.broker.shovel.Outlet\b.*</param>
+                    <param>io.jumpmq.broker.transfer.*</param>
+                    <param>~io.jumpmq.transport.shovel.(PublishWindow|RemoteTarget)\b.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>io.jumpmq.broker.leader.TransferFenceTest</param>
+                    <param>io.jumpmq.broker.shovel.OutletTest</param>
+                    <param>io.jumpmq.broker.transfer.*Test</param>
+                    <param>~io.jumpmq.cluster.(BacklogMove|BacklogRelay|OperatorMove|RedriveMove|RelayOverBrokenLink)Test</param>
+                    <param>~io.jumpmq.transport.shovel.(PublishWindow|RemoteTarget)Test</param>
+                  </targetTests>
+                </configuration>
+              </execution>
+              <execution>
+                <id>retries</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/retries</reportsDirectory>
+                  <targetClasses>
+                    <param>io.jumpmq.broker.queue.retry.*</param>
+                    <param>~io.jumpmq.broker.queue.settings.RetrySettings\b.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>~io.jumpmq.broker.queue.(KeyPause|LastOutcome|OutageRules|RetryMemory|RetryRules|RunningTrial|SlowRestart|TenantOutageRules)Test</param>
+                    <param>~io.jumpmq.broker.queue.(TenantTrial|Trial|WaitingSuspect)Test</param>
+                    <param>io.jumpmq.broker.queue.retry.*Test</param>
+                  </targetTests>
+                </configuration>
+              </execution>
+              <execution>
+                <id>dispatch</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/dispatch</reportsDirectory>
+                  <targetClasses>
+                    <param>~io.jumpmq.broker.queue.delivery.(Consumers|Deliveries|DeliveryControl|HeadFeed|Relays|RoundRobinDispatcher)\b.*</param>
+                    <param>~io.jumpmq.broker.queue.delivery.SingleActiveDispatcher\b.*</param>
+                    <param>~io.jumpmq.broker.queue.elastic.(AwakeMembers|BucketLine|BucketRanks|Buckets|DeliveryWindow|ElasticFeed|ElasticMembers)\b.*</param>
+                    <param>~io.jumpmq.broker.queue.elastic.(OrderRule|ParkedKeys|Roster|SharedLine|TenantDispatch|TenantRestraints|TenantTurns)\b.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>~io.jumpmq.broker.queue.(AssignmentHeaders|BucketHandOver|BucketTurns|ChannelLimit|Claims|ConsumerTakeover|DeliveryMemory)Test</param>
+                    <param>~io.jumpmq.broker.queue.(DeliveryOrder|ElasticDrops|ExclusiveConsumer|Expiry|FairDispatch|HeadLoads|KeyOrder)Test</param>
+                    <param>~io.jumpmq.broker.queue.(LateAcknowledgement|LengthLimit|LifeCycle|LoadWaits|ProbeDelivery|QuorumPriority|Relay)Test</param>
+                    <param>~io.jumpmq.broker.queue.(SingleActiveConsumer|TenantLimits|TenantTurns|UnsettledDeliveries|WaitingDeadLetters|WaitingSuspect)Test</param>
+                    <param>io.jumpmq.broker.queue.delivery.*Test</param>
+                    <param>io.jumpmq.broker.queue.elastic.*Test</param>
+                  </targetTests>
+                </configuration>
+              </execution>
+              <execution>
+                <id>replication</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/replication</reportsDirectory>
+                  <targetClasses>
+                    <param>~io.jumpmq.broker.catalog.decision.ReplicaDraft\b.*</param>
+                    <param>~io.jumpmq.cluster.replication.(Candidacy|CatchUp|CatchUpQueue|Difference|FollowerLane|FollowerSession|GroupCommit|HandOver)\b.*</param>
+                    <param>~io.jumpmq.cluster.replication.(Healing|InSyncPolicy|LeaderLane|Leadership|LocalReplica|Proposals|ReplicatingLog|Safety|Serving)\b.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>~io.jumpmq.broker.catalog.(CandidateElection|LeaderChoice|PreferredLeader|ReplicaDecisions)Test</param>
+                    <param>io.jumpmq.cluster.replication.*Test</param>
+                  </targetTests>
+                </configuration>
+              </execution>
+              <execution>
+                <id>disk</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/disk</reportsDirectory>
+                  <targetClasses>
+                    <param>~io.jumpmq.store.disk.(DiskStalls|FailStopDisk|FileDisk|FileKey|StoreFailure)\b.*</param>
+                    <param>~io.jumpmq.store.messages.SegmentFiles\b.*</param>
+                    <param>~io.jumpmq.store.writer.(DeferredMessages|Parking|StoreFlusher|StoreMaintenance|StoreWriter|WriteBatch|WriteResult|WriteRound)\b.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>io.jumpmq.store.disk.*Test</param>
+                    <param>~io.jumpmq.store.messages.(SegmentFiles|SegmentReuse)Test</param>
+                    <param>io.jumpmq.store.writer.*Test</param>
+                  </targetTests>
+                </configuration>
               </execution>
             </executions>
           </plugin>

@@ -67,27 +67,31 @@
       </build>
     </profile>
     <profile>
-      <!-- Mutation tests: mvn -Ppit -pl exchange-core test-compile org.pitest:pitest-maven:mutationCoverage -->
+      <!-- Mutation tests, outside the gate: see docs/mutation-tests.md. -->
       <id>pit</id>
       <build>
         <plugins>
           <plugin>
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>
-            <configuration>
-              <targetClasses>
-                <param>io.jumpmq.ring.*</param>
-              </targetClasses>
-              <targetTests>
-                <param>io.jumpmq.ring.*Test</param>
-                <param>io.jumpmq.ring.hash.*Test</param>
-              </targetTests>
-              <excludedTestClasses>
-                <param>io.jumpmq.ring.RingArchitectureTest</param>
-              </excludedTestClasses>
-              <threads>2</threads>
-              <timestampedReports>false</timestampedReports>
-            </configuration>
+            <executions>
+              <execution>
+                <id>ring</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/ring</reportsDirectory>
+                  <targetClasses>
+                    <param>io.jumpmq.ring.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>io.jumpmq.ring.*Test</param>
+                  </targetTests>
+                  <excludedTestClasses>
+                    <param>io.jumpmq.ring.RingArchitectureTest</param>
+                  </excludedTestClasses>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>
