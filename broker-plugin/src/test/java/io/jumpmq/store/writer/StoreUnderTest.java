@@ -171,7 +171,7 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
             call(to -> to.append(entry(position, footprint), true));
         }
 
-        /** Stores a message that nobody waits for, as a follower does. */
+        /** Stores a message without awaiting its flush, as a follower does. */
         void put(long position, int footprint) {
             call(to -> to.put(message(position, footprint)));
         }

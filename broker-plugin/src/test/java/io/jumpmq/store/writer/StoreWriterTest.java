@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When the writer ends a round, and how long it delays records that nobody waits for. */
+/** When the writer ends a round, and how long it delays records whose flush no caller awaits. */
 class StoreWriterTest {
     private static final int MIB = 1 << 20;
     private static final int LAZY_BYTES = 256 << 10;
