@@ -242,7 +242,8 @@ public final class FileDisk implements Disk {
         return usable;
     }
 
-    private static void writeFully(FileChannel channel, ByteBuffer from, long at) throws IOException {
+    /** Writes the whole buffer. One call of the channel may write only a part of it. */
+    static void writeFully(FileChannel channel, ByteBuffer from, long at) throws IOException {
         long position = at;
         while (from.hasRemaining()) {
             position += channel.write(from, position);

@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,6 +52,16 @@ class FileDiskTest {
                     .isInstanceOf(EOFException.class)
                     .hasMessageEndingWith("log ends unexpectedly at offset 5");
         }
+    }
+
+    @Test
+    void aShortWriteContinuesAfterItsLastByte() throws IOException {
+        Path log = Files.writeString(directory.resolve("log"), "................");
+        try (FileChannel channel = new ShortWriteChannel(FileChannel.open(log, StandardOpenOption.WRITE), 3)) {
+            FileDisk.writeFully(channel, UTF_8.encode("--0123456789").position(2), 4);
+        }
+
+        assertThat(log).hasContent("....0123456789..");
     }
 
     @Test
