@@ -241,8 +241,12 @@ public final class DiskMessageStore implements MessageStore {
         maintenance.limitDisk(bytes);
     }
 
-    /** Notes that the store has failed, so that {@link #shutDown} does not wait for the last flush. */
+    /**
+     * Notes that the store has failed, so that the flusher does not wait for its interval, and {@link #shutDown} does
+     * not wait for the last flush.
+     */
     public void failed() {
+        flusher.stop();
         stopped.countDown();
     }
 

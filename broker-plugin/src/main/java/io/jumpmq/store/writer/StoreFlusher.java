@@ -21,6 +21,9 @@ final class StoreFlusher {
     /** The writing thread flushes a round smaller than this itself, if it is otherwise idle. */
     private static final long LITTLE_BYTES = 64 << 10;
 
+    /** How often the idle thread checks whether the store has failed, in which case no last round arrives. */
+    private static final long IDLE_MILLIS = 500;
+
     private final WriterContext context;
     private final Duration every;
     private final OpenQueues queues;
@@ -58,7 +61,7 @@ final class StoreFlusher {
         thread.start();
     }
 
-    /** Ends the pauses between flushes, for a shutdown. Thread-safe. */
+    /** Ends the pauses between flushes, for a shutdown or after a failure. Thread-safe. */
     void stop() {
         isStopping = true;
         hurry.release();
@@ -97,7 +100,11 @@ final class StoreFlusher {
         boolean more = true;
         try {
             while (more && !context.failure().isThere()) {
-                more = flushRound(written.take());
+                WriteResult first = written.poll(IDLE_MILLIS, TimeUnit.MILLISECONDS);
+                if (first == null) {
+                    continue;
+                }
+                more = flushRound(first);
                 if (!every.isZero() && !isStopping && hurry.tryAcquire(every.toNanos(), TimeUnit.NANOSECONDS)) {
                     hurry.drainPermits();
                 }

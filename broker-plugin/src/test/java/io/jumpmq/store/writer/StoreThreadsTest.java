@@ -164,6 +164,26 @@ class StoreThreadsTest {
         waitUntil(() -> !writer.isAlive());
     }
 
+    @Test
+    void aFailureEndsTheFlusherThatWaitsForWork() throws IOException {
+        start(Duration.ZERO);
+        whileRunningUntil(() -> flusher.getState() != Thread.State.RUNNABLE);
+        store.disk.plan(Call.WRITE, 0, Fault.ERROR, false);
+        queue.publish(0, SMALL);
+
+        waitUntil(() -> !writer.isAlive() && !flusher.isAlive());
+        assertFailedWith("simulated error: WRITE");
+    }
+
+    @Test
+    void aFailureEndsTheFlusherThatWaitsForTheInterval() throws IOException {
+        startAnEndlessInterval();
+        store.failure.fail(new IOException("a read failed"));
+
+        waitUntil(() -> !writer.isAlive() && !flusher.isAlive());
+        assertThat(store.failures).extracting(Throwable::getMessage).containsExactly("a read failed");
+    }
+
     private void assertFailedWith(String message) {
         assertThat(store.failures).extracting(Throwable::getMessage).containsExactly(message);
         store.messages.shutDown(Map.of());
