@@ -250,6 +250,23 @@ public final class FileDisk implements Disk {
         }
     }
 
+    /** Fills the whole buffer. One call of the channel may fill only a part of it. */
+    static void readFully(FileChannel channel, Path path, ByteBuffer into, long at) throws IOException {
+        long position = at;
+        while (into.hasRemaining()) {
+            int read;
+            try {
+                read = channel.read(into, position);
+            } catch (IOException e) {
+                throw FileFailure.of(path, "read", e);
+            }
+            if (read < 0) {
+                throw new EOFException(path + " ends unexpectedly at offset " + position);
+            }
+            position += read;
+        }
+    }
+
     private final class ChannelFile implements File {
         private final Path path;
         private final FileChannel channel;
@@ -271,19 +288,7 @@ public final class FileDisk implements Disk {
 
         @Override
         public void read(ByteBuffer into, long at) throws IOException {
-            long position = at;
-            while (into.hasRemaining()) {
-                int read;
-                try {
-                    read = channel.read(into, position);
-                } catch (IOException e) {
-                    throw FileFailure.of(path, "read", e);
-                }
-                if (read < 0) {
-                    throw new EOFException(path + " ends unexpectedly at offset " + position);
-                }
-                position += read;
-            }
+            readFully(channel, path, into, at);
         }
 
         @Override

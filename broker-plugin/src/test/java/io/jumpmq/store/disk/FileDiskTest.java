@@ -57,11 +57,22 @@ class FileDiskTest {
     @Test
     void aShortWriteContinuesAfterItsLastByte() throws IOException {
         Path log = Files.writeString(directory.resolve("log"), "................");
-        try (FileChannel channel = new ShortWriteChannel(FileChannel.open(log, StandardOpenOption.WRITE), 3)) {
+        try (FileChannel channel = new PartialChannel(FileChannel.open(log, StandardOpenOption.WRITE), 3)) {
             FileDisk.writeFully(channel, UTF_8.encode("--0123456789").position(2), 4);
         }
 
         assertThat(log).hasContent("....0123456789..");
+    }
+
+    @Test
+    void aShortReadContinuesAfterItsLastByte() throws IOException {
+        Path log = Files.writeString(directory.resolve("log"), "....0123456789..");
+        ByteBuffer read = UTF_8.encode("------------").position(2);
+        try (FileChannel channel = new PartialChannel(FileChannel.open(log), 3)) {
+            FileDisk.readFully(channel, log, read, 4);
+        }
+
+        assertThat(UTF_8.decode(read.flip()).toString()).isEqualTo("--0123456789");
     }
 
     @Test

@@ -8,12 +8,12 @@ import java.nio.channels.FileLock;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 
-/** Writes only a few bytes per call to a real file, as the operating system may. It supports only writes at an offset. */
-final class ShortWriteChannel extends FileChannel {
+/** Reads or writes only a few bytes of a real file per call, as the operating system may. Each call needs an offset. */
+final class PartialChannel extends FileChannel {
     private final FileChannel file;
     private final int maxBytes;
 
-    ShortWriteChannel(FileChannel file, int maxBytes) {
+    PartialChannel(FileChannel file, int maxBytes) {
         this.file = file;
         this.maxBytes = maxBytes;
     }
@@ -51,8 +51,10 @@ final class ShortWriteChannel extends FileChannel {
     }
 
     @Override
-    public int read(ByteBuffer into, long position) {
-        throw new UnsupportedOperationException();
+    public int read(ByteBuffer into, long position) throws IOException {
+        int read = file.read(into.slice(into.position(), Math.min(maxBytes, into.remaining())), position);
+        into.position(into.position() + Math.max(0, read));
+        return read;
     }
 
     @Override
