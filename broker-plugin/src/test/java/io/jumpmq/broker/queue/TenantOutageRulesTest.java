@@ -323,6 +323,21 @@ class TenantOutageRulesTest {
     }
 
     @Test
+    void aTenantThatIsIdleBetweenItsFailuresCountsOnceAndDelaysNoOther() {
+        test.update(rules(0));
+        for (String name : names("a/k", 1_000)) {
+            test.publish(name);
+            test.failHeld();
+            test.pass(1_000);
+        }
+
+        test.publish(names("b/k", 10));
+
+        assertThat(test.held()).contains(names("b/k", 10));
+        assertThat(test.hasOutage()).isFalse();
+    }
+
+    @Test
     void oneSuccessReleasesAllTenants() {
         failTwice("b/k", "c/k", "d/k", "e/k", "f/k", "f/second", "f/third");
         test.awaitDelivery();

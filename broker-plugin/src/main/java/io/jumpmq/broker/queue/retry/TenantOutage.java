@@ -1,7 +1,10 @@
 package io.jumpmq.broker.queue.retry;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.tenant.Tenant;
+import io.jumpmq.ring.hash.HashAlgorithm;
 
 /**
  * The {@link Outage} of one tenant, whose evidence is that tenant's outcomes alone. It also keeps the tenant's retries
@@ -44,6 +47,9 @@ final class TenantOutage extends Outage {
     final Tenant tenant;
     final long id;
 
+    /** Identifies the tenant in the queue's evidence, which outlasts this object if the tenant is idle for a while. */
+    final long nameHash;
+
     // For {@link TenantOutages}: when it is next ticked, and whether the log has its beginning but not its end.
     long scheduledMillis = QueueEntry.NEVER;
     boolean isReported;
@@ -56,6 +62,7 @@ final class TenantOutage extends Outage {
         super(gate, queue.keys);
         this.tenant = gate.tenant;
         this.id = id;
+        this.nameHash = HashAlgorithm.JUMP.hash(tenant.name().getBytes(UTF_8));
         this.gate = gate;
         this.queue = queue;
     }

@@ -96,11 +96,11 @@ final class TenantOutages extends Outage {
     Excuse failed(KeyState key, QueueEntry entry, boolean isGet, boolean isLast, long nowMillis) {
         TenantOutage own = byTenant.computeIfAbsent(Objects.requireNonNull(ready.tenantOf(entry)), this::create);
         Excuse ofQueue = isKnown(this) || !isKnown(own) || isGet
-                ? judge(own.id, key, entry, isGet, isLast, nowMillis)
+                ? judge(own.nameHash, key, entry, isGet, isLast, nowMillis)
                 : Excuse.NONE;
         Excuse ofTenant = own.failed(key, entry, isGet, isLast, nowMillis);
         if (isKnown(own) && !isKnown(this)) {
-            evidence.ofConsumers.exclude(own.id);
+            evidence.ofConsumers.exclude(own.nameHash);
             if (!own.isReported) {
                 own.isReported = true;
                 output.report(new QueueEvent.TenantOutage(own.tenant.name(), false));
