@@ -126,6 +126,18 @@ class OutageRulesTest {
         assertThat(test.held()).containsExactly("k3");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"k0", "k1", "k2", "k3", "k4"})
+    void anOperatorsRetryGoesBeforeTheUntriedKeysOfOtherConsumers(String name) {
+        beginOutageWithBacklog();
+        test.consume("second", 0);
+        test.consume("third", 0);
+
+        test.queue.keys().retry(key(name), test.now);
+
+        assertThat(test.held()).containsExactly(name);
+    }
+
     // Unanswered probes.
 
     @ParameterizedTest

@@ -6,8 +6,11 @@ import static io.jumpmq.broker.queue.ScriptedQueue.retry;
 import static io.jumpmq.broker.queue.ScriptedQueue.withTenants;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.RetrySettings.Incidents;
+import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.metrics.QueueEvent.TenantOutage;
@@ -422,6 +425,54 @@ class TenantOutageRulesTest {
 
         test.queue.keys().retry(key("a/k0"), test.now);
 
+        assertThat(test.held()).containsExactly("a/k0");
+    }
+
+    /** Both outages have slowed to their longest interval, and untried keys wait for the probes. */
+    private void beginBothOutagesWithUntriedKeys() {
+        beginBothOutages();
+        failProbes(170);
+        test.publish(names("a/n", 20));
+        test.publish(names("b/n", 20));
+        test.failHeld();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, a/k0", "0, b/k", "3, a/k0", "3, b/k"})
+    void anOperatorsRetryGoesBeforeTheUntriedKeysOfAllTenants(int moreConsumers, String name) {
+        beginBothOutagesWithUntriedKeys();
+        Stream.of(names("other", moreConsumers)).forEach(tag -> test.consume(tag, 0));
+
+        assertThat(test.queue.keys().retry(key(name), test.now)).isEqualTo(Outcome.DONE);
+
+        assertThat(test.held()).containsExactly(name);
+        assertThat(test.queue.keys().retry(key(name), test.now)).isEqualTo(Outcome.NOT_PARKED);
+    }
+
+    @Test
+    void anOperatorsRetryGoesFirstOnceItsConsumerHasCapacity() {
+        beginBothOutagesWithUntriedKeys();
+        test.crash("c");
+        test.consume("c", 1);
+        test.awaitDelivery();
+
+        assertThat(test.queue.keys().retry(key("a/k0"), test.now)).isEqualTo(Outcome.DONE);
+        assertThat(test.queue.keys().retry(key("a/k0"), test.now)).isEqualTo(Outcome.DONE);
+        test.failHeld();
+
+        assertThat(test.held()).containsExactly("a/k0");
+    }
+
+    @Test
+    void anOperatorsRetryWaitsForTheEndOfItsTenantsPause() {
+        beginBothOutagesWithUntriedKeys();
+        TenantRules paused = new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, test.now + 1);
+        test.update(withTenants(Map.of("a", paused)).deliveryLimit(1));
+
+        test.queue.keys().retry(key("a/k0"), test.now);
+        assertThat(test.failHeld()).doesNotContain("a/k0");
+
+        test.awaitDelivery();
         assertThat(test.held()).containsExactly("a/k0");
     }
 

@@ -103,6 +103,14 @@ public interface Backlog {
     default void unpark(long keyId) {}
 
     /**
+     * Gives the queue's next delivery to a key that has been unparked, even if its tenant has an outage. Returns false,
+     * and does nothing, unless the key's next ready message has this position. Only elastic queues implement it.
+     */
+    default boolean putFirst(long keyId, long position) {
+        return false;
+    }
+
+    /**
      * Whether the key's bucket has a message at this position after {@link #recover}. It is used to check that the
      * message for which a key was paused still exists. Only elastic queues implement it, because only their keys can be
      * paused.

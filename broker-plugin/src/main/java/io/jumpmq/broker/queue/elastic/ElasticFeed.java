@@ -173,12 +173,43 @@ public final class ElasticFeed implements Feed {
         members.review(nowMillis);
         ready.lag.balance(unacked, nowMillis);
         dropExpired(nowMillis);
+        for (RetriedKeys.Retry retry : buckets.retried.all()) {
+            KeyLine line = buckets.retried.lineOf(retry);
+            if (line == null || serveRetried(line, deliveries, nowMillis)) {
+                buckets.retried.remove(retry);
+            }
+        }
         serveAwake(deliveries, nowMillis);
         if (tenants != null) {
             serveTenants(tenants, deliveries, nowMillis);
         }
         startLoad();
         consumers.endWaits(this);
+    }
+
+    /** Offers a key that an operator has retried to its consumer. Returns false if the key must wait for a later call. */
+    private boolean serveRetried(KeyLine own, Deliveries deliveries, long nowMillis) {
+        SharedLine shared = own.shared();
+        ElasticMember owner = shared.bucket.owner;
+        if (owner == null
+                || members.withCapacity(owner) == null
+                || (shared.tenant != null && !shared.tenant.isWithinLimits(nowMillis))
+                || !consumers.control().mayDeliver(nowMillis)) {
+            return false;
+        }
+        shared.release();
+        buckets.place(shared);
+        MessageLine line = shared.next;
+        BucketEntry head = line == null || hasExpired(line, nowMillis) ? null : line.head();
+        QueueConsumer consumer = head == null ? null : members.takingTurn(owner);
+        if (line == null || head == null || consumer == null) {
+            return false;
+        } else if (!deliveries.admit(consumer, head, nowMillis)) {
+            return true;
+        }
+        deliveries.deliver(consumer, ready.take(line), nowMillis);
+        dropExpired(nowMillis);
+        return line.equals(own); // Another key of its bucket may have had the turn.
     }
 
     private void serveAwake(Deliveries deliveries, long nowMillis) {

@@ -16,15 +16,23 @@ public final class KeyActions {
 
     public Outcome retry(long id) {
         KeyState state = keys.all().get(id);
-        if (state == null || !state.isParked()) {
+        if (state == null) {
             return Outcome.NOT_PARKED;
         } else if (state.isPausedByOperator) {
             return Outcome.PAUSED;
         }
-        if (state.outage != null) {
-            state.outage.allowOne();
+        boolean wasParked = state.isParked();
+        if (wasParked) {
+            endWaits(state);
         }
-        endWaits(state);
+        // A key that is no longer parked may still wait for a probe, behind the untried keys.
+        Outage outage = state.outage;
+        boolean goesFirst = outage != null && outage.probesWholeQueue() && keys.putFirst(state);
+        if (!wasParked && !goesFirst) {
+            return Outcome.NOT_PARKED;
+        } else if (outage != null) {
+            outage.allowOne();
+        }
         return Outcome.DONE;
     }
 

@@ -138,6 +138,11 @@ final class KeyTable implements Suspects.Turns {
                 .forEach(state -> setDue(state, latestMillis));
     }
 
+    /** See {@link Backlog#putFirst}. */
+    boolean putFirst(KeyState state) {
+        return ready.putFirst(state.id, state.position);
+    }
+
     // Operators' pauses.
 
     /** Pauses a key, or changes the end of its pause. */

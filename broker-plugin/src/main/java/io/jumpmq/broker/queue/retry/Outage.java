@@ -200,6 +200,11 @@ sealed class Outage permits TenantOutage, TenantOutages {
         return throttle.isProbing();
     }
 
+    /** Whether the whole queue delivers only probes. */
+    boolean probesWholeQueue() {
+        return throttle.isProbing();
+    }
+
     /** The time of an excused retry. While all gets fail, one retry at a time comes early, to serve as a probe. */
     long dueMillis(long usualMillis, long nowMillis) {
         if (!evidence.ofGets.isOutage() || nowMillis < getProbeMillis) {

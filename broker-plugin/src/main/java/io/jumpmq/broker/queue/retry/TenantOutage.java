@@ -111,6 +111,11 @@ final class TenantOutage extends Outage {
     }
 
     @Override
+    boolean probesWholeQueue() {
+        return queue.probesWholeQueue();
+    }
+
+    @Override
     long dueMillis(long usualMillis, long nowMillis) {
         return queue.dueMillis(super.dueMillis(usualMillis, nowMillis), nowMillis);
     }

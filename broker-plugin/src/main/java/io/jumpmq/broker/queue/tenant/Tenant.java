@@ -99,6 +99,11 @@ public abstract class Tenant {
         return restraint == null || (isRetirement && restraint != Hold.PAUSE);
     }
 
+    /** Whether its pause and its limits allow a delivery now, whatever its outage and its trials. */
+    public final boolean isWithinLimits(long nowMillis) {
+        return restraint(false, nowMillis) == null;
+    }
+
     private @Nullable Hold restraint(boolean isForConsumer, long nowMillis) {
         if (rules.pausedUntilMillis() > nowMillis) {
             return Hold.PAUSE;
