@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.KeyOperations;
-import io.jumpmq.broker.queue.settings.ElasticSettings;
-import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,17 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A worker with one handler and no prefetch limit hangs on one message, and an operator restarts it. */
 class HungHandlerTest {
     private static final int HEALTHY_BEFORE = 3;
-    private static final RetrySettings RETRY = new RetrySettings(
-            RetrySettings.Type.ALL,
-            1_000,
-            60_000,
-            2,
-            false,
-            true,
-            0,
-            new RetrySettings.Incidents(true, true, true, true));
-    private final QueueUnderTest test =
-            new QueueUnderTest(Rules.plain().elastic(ElasticSettings.DEFAULT).retry(RETRY));
+    private final QueueUnderTest test = new QueueUnderTest(Rules.handlingIncidents());
     private final List<Delivery> held = new ArrayList<>();
 
     /** Starts the worker, which processes its deliveries in order until it hangs, and lets 40 s pass. */

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.Settlement;
-import io.jumpmq.broker.queue.settings.ElasticSettings;
-import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stats.StuckKey.Exemption;
 import io.jumpmq.broker.queue.stats.StuckKey.Outcome;
@@ -18,18 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the list of stuck keys says about each key's last attempt. */
 class LastOutcomeTest {
-    private static final RetrySettings RETRY = new RetrySettings(
-            RetrySettings.Type.ALL,
-            1_000,
-            60_000,
-            2,
-            false,
-            true,
-            0,
-            new RetrySettings.Incidents(true, true, true, true));
-
-    private final QueueUnderTest test =
-            new QueueUnderTest(Rules.plain().elastic(ElasticSettings.DEFAULT).retry(RETRY));
+    private final QueueUnderTest test = new QueueUnderTest(Rules.handlingIncidents());
 
     private void publish(int keys) {
         IntStream.range(0, keys).forEach(i -> test.publish(Letter.of("m").key("k" + i)));

@@ -36,6 +36,13 @@ final class Rules {
         return new Rules();
     }
 
+    /** An elastic queue that handles all incidents, and retries after 1 s at first and after 60 s at most. */
+    static Rules handlingIncidents() {
+        RetrySettings.Incidents all = new RetrySettings.Incidents(true, true, true, true);
+        return plain().elastic(ElasticSettings.DEFAULT)
+                .retry(new RetrySettings(RetrySettings.Type.ALL, 1_000, 60_000, 2, false, true, 0, all));
+    }
+
     /** Copies the settings that are fixed when a queue is declared. */
     static Rules like(QueueSettings settings) {
         Rules rules = new Rules();

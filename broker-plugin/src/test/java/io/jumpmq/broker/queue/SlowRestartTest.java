@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
-import io.jumpmq.broker.queue.settings.ElasticSettings;
-import io.jumpmq.broker.queue.settings.RetrySettings;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -14,18 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A message has ended a queue's only worker three times, and the worker's restart takes longer than the retry delay. */
 class SlowRestartTest {
-    private static final RetrySettings RETRY = new RetrySettings(
-            RetrySettings.Type.ALL,
-            1_000,
-            60_000,
-            2,
-            false,
-            true,
-            0,
-            new RetrySettings.Incidents(true, true, true, true));
-
-    private final QueueUnderTest test =
-            new QueueUnderTest(Rules.plain().elastic(ElasticSettings.DEFAULT).retry(RETRY));
+    private final QueueUnderTest test = new QueueUnderTest(Rules.handlingIncidents());
 
     @BeforeEach
     void crashThreeTimes() {
