@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.metrics.QueueEvent.ConsumerWarning;
 import io.jumpmq.metrics.QueueEvent.ConsumerWarning.Kind;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -96,6 +97,26 @@ class ConsumerReviewTest {
         }
         test.acknowledge(other.taken().get(0));
         assertThat(review(9, 0)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, false", "0, true"})
+    void aRestartedConsumerThatHangsAtOnceIsJudgedByItsPredecessor(int acknowledged, boolean warns) {
+        QueueConsumer first = test.consume("first", 250);
+        for (int i = 0; i < 600; i++) {
+            test.publish(Letter.of("m").key("k" + i % 3));
+        }
+        List<Delivery> held = new ArrayList<>(test.channel.taken());
+        for (int i = 0; i < acknowledged; i++) {
+            test.acknowledge(held.remove(0));
+        }
+        review(9, 0);
+        held.addAll(test.channel.taken());
+        test.queue.remove(List.of(first), held, test.now);
+
+        join(250, 0);
+
+        assertThat(review(9, 0)).isEqualTo(warns ? List.of(BATCHES) : List.of());
     }
 
     @Test

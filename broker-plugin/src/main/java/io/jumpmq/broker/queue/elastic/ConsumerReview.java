@@ -42,6 +42,9 @@ public final class ConsumerReview {
     private Map<ConsumerWarning, Integer> streaks = Map.of();
     private volatile List<ConsumerWarning> warnings = List.of();
 
+    /** Whether a member acknowledged each message by itself, in the last sample in which any had acknowledged. */
+    private boolean lastAcknowledgedEach;
+
     ConsumerReview(Buckets buckets, ElasticMembers members, Interruptions interruptions, Consumer<QueueEvent> events) {
         this.interruptions = interruptions;
         this.buckets = buckets;
@@ -81,6 +84,9 @@ public final class ConsumerReview {
         Map<QueueConsumer, String> batching = new HashMap<>();
         boolean anyAcknowledgesEach =
                 members.present().stream().anyMatch(member -> member.pace.acknowledgesEachMessage());
+        if (members.present().stream().anyMatch(member -> member.pace.hasAcknowledged())) {
+            lastAcknowledgedEach = anyAcknowledgesEach;
+        }
         for (ElasticMember member : members.present()) {
             QueueConsumer active = member.active;
             if (active == null) {
@@ -101,7 +107,7 @@ public final class ConsumerReview {
         // In an outage no consumer acknowledges, and in a pause or at a limit the queue itself withholds the batch.
         if (!batching.isEmpty() && (interruptions.phase() == Phase.NONE || interruptions.phase() == Phase.RECOVERY)) {
             unacked.entries()
-                    .filter(entry -> isPassed(entry, nowMillis))
+                    .filter(entry -> rulesOutBatches(entry, nowMillis))
                     .forEach(entry -> batching.remove(entry.consumer()));
             buckets.forEach(line -> {
                 String member = line.count() > 0 ? batching.remove(line.holder()) : null;
@@ -114,12 +120,17 @@ public final class ConsumerReview {
     }
 
     /**
-     * Whether a delivery's consumer has acknowledged a later one. It then does not acknowledge in batches, because a batch
-     * would have included this delivery.
+     * Whether a delivery shows that its consumer does not acknowledge in batches. That is so if the consumer has
+     * acknowledged a later one, because a batch would have included this delivery. It is also so if the consumer has
+     * acknowledged nothing, and got the message from a predecessor that acknowledged each message: it is probably the
+     * same program after a restart.
      */
-    private static boolean isPassed(QueueEntry entry, long nowMillis) {
+    private boolean rulesOutBatches(QueueEntry entry, long nowMillis) {
         ElasticMember holder = ElasticMember.of(entry.consumer());
-        return holder != null && holder.pace.hasPassed(entry, nowMillis);
+        return holder != null
+                && (holder.pace.hasAcknowledged()
+                        ? holder.pace.hasPassed(entry, nowMillis)
+                        : lastAcknowledgedEach && entry.redelivered());
     }
 
     /**
