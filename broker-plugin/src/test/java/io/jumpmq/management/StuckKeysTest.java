@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator finds keys that fail and acts on them, while a consumer runs. */
@@ -179,6 +180,49 @@ class StuckKeysTest extends KeyScenario {
         assertThat(queues(0, "skip work k --yes")).contains("dropped");
 
         awaitProcessed("2", "3");
+    }
+
+    private void declareFullTarget(String limit) throws Exception {
+        channel.queueDeclare("target", true, false, false, Map.of(limit, 1, "x-overflow", "reject-publish"));
+        publish("", "target", Map.of(), "x");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, k", "true, k", "false, --stuck-keys --yes", "true, --stuck-keys --yes"})
+    void aSkipSaysThatItsDeadLetterWaitsForAMissingOrFullTarget(boolean exists, String keys) throws Exception {
+        if (exists) {
+            declareFullTarget("x-max-length");
+        }
+        Map<String, Object> arguments = new HashMap<>(RETRY);
+        arguments.putAll(
+                Map.of("x-queue-type", "elastic", "x-hash-header", "customer", "x-dead-letter-routing-key", "target"));
+        arguments.put("x-delayed-retry-max", 3_600_000);
+        declare("work", arguments);
+        stick("k");
+
+        assertThat(queues(0, "skip work " + keys))
+                .contains("skipped", "The queue still holds 1 dead letter ")
+                .doesNotContain("dead-lettered");
+
+        awaitProcessed("2", "3");
+        channel.queueDelete("target");
+        channel.queueDeclare("target", true, false, false, null);
+        await().until(() ->
+                api.get("queues/%2F/work").json().path("messages_dlx").asInt(-1) == 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"x-max-length", "x-max-length-bytes"})
+    void aSkipNeedsConfirmationIfAFullTargetWouldDropTheDeadLetter(String limit) throws Exception {
+        declareFullTarget(limit);
+        Map<String, Object> arguments = new HashMap<>(ELASTIC);
+        arguments.put("x-dead-letter-routing-key", "target");
+        declare("work", arguments);
+        publish("", "work", Map.of("customer", "k"), "1", "2");
+
+        assertThat(queues(64, "skip work k")).contains("--yes");
+        assertThat(queues(0, "skip work k --yes")).contains("dropped");
+        assertThat(drain("work")).containsExactly("2");
     }
 
     @ParameterizedTest

@@ -51,6 +51,8 @@ final class KeyVerbs {
                     (command, arguments) -> new RedriveVerb(command).run(arguments.get(0)),
                     "Returns dead letters to the queues that they came from, in order."));
 
+    static final String DEAD_LETTERS_WAITING = "dead_letters_waiting";
+
     private static final List<String> STUCK_COLUMNS =
             List.of("key", "state", "age", "attempts", "next_attempt", "holder", "messages_waiting");
 
@@ -252,8 +254,18 @@ final class KeyVerbs {
             result = command.client().post(path, body.put("drop", true));
         }
         boolean isKept = result.path("dead_lettered").asBoolean();
+        int waiting = result.path(DEAD_LETTERS_WAITING).asInt();
+        String outcome = waiting > 0 ? "skipped. " + waitingDeadLetters(command, waiting) : "dead-lettered.\n";
         command.print(
-                ok().put("dead_lettered", isKept), "The message was " + (isKept ? "dead-lettered" : "dropped") + ".\n");
+                ok().put("dead_lettered", isKept).put(DEAD_LETTERS_WAITING, waiting),
+                "The message was " + (isKept ? outcome : "dropped.\n"));
+    }
+
+    static String waitingDeadLetters(QueuesCommand command, int count) {
+        return command.line(
+                "The queue still holds %,d dead letter%s for a target that is missing, full, down or slow."
+                        + " Check the dead-letter exchange and its queues.\n",
+                count, count == 1 ? "" : "s");
     }
 
     private static void confirmDrop(Console console) {

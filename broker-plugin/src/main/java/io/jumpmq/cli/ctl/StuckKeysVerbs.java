@@ -42,6 +42,7 @@ final class StuckKeysVerbs {
     private final QueuesCommand command;
     private final String queue;
     private final Map<String, Integer> results = new TreeMap<>();
+    private int waitingDeadLetters;
 
     StuckKeysVerbs(QueuesCommand command, String queue) {
         this.command = command;
@@ -133,7 +134,9 @@ final class StuckKeysVerbs {
             ArrayNode named = body.putArray("keys");
             keys.subList(done, Math.min(keys.size(), done + SKIPPED_PER_REQUEST))
                     .forEach(key -> named.add(key.<ObjectNode>deepCopy().retain("hex", "sequence")));
-            for (JsonNode result : command.client().post(path, body).path("results")) {
+            JsonNode answer = command.client().post(path, body);
+            waitingDeadLetters = answer.path(KeyVerbs.DEAD_LETTERS_WAITING).asInt();
+            for (JsonNode result : answer.path("results")) {
                 results.merge(result.asText(), 1, Integer::sum);
                 if (result.asText().equals(NO_TARGET)) {
                     undeliverable.add(keys.get(done));
@@ -156,8 +159,14 @@ final class StuckKeysVerbs {
         StringBuilder text = new StringBuilder();
         results.forEach((result, count) -> {
             document.put(result, count);
-            text.append(command.line("%,d %s\n", count, RESULTS.getOrDefault(result, "not skipped: " + result)));
+            boolean mayWait = waitingDeadLetters > 0 && result.equals("dead_lettered");
+            String meaning = mayWait ? "skipped" : RESULTS.getOrDefault(result, "not skipped: " + result);
+            text.append(command.line("%,d %s\n", count, meaning));
         });
+        if (waitingDeadLetters > 0) {
+            document.put(KeyVerbs.DEAD_LETTERS_WAITING, waitingDeadLetters);
+            text.append(KeyVerbs.waitingDeadLetters(command, waitingDeadLetters));
+        }
         command.print(document, text.toString());
     }
 }

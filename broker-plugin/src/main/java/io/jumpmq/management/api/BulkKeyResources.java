@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Action;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.stats.StuckKeys;
 import io.jumpmq.management.http.Answer;
@@ -84,6 +85,7 @@ final class BulkKeyResources {
         boolean mayDrop = body.truth("drop", false);
         List<Seen> messages = seen(queue, body);
         List<Supplier<String>> results = new ArrayList<>();
+        QueueLeader leader = leaders.leaderOf(queue);
         BooleanSupplier hasTime = leaders.batchTimer();
         try {
             do {
@@ -94,7 +96,9 @@ final class BulkKeyResources {
                 throw e;
             }
         }
-        return Answer.of(Map.of("results", results.stream().map(Supplier::get).toList()));
+        List<String> finished = results.stream().map(Supplier::get).toList();
+        return Answer.of(Map.of(
+                "results", finished, DeadLetterOutlook.WAITING, DeadLetterOutlook.countWaiting(leaders, leader)));
     }
 
     private static List<Seen> seen(QueueRecord queue, Fields body) {
@@ -122,7 +126,7 @@ final class BulkKeyResources {
         if (first == null) {
             return () -> name(peeked.outcome());
         }
-        boolean isKept = KeyResources.hasDeadLetterTarget(call.vhost(), queue, first.message());
+        boolean isKept = DeadLetterOutlook.isKept(call.vhost(), queue, first.message());
         if (!isKept && !mayDrop) {
             return () -> "no_dead_letter_target";
         }

@@ -1,18 +1,13 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Action;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
-import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stats.StuckKeys;
-import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
@@ -149,7 +144,7 @@ final class KeyResources {
         KeyOperations.Peeked peeked = leaders.peek(queue, key);
         requireDone(peeked.outcome(), queue);
         Delivery first = Objects.requireNonNull(peeked.first());
-        boolean isKept = hasDeadLetterTarget(call.vhost(), queue, first.message());
+        boolean isKept = DeadLetterOutlook.isKept(call.vhost(), queue, first.message());
         if (!isKept && !body.truth("drop", false)) {
             throw new HttpError(
                     409,
@@ -158,28 +153,10 @@ final class KeyResources {
         }
         long position =
                 body.has("if_sequence") ? Sequences.position(queue, body.number("if_sequence", 0)) : first.position();
+        QueueLeader leader = leaders.leaderOf(queue);
         carryOut(queue, Action.SKIP, key, position);
-        return Answer.of(Map.of("dead_lettered", isKept));
-    }
-
-    static boolean hasDeadLetterTarget(VirtualHost vhost, QueueRecord queue, Message message) {
-        QueueSettings settings = queue.settings();
-        String name = settings.deadLetterExchange();
-        ExchangeRecord exchange = name == null ? null : vhost.exchange(name);
-        VirtualHost.Routing routing = VirtualHost.Routing.uncounted();
-        if (exchange != null) {
-            DeadLetter letter = DeadLetter.of(
-                    message,
-                    DeathReason.REJECTED,
-                    queue.name(),
-                    exchange.name(),
-                    settings.deadLetterRoutingKey(),
-                    0,
-                    0);
-            vhost.routeOrDrop(exchange, letter.message(), routing);
-        }
-        // With at-least-once dead lettering, an unroutable dead letter is not dropped but waits for a target.
-        return routing.queues().size() > 0 || settings.deadLettersAtLeastOnce();
+        return Answer.of(Map.of(
+                "dead_lettered", isKept, DeadLetterOutlook.WAITING, DeadLetterOutlook.countWaiting(leaders, leader)));
     }
 
     private void carryOut(QueueRecord queue, Action action, byte[] key, long position) {
