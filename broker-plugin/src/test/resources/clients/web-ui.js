@@ -1386,6 +1386,22 @@ const scenarios = {
     await window.close();
   },
 
+  async waitingDeadLetters(browser) {
+    const window = await Window.open(browser);
+    const {page} = window;
+    const dialog = page.locator('dialog[open]');
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await window.visit('queues', '/', 'orders');
+    await press(page, 'Skip its message…');
+    await press(dialog, 'Skip');
+    await page.getByText('The message was skipped. The queue still holds 1 dead letter ').waitFor();
+    await press(page, 'Skip all keys…');
+    await press(dialog, 'Skip');
+    await page.getByText('Of 1 message: 1 skipped, 0 dropped. The queue still holds 2 dead letters ').waitFor();
+    await window.close();
+  },
+
   async problems(browser) {
     const window = await Window.open(browser);
     const {page} = window;
@@ -1488,15 +1504,36 @@ const scenarios = {
     await press(dialog, 'Cancel');
     await incident.getByRole('button', {name: 'Show all 2 stuck keys'}).waitFor();
     await incident.getByText('restart it after the skip').waitFor();
-    await press(page, 'Skip all keys…');
-    await dialog.getByText('1 of these may be healthy.').waitFor();
+    const card = page.getByRole('region', {name: 'Stuck keys'});
+    const skips = page.getByRole('button', {name: /^Skip( its message| selected)?…$/});
+    const onlyWaits = card.locator('tr', {hasText: 'customer-14'}).getByText('may be healthy');
+    await onlyWaits.waitFor();
+    assert.strictEqual(await skips.count(), 2, 'only the banner and the first row offer a skip');
+    await card.getByLabel('Search keys').fill('customer-14');
+    await card.getByText('1 matching key').waitFor();
+    await press(card, 'Select this page');
+    await card.getByRole('button', {name: 'Select none'}).waitFor();
+    assert.strictEqual(await skips.count(), 1, 'only the banner offers a skip');
+    await press(card, 'Select none');
+    await press(card, 'Skip all matches…');
+    await page.getByText('Nothing was skipped.').waitFor();
+    await card.getByLabel('Search keys').fill('');
+    await card.getByText('2 stuck keys').waitFor();
+    await press(card, 'Select this page');
+    await press(card, 'Skip selected…');
+    await dialog.getByText('Skip the first message of 1 key?').waitFor();
     await press(dialog, 'Cancel');
-    for (const key of ['customer-13', 'customer-14']) {
-      await incident.getByText(key).waitFor();
-      await press(incident, 'Skip its message…');
-      await press(dialog, 'Skip');
-      await press(dialog, 'Drop');
-    }
+    await press(card, 'Select none');
+    await press(card, 'Skip all keys…');
+    await dialog.getByText('The skip leaves out 1 key.').waitFor();
+    await press(dialog, 'Skip');
+    await press(dialog, 'Drop');
+    await page.getByText('Of 1 message: 0 dead-lettered, 1 dropped.').waitFor();
+    await page.reload();
+    await incident.getByText('customer-14').waitFor();
+    await onlyWaits.waitFor();
+    assert.strictEqual(await skips.count(), 0, 'the handler still hangs on the skipped message');
+    await api('POST', ['queues', '/', 'hanging', 'keys', 'skip'], {key: 'customer-14', drop: true});
     await page.locator('.badge.good', {hasText: 'keeps up'}).waitFor();
 
     await pressOnFirstScreen(destination, 'Retire from shards…');

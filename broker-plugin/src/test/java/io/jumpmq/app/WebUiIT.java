@@ -285,6 +285,32 @@ class WebUiIT {
     }
 
     @Test
+    void saysThatTheDeadLetterOfASkippedMessageWaits() throws Exception {
+        Map<String, Object> arguments = Map.of(
+                "x-queue-type",
+                "elastic",
+                "x-dead-letter-exchange",
+                "missing",
+                "x-delayed-retry-min",
+                3_600_000,
+                "x-delayed-retry-max",
+                3_600_000);
+        try (JumpMq broker =
+                        JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+                ElasticScene scene = new ElasticScene(broker, "orders", arguments);
+                Connection connection = connect(broker)) {
+            Channel channel = connection.createChannel();
+            scene.publish(1, "a", "b");
+            await().until(() -> channel.messageCount("orders") == 2);
+            for (int key = 0; key < 2; key++) {
+                channel.basicReject(
+                        channel.basicGet("orders", false).getEnvelope().getDeliveryTag(), true);
+            }
+            play("waitingDeadLetters", broker);
+        }
+    }
+
+    @Test
     void resolvesAProblemFromTheOverview() throws Exception {
         play("problems");
     }

@@ -3,6 +3,7 @@
 import { ApiError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { counted, duration } from "./format.js";
+import { WAITING_ADVICE } from "./held-keys.js";
 import { purgeAfterPreview } from "./key-backlog.js";
 import { shownKey } from "./messages.js";
 import { stateBadge } from "./outage.js";
@@ -118,19 +119,21 @@ export class Incident {
         const act = (text, verb) => button(text, () => actions.onOne(verb, { hex: oldest.hex }));
         const outcome = lastOutcome(oldest);
         const isPaused = oldest.state === "paused";
+        const offersSkip = oldest.sequence !== null && !oldest.mayOnlyWait;
         return warning(
             "stuck",
             ["The key ", shownKey(oldest), ` has been ${isPaused ? "paused" : "stuck"} for ${duration(oldest.age_milliseconds)}.`],
             buttons(
-                oldest.sequence !== null && button("Skip its message…", () => actions.skip(oldest)),
+                offersSkip && button("Skip its message…", () => actions.skip(oldest)),
                 isPaused && act("Resume the key", "resume"),
                 oldest.state === "retrying" && act("Retry it now", "retry"),
                 total > 1 && button(`Show all ${counted(total, "stuck key")}`, () => this.#stuck.reveal()),
             ),
             oldest.holder && ["Its consumer ", h("bdi", null, oldest.holder), " has not acknowledged its message. "],
             outcome && `The outcome of its last attempt: ${outcome}. `,
-            oldest.sequence !== null && "A skip lets the key continue. It shows the message first, and then dead-letters it or asks whether to drop it.",
-            oldest.holder && " It frees no handler that hangs: if the consumer has only one, restart it after the skip.",
+            offersSkip && "A skip lets the key continue. It shows the message first, and then dead-letters it or asks whether to drop it.",
+            offersSkip && oldest.holder && " It frees no handler that hangs: if the consumer has only one, restart it after the skip.",
+            oldest.mayOnlyWait && `The message may be healthy. ${WAITING_ADVICE}`,
         );
     }
 

@@ -3,11 +3,13 @@
 import { ApiError } from "./api.js";
 import { h } from "./dom.js";
 import { count, counted } from "./format.js";
+import { HeldKeys, isHeld, WAITING_ADVICE } from "./held-keys.js";
 import { firstOfKey, shownKey, shownMessage } from "./messages.js";
 import { confirm, notice, table } from "./parts.js";
 
 const MOST_PREVIEWED = 20;
 const SKIPPED_AT_ONCE = 100;
+const SKIPPED = ["dead_lettered", "dropped"];
 const NOT_APPLICABLE = ["not_parked", "paused", "no_message"];
 const VERBS = {
     retry: { text: "Retry", past: "Retried", done: "The key’s delay has ended." },
@@ -24,18 +26,13 @@ const PREVIEW_COLUMNS = [
     { title: "Last outcome", cell: row => lastOutcome(row) ?? "–" },
 ];
 
-/** Warns of the messages whose consumer also holds an earlier one of these rows. */
-function waitingWarning(rows) {
-    const holders = rows.map(row => row.holder).filter(Boolean);
-    const later = holders.length - new Set(holders).size;
-    const reason = "A consumer with one handler has not begun the messages behind the one that hangs. Skip only its first, and restart it.";
-    return later > 0 && h("p", null, h("strong", null, `${count(later)} of these may be healthy.`), " ", reason);
-}
+const stillHeld = waiting =>
+    `The queue still holds ${counted(waiting, "dead letter")} for a target that is missing, full, down or slow. Check the dead-letter exchange and its queues.`;
 
 /** Shows some of the `total` keys that a verb applies to. Resolves to whether the operator agrees. */
-function confirmKeys(verb, title, rows, total) {
+function confirmKeys(verb, title, rows, total, remark) {
     const told = [
-        verb === "skip" && waitingWarning(rows),
+        remark,
         total > rows.length && h("p", null, `These ${count(rows.length)} of ${count(total)} are the oldest.`),
         table({ caption: `Keys to ${verb}`, columns: PREVIEW_COLUMNS, rows }),
     ];
@@ -48,6 +45,7 @@ export class KeyActions {
     #vhost;
     #name;
     #finished;
+    #held;
 
     /** @param finished called after each action that has changed something */
     constructor(view, vhost, name, finished) {
@@ -55,6 +53,7 @@ export class KeyActions {
         this.#vhost = vhost;
         this.#name = name;
         this.#finished = finished;
+        this.#held = new HeldKeys(vhost, name);
     }
 
     path(...segments) {
@@ -63,6 +62,12 @@ export class KeyActions {
 
     first({ hex }) {
         return firstOfKey(this.#view, this.#vhost, this.#name, { hex });
+    }
+
+    /** Adds `mayOnlyWait` to each row. The page offers no skip of such a row, because its message may be healthy. */
+    async assess(rows) {
+        const all = rows.some(isHeld) ? (await this.#view.get(this.path("stuck"))).keys : [];
+        return rows.map(row => ({ ...row, mayOnlyWait: this.#held.mayOnlyWait(row, all) }));
     }
 
     /** Retries, pauses or resumes the key that the body names. */
@@ -104,28 +109,45 @@ export class KeyActions {
     }
 
     /** Skips only the messages that the preview has shown. */
-    async skipMany(rows, total = rows.length) {
-        if (!(await confirmKeys("skip", `Skip the first message of ${counted(rows.length, "key")}?`, rows, total))) {
+    async skipMany(listed, total = listed.length) {
+        const rows = (await this.assess(listed)).filter(row => !row.mayOnlyWait);
+        const spared = listed.length - rows.length;
+        const reason = `The skip leaves out ${counted(spared, "key")}. ${spared === 1 ? "Its message" : "Their messages"} may be healthy. ${WAITING_ADVICE}`;
+        if (rows.length === 0) {
+            notice(`Nothing was skipped. ${reason}`, "problem");
             return;
         }
-        const results = await this.#sendSkips(rows, false);
+        const title = `Skip the first message of ${counted(rows.length, "key")}?`;
+        if (!(await confirmKeys("skip", title, rows, total - spared, spared > 0 && h("p", null, reason)))) {
+            return;
+        }
+        const sent = { results: [], waiting: 0 };
+        const { results } = sent;
+        await this.#sendSkips(rows, false, sent);
         const left = rows.filter((row, index) => results[index] === "no_dead_letter_target");
         const told = h("p", null, "No queue would receive their dead letters, so they will be lost.");
         if (left.length > 0 && (await confirm({ title: `Drop ${counted(left.length, "message")}?`, told, button: "Drop" }))) {
-            results.push(...(await this.#sendSkips(left, true)));
+            await this.#sendSkips(left, true, sent);
         }
-        const [kept, dropped] = ["dead_lettered", "dropped"].map(kind => results.filter(result => result === kind).length);
-        await this.#finish(`Of ${counted(rows.length, "message")}: ${count(kept)} dead-lettered, ${count(dropped)} dropped.`);
+        const [kept, dropped] = SKIPPED.map(kind => results.filter(result => result === kind).length);
+        const summary = verb => `Of ${counted(rows.length, "message")}: ${count(kept)} ${verb}, ${count(dropped)} dropped.`;
+        await (sent.waiting > 0 ? this.#finish(`${summary("skipped")} ${stillHeld(sent.waiting)}`, "problem") : this.#finish(summary("dead-lettered")));
     }
 
-    async #sendSkips(rows, drop) {
-        const results = [];
-        while (results.length < rows.length) {
-            const keys = rows.slice(results.length, results.length + SKIPPED_AT_ONCE).map(({ hex, sequence }) => ({ hex, sequence }));
+    /** Adds each row's result to `sent.results`, and sets `sent.waiting` to the number of dead letters that wait. */
+    async #sendSkips(rows, drop, sent) {
+        for (let done = 0; done < rows.length; ) {
+            const keys = rows.slice(done, done + SKIPPED_AT_ONCE).map(({ hex, sequence }) => ({ hex, sequence }));
             const answer = await this.#view.send("POST", this.path("stuck", "skip"), { body: { keys, drop } });
-            results.push(...answer.results);
+            for (const result of answer.results) {
+                if (SKIPPED.includes(result)) {
+                    this.#held.skipped(rows[done]);
+                }
+                sent.results.push(result);
+                done++;
+            }
+            sent.waiting = answer.dead_letters_waiting;
         }
-        return results;
     }
 
     /** Skips only the message that the operator has seen. */
@@ -134,7 +156,12 @@ export class KeyActions {
         const send = async drop => {
             const body = { hex: row.hex, if_sequence: message.sequence, drop };
             const result = await this.#view.send("POST", this.path("skip"), { body });
-            await this.#finish(`The message was ${result.dead_lettered ? "dead-lettered" : "dropped"}.`);
+            this.#held.skipped(row);
+            if (result.dead_lettered && result.dead_letters_waiting > 0) {
+                await this.#finish(`The message was skipped. ${stillHeld(result.dead_letters_waiting)}`, "problem");
+            } else {
+                await this.#finish(`The message was ${result.dead_lettered ? "dead-lettered" : "dropped"}.`);
+            }
         };
         if (!(await confirm({ title: "Skip this message?", told: shownMessage(message), button: "Skip" }))) {
             return;
@@ -152,8 +179,8 @@ export class KeyActions {
         }
     }
 
-    async #finish(text) {
-        notice(text);
+    async #finish(text, kind) {
+        notice(text, kind);
         this.#finished();
         await this.#view.refresh();
     }

@@ -9,6 +9,7 @@ import { durationField } from "./pause.js";
 import { KeyActions, lastOutcome } from "./stuck-actions.js";
 
 const PAGE_SIZE = 10;
+const MAY_ONLY_WAIT = "Its message may be healthy, and wait behind one that hangs. Restart its consumer.";
 
 const idOf = row => `${row.hex} ${row.sequence}`;
 const note = text => text && h("div", { class: "muted" }, h("small", null, text));
@@ -90,7 +91,8 @@ export class StuckKeys {
     async #fetch(query) {
         const known = { total: this.#queue.stuck_keys ?? 0, keys: [] };
         try {
-            return known.total > 0 || this.#queue.elastic ? await this.#view.get(this.actions.path("stuck"), query) : known;
+            const answer = known.total > 0 || this.#queue.elastic ? await this.#view.get(this.actions.path("stuck"), query) : known;
+            return { ...answer, keys: await this.actions.assess(answer.keys) };
         } catch (error) {
             if (error instanceof ApiError) {
                 return { ...known, problem: error.message };
@@ -127,7 +129,7 @@ export class StuckKeys {
         const waiting = row => [...new Set([row.messages_waiting, row.messages_waiting_at_most])].map(n => count(n)).join(" to ");
         return [
             { title: "Key", cell: row => h("label", { class: "selectable" }, box(row), h("span", null, shownKey(row))) },
-            { title: "State", cell: row => [badge(row.state, row.state === "paused" ? "change" : "bad"), hasNotes && note(row.note)] },
+            { title: "State", cell: row => [badge(row.state, row.state === "paused" ? "change" : "bad"), hasNotes && note(row.note), row.mayOnlyWait && note(MAY_ONLY_WAIT)] },
             { title: "Last outcome", cell: row => lastOutcome(row) ?? "–" },
             { title: "Age", numeric: true, cell: row => duration(row.age_milliseconds) },
             { title: "Attempts", numeric: true, minor: true, cell: row => count(row.attempts) },
@@ -148,7 +150,7 @@ export class StuckKeys {
             "div",
             { class: "actions" },
             button("Peek", peek),
-            button("Skip…", () => this.actions.skip(row)),
+            !row.mayOnlyWait && button("Skip…", () => this.actions.skip(row)),
             this.#queue.elastic && (row.state === "paused" ? action("Resume", "resume") : action("Pause", "pause")),
             row.state === "retrying" && action("Retry", "retry"),
         );
@@ -161,7 +163,7 @@ export class StuckKeys {
         return [
             action("Retry", "retry"),
             this.#queue.elastic && [action("Pause", "pause"), action("Resume", "resume")],
-            withMessage.length > 0 && button("Skip selected…", () => this.actions.skipMany(withMessage)),
+            withMessage.some(row => !row.mayOnlyWait) && button("Skip selected…", () => this.actions.skipMany(withMessage)),
             button("Select none", () => this.#select(rows, false)),
         ];
     }
