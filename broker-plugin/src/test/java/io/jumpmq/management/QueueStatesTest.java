@@ -100,6 +100,16 @@ class QueueStatesTest extends KeyScenario {
         assertThat(listed.path("type").asText()).isEqualTo("quorum");
     }
 
+    /** RabbitMQ's Python {@code rabbitmqadmin} prints an empty cell for a missing field, but fails on a null. */
+    @Test
+    void theQueueListOmitsAVerdictOrAgeThatAQueueDoesNotHave() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic"));
+        assertThat(api.get("queues/%2F?columns=name,verdict,oldest_message_milliseconds")
+                        .json())
+                .isEqualTo(Api.json("""
+                        [{"name": "dead"}, {"name": "work", "verdict": "keeps_up"}]"""));
+    }
+
     @Test
     void aPausedClassicQueueHasTheMetric() throws Exception {
         declare("work", Map.of());

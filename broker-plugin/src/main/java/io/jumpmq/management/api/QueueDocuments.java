@@ -237,18 +237,24 @@ final class QueueDocuments {
         map.put("resumes_in_milliseconds", pause.hasEnd() ? Math.max(0, pause.untilMillis() - now) : null);
     }
 
-    /** @param isUnserved whether it is a ring's queue that has messages and no consumer */
+    /**
+     * Omits the fields that have no value, because RabbitMQ's Python {@code rabbitmqadmin} cannot print a null.
+     *
+     * @param isUnserved whether it is a ring's queue that has messages and no consumer
+     */
     private static void addVerdict(
             Map<String, @Nullable Object> map,
             @Nullable ElasticFigures elastic,
             QueueFigures figures,
             boolean isUnserved) {
-        String ofRingQueue = isUnserved ? Verdict.Kind.NO_CONSUMERS.text() : null;
-        boolean isEmpty = figures.ready() + figures.unacknowledged() == 0;
-        map.put(
-                "verdict",
-                elastic == null ? ofRingQueue : elastic.verdict().kind().text());
-        map.put("oldest_message_milliseconds", elastic == null || isEmpty ? null : elastic.oldestMillis());
+        if (elastic != null) {
+            map.put("verdict", elastic.verdict().kind().text());
+            if (figures.ready() + figures.unacknowledged() > 0) {
+                map.put("oldest_message_milliseconds", elastic.oldestMillis());
+            }
+        } else if (isUnserved) {
+            map.put("verdict", Verdict.Kind.NO_CONSUMERS.text());
+        }
     }
 
     private static Map<String, Long> deduplication(QueueRecord queue, QueueCounters counters) {
