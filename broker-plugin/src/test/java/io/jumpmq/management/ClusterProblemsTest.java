@@ -59,6 +59,41 @@ class ClusterProblemsTest {
     }
 
     @Test
+    void aRingQueueWithoutAConsumerIsListedAsSoonAsItHasANewLeader(@TempDir Path folder) throws Exception {
+        List<JumpMq> nodes = start(folder);
+        try {
+            Api first = Api.of(nodes.get(0));
+            Api second = Api.of(nodes.get(1));
+            first.put("exchanges/%2F/ring", "{\"type\": \"x-consistent-hash\"}").expect(201);
+            first.put("queues/%2F/left", "{\"durable\": true, \"arguments\": {\"x-queue-type\": \"quorum\"}}")
+                    .expect(201);
+            first.post("bindings/%2F/e/ring/q/left", "{\"routing_key\": \"1\"}").expect(201);
+            first.post("exchanges/%2F/ring/publish", """
+                            {"routing_key": "k", "properties": {}, "payload": "m", "payload_encoding": "string"}""").expect(200);
+
+            await().atMost(Duration.ofMinutes(1)).until(() -> {
+                JsonNode queue = second.get("queues/%2F/left").json();
+                if (!queue.path("leader").asText().equals("n2")) {
+                    first.put("queues/quorum/%2F/left/leader", "{\"node\": \"n2\"}");
+                    return false;
+                }
+                return queue.path("state").asText().equals("running")
+                        && queue.path("messages_ready").asInt() == 1;
+            });
+            JsonNode list = await().until(
+                            () -> second.get("problems").json(),
+                            now -> now.path("unanswered_nodes").isEmpty()
+                                    && !rows(now).contains("queues_down /"));
+            assertThat(rows(list)).containsExactly("no_consumers left");
+            JsonNode row = list.at("/problems/0");
+            assertThat(row.path("severity").asText())
+                    .isEqualTo(row.path("age_milliseconds").asLong() < 10_000 ? "warning" : "critical");
+        } finally {
+            nodes.forEach(JumpMq::close);
+        }
+    }
+
+    @Test
     void aNodeListsTheProblemsOfOthersAndThenTheirAbsence(@TempDir Path folder) throws Exception {
         List<JumpMq> nodes = start(folder);
         try {

@@ -356,6 +356,29 @@ class ProblemsTest extends KeyScenario {
 
     @Test
     @Tag("slow")
+    void anUnboundQueueIsListedOnlyWhileAnOrderedRingWaitsForIt() throws Exception {
+        for (String ring : List.of("plain", "ordered")) {
+            Map<String, Object> arguments =
+                    ring.equals("ordered") ? Map.of("x-ordered", true, "x-ordered-timeout", 0) : Map.of();
+            channel.exchangeDeclare(ring, "x-consistent-hash", false, true, arguments);
+            declare(ring + "-goes", Map.of());
+            declare(ring + "-stays", Map.of());
+            channel.queueBind(ring + "-goes", ring, "1");
+            channel.queueBind(ring + "-stays", ring, "1");
+            channel.basicConsume(ring + "-stays", true, (tag, delivery) -> {}, tag -> {});
+            publish("", ring + "-goes", Map.of(), "m");
+            channel.queueUnbind(ring + "-goes", ring, "1");
+        }
+
+        JsonNode row = awaitRow("unbound");
+        assertThat(row.path("command").asText()).isEqualTo("jumpmq ring drain ordered ordered-goes --move");
+        assertThat(kinds(api)).containsExactly("unbound");
+        paste("ring drain", "--yes");
+        awaitNone();
+    }
+
+    @Test
+    @Tag("slow")
     void aRetirementThatWaitsForAConsumerIsBlocked() throws Exception {
         channel.exchangeDeclare("pair", "x-consistent-hash", false, true, null);
         for (String queue : List.of("stays", "goes")) {

@@ -95,6 +95,8 @@ public final class LocalQueue implements RunningQueue {
     /** True from the end of its recovery until it resigns. */
     private volatile boolean isServing;
 
+    private volatile boolean hasStartedWithMessages;
+
     /** Creates the queue; see {@link RunningQueue.Factory} for the parameters. */
     public LocalQueue(
             QueueContext context, QueueRecord queue, long storeId, Loop loop, Function<LogListener, MessageLog> open) {
@@ -182,6 +184,7 @@ public final class LocalQueue implements RunningQueue {
 
     private void serve(long firstPosition) {
         if (!mailbox.isClosed()) {
+            hasStartedWithMessages = core.figures().ready() > 0;
             isStarted = true;
             isServing = true;
             if (queue.isElastic() && core.keys().figures().pausedKeys() > 0) {
@@ -585,6 +588,11 @@ public final class LocalQueue implements RunningQueue {
     @Override
     public long unusedSinceMillis() {
         return Math.max(createdMillis, core.unusedSinceMillis()); // The core is created at the time 0.
+    }
+
+    @Override
+    public boolean hasUnusedBacklogSinceStart() {
+        return hasStartedWithMessages && core.unusedSinceMillis() == 0;
     }
 
     @Override

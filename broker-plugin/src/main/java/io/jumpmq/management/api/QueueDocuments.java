@@ -136,7 +136,8 @@ final class QueueDocuments {
         Map<Long, QueueStat> stats = Call.await(channel.stat(
                 queues.stream().filter(queue -> !health.isDown(queue)).toList()));
         boolean lacksConsumers = stats.values().stream().anyMatch(stat -> stat.ready() > 0 && stat.consumers() == 0);
-        Set<QueueRecord> unserved = lacksConsumers ? RingQueue.unserved(node, call.visibleVhosts()) : Set.of();
+        Set<QueueRecord> unserved =
+                lacksConsumers ? RingQueue.matching(node, call.visibleVhosts(), RingQueue::isUnserved) : Set.of();
         return queues.stream()
                 .map(queue -> document(queue, stats.get(queue.id()), ranges, health, unserved.contains(queue)))
                 .toList();

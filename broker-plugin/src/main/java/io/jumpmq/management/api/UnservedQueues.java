@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole cluster's {@linkplain RingQueue#isUnserved ring queues that have messages and no consumer}. As for {@code
+ * The whole cluster's {@linkplain RingQueue#mayBeUnserved ring queues that have messages and no consumer}. As for {@code
  * x-retire-after}, such a queue is <i>abandoned</i> only while another queue of its ring has a consumer.
  */
 final class UnservedQueues {
@@ -29,6 +29,10 @@ final class UnservedQueues {
         ABANDONED,
         /** The queue has left the ring, and has received messages since. */
         RETIRED,
+        /** The queue has left an ordered ring, whose other queues wait for its messages. */
+        UNBOUND,
+        /** The queue's leader has just started, so its consumer may still be reconnecting. */
+        NEW_LEADER,
         /** No queue of the ring has a consumer. */
         RING_UNSERVED,
         /** No queue of the ring is known to have a consumer, but a node has not reported its queues. */
@@ -48,12 +52,11 @@ final class UnservedQueues {
                 parts.stream().allMatch(part -> part.document() != null) ? State.RING_UNSERVED : State.RING_UNKNOWN;
         for (Map<String, @Nullable Object> queue : items(parts, "queues")) {
             List<String> ring = ringOf(queue);
-            State state = served.contains(ring) ? State.ABANDONED : otherwise;
             all.add(new Queue(
                     ring.get(0),
                     ring.get(1),
                     String.valueOf(queue.get("queue")),
-                    Boolean.TRUE.equals(queue.get("retired")) ? State.RETIRED : state,
+                    state(queue, served.contains(ring) ? State.ABANDONED : otherwise),
                     Listing.number(queue, "messages"),
                     Listing.number(queue, "milliseconds")));
         }
@@ -61,6 +64,17 @@ final class UnservedQueues {
         abandonedByRing = all.stream()
                 .filter(queue -> queue.state == State.ABANDONED)
                 .collect(Collectors.groupingBy(queue -> List.of(queue.vhost, queue.exchange)));
+    }
+
+    private static State state(Map<String, @Nullable Object> queue, State ifBound) {
+        if (Boolean.TRUE.equals(queue.get("new_leader"))) {
+            return State.NEW_LEADER;
+        }
+        return switch (RingQueue.Membership.valueOf(String.valueOf(queue.get("membership")))) {
+            case BOUND -> ifBound;
+            case RETIRED -> State.RETIRED;
+            case UNBOUND -> State.UNBOUND;
+        };
     }
 
     private static List<Map<String, @Nullable Object>> items(List<ScatterGather.Part> parts, String field) {
@@ -87,7 +101,7 @@ final class UnservedQueues {
                         .toList(),
                 "queues",
                 own.stream()
-                        .filter(RingQueue::isUnserved)
+                        .filter(RingQueue::mayBeUnserved)
                         .map(UnservedQueues::document)
                         .toList()));
     }
@@ -97,7 +111,8 @@ final class UnservedQueues {
                 "vhost", one.ring().vhost(),
                 "exchange", one.ring().name(),
                 "queue", one.queue().name(),
-                "retired", one.isRetired(),
+                "membership", one.membership().name(),
+                "new_leader", !one.isUnserved(),
                 "messages", one.figures().ready(),
                 "milliseconds", one.unusedMillis());
     }

@@ -2,25 +2,42 @@ package io.jumpmq.management.node;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * A queue that this node leads, and that is on a ring or was retired from it. Any thread may read these values; they
- * may be slightly out of date.
+ * A queue that this node leads, and that has a {@link Membership} in a ring. Any thread may read these values; they may
+ * be slightly out of date.
  *
  * @param unusedMillis for how long it has had no consumer, no {@code basic.get} and no operator's pause
+ * @param hasUnusedBacklogSinceStart see {@link QueueLeader#hasUnusedBacklogSinceStart}
  */
 public record RingQueue(
-        ExchangeRecord ring, QueueRecord queue, boolean isRetired, QueueFigures figures, long unusedMillis) {
+        ExchangeRecord ring,
+        QueueRecord queue,
+        Membership membership,
+        QueueFigures figures,
+        long unusedMillis,
+        boolean hasUnusedBacklogSinceStart) {
+    public enum Membership {
+        BOUND,
+        RETIRED,
+        /** An ordered ring waits for the queue's older messages. Without such a wait, it is no queue of the ring. */
+        UNBOUND
+    }
+
     /** A queue may be without a consumer for this long, so that a restart of its consumer causes no warning. */
     private static final long GRACE_MILLIS = 10_000;
 
@@ -28,48 +45,64 @@ public record RingQueue(
     public static List<RingQueue> all(Node node, Collection<VirtualHost> vhosts) {
         List<RingQueue> all = new ArrayList<>();
         for (VirtualHost vhost : vhosts) {
+            Map<String, List<RingWait>> waits = vhost.ringWaits().all().stream()
+                    .filter(RingWait::isAwaited)
+                    .collect(Collectors.groupingBy(RingWait::exchange));
             for (ExchangeRecord ring : vhost.exchanges()) {
                 if (ring.router() instanceof ConsistentHashRouter router) {
-                    router.state().weights().keySet().forEach(member -> {
-                        if (member.destination() instanceof QueueRecord queue) {
-                            addIfLed(all, node, ring, queue, false);
-                        }
-                    });
-                    vhost.retirements()
-                            .finishedOf(ring.name())
-                            .forEach(retired -> addIfLed(all, node, ring, vhost.queue(retired.queue()), true));
+                    memberships(vhost, ring, router, waits.getOrDefault(ring.name(), List.of()))
+                            .forEach((queue, membership) -> addIfLed(all, node, ring, queue, membership));
                 }
             }
         }
         return all;
     }
 
-    /** The queues among {@link #all} that are {@linkplain #isUnserved unserved}. */
-    public static Set<QueueRecord> unserved(Node node, Collection<VirtualHost> vhosts) {
-        return all(node, vhosts).stream()
-                .filter(RingQueue::isUnserved)
-                .map(RingQueue::queue)
-                .collect(Collectors.toSet());
+    private static Map<QueueRecord, Membership> memberships(
+            VirtualHost vhost, ExchangeRecord ring, ConsistentHashRouter router, List<RingWait> waits) {
+        Map<QueueRecord, Membership> memberships = new LinkedHashMap<>();
+        router.state().weights().keySet().forEach(member -> {
+            if (member.destination() instanceof QueueRecord queue) {
+                memberships.put(queue, Membership.BOUND);
+            }
+        });
+        vhost.retirements().finishedOf(ring.name()).stream()
+                .flatMap(retired -> Stream.ofNullable(vhost.queue(retired.queue())))
+                .forEach(queue -> memberships.putIfAbsent(queue, Membership.RETIRED));
+        waits.stream()
+                .flatMap(wait -> Stream.ofNullable(vhost.ringWaits().queue(wait.queueId())))
+                .filter(queue -> vhost.retirements().of(queue) == null)
+                .forEach(queue -> memberships.putIfAbsent(queue, Membership.UNBOUND));
+        return memberships;
+    }
+
+    /** The queues among {@link #all} that pass a test. */
+    public static Set<QueueRecord> matching(Node node, Collection<VirtualHost> vhosts, Predicate<RingQueue> test) {
+        return all(node, vhosts).stream().filter(test).map(RingQueue::queue).collect(Collectors.toSet());
     }
 
     private static void addIfLed(
-            List<RingQueue> all, Node node, ExchangeRecord ring, @Nullable QueueRecord queue, boolean isRetired) {
-        QueueLeader leader = queue == null
-                ? null
-                : node.broker().queues().localQueue(queue.site().id());
-        if (queue != null && leader != null) {
+            List<RingQueue> all, Node node, ExchangeRecord ring, QueueRecord queue, Membership membership) {
+        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
+        if (leader != null) {
             long unusedMillis = Math.max(0, node.clock().nowMillis() - leader.unusedSinceMillis());
-            all.add(new RingQueue(ring, queue, isRetired, leader.figures(), unusedMillis));
+            all.add(new RingQueue(
+                    ring, queue, membership, leader.figures(), unusedMillis, leader.hasUnusedBacklogSinceStart()));
         }
     }
 
     /** Whether it is on the ring and has a consumer, so that it could take over the keys of another queue. */
     public boolean servesRing() {
-        return !isRetired && figures.consumers() > 0;
+        return membership == Membership.BOUND && figures.consumers() > 0;
     }
 
     /** Whether it has messages, and has had no consumer for longer than a restart takes. */
     public boolean isUnserved() {
         return figures.ready() > 0 && unusedMillis >= GRACE_MILLIS;
+    }
+
+    /** Whether it is {@linkplain #isUnserved unserved}, or may have been so before its leader started. */
+    public boolean mayBeUnserved() {
+        return isUnserved() || (figures.ready() > 0 && hasUnusedBacklogSinceStart);
     }
 }

@@ -70,6 +70,12 @@ public interface QueueLeader extends LeaderPort, LogListener {
     long unusedSinceMillis();
 
     /**
+     * Whether this leader started with messages, and has had no consumer, no {@code basic.get} and no operator's pause
+     * since. The queue may then have been unused since before {@link #unusedSinceMillis}. Any thread may call it.
+     */
+    boolean hasUnusedBacklogSinceStart();
+
+    /**
      * Since when dead letters have waited for a target that takes none, because it is missing, full or down; {@link
      * Long#MAX_VALUE} if none waits for that reason. Any thread may call it.
      */
