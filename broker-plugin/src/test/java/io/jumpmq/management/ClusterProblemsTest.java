@@ -103,6 +103,11 @@ class ClusterProblemsTest {
             third.put("queues/%2F/far", "{\"durable\": true}").expect(201);
             third.put("queues/%2F/far/pause", "{}").expect(204);
             awaitRows(first, "paused far");
+            first.put("users/reader", "{\"password\": \"p\", \"tags\": \"management\"}");
+            first.put("permissions/%2F/reader", "{\"configure\": \"\", \"read\": \"far\", \"write\": \"\"}");
+            await().untilAsserted(() -> assertThat(
+                            first.as("reader", "p").get("problems").text())
+                    .contains("You lack write permission on the queue for this step."));
 
             nodes.get(2).close();
             awaitRows(first, "node_absent n3", "queues_down /");

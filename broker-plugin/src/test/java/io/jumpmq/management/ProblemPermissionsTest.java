@@ -34,6 +34,7 @@ class ProblemPermissionsTest extends KeyScenario {
         JsonNode row = row(user, kind);
         assertThat(row.path("permitted").asBoolean(false)).isTrue();
         assertThat(row.path("advice").asText()).doesNotContain("You lack");
+        assertThat(row.has("needs")).isFalse();
     }
 
     @Test

@@ -5,12 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A {@code jumpmq} command that an operator can paste into a shell, whatever characters its names have. */
 final class NextCommand {
     private final String verb;
     private final List<String> names;
     private final List<String> options = new ArrayList<>();
+    private @Nullable Needs needs;
 
     /** @param verb two words, such as {@code queues stuck} */
     NextCommand(String verb, String vhost, String... names) {
@@ -21,11 +23,6 @@ final class NextCommand {
         }
     }
 
-    /** The two words after {@code jumpmq} in a command's text. */
-    static String verbOf(String command) {
-        return Stream.of(command.split(" ", 4)).skip(1).limit(2).collect(Collectors.joining(" "));
-    }
-
     NextCommand with(String flag) {
         options.add(flag);
         return this;
@@ -34,6 +31,16 @@ final class NextCommand {
     NextCommand with(String option, String value) {
         options.addAll(value.startsWith("-") ? List.of(option + "=" + value) : List.of(option, value));
         return this;
+    }
+
+    NextCommand needing(Needs permissions) {
+        needs = permissions;
+        return this;
+    }
+
+    /** Null if the step is open to everyone who sees its row. */
+    @Nullable Needs needs() {
+        return needs;
     }
 
     @Override

@@ -26,6 +26,9 @@ final class Problem {
     /** Messages may wait for a destination for this long before that is a problem, since short waits are normal. */
     static final long WAIT_MILLIS = 10_000;
 
+    /** The field with a step's {@link Needs}. Only nodes see it, because {@link StepPermissions} replaces it. */
+    static final String NEEDS = "needs";
+
     private static final List<String> SEVERITIES =
             List.of(Severity.CRITICAL.text(), Severity.WARNING.text(), Severity.INFO.text());
 
@@ -63,10 +66,19 @@ final class Problem {
         return this;
     }
 
-    /** Adds the next step, and returns the row. */
-    Map<String, @Nullable Object> next(String advice, Object command) {
+    /** Adds the next step with the permissions that it needs, and returns the row. */
+    Map<String, @Nullable Object> next(String advice, NextCommand command) {
+        Needs needs = command.needs();
+        if (needs != null) {
+            row.put(NEEDS, needs.document());
+        }
+        return next(advice, command.toString());
+    }
+
+    /** Adds a next step that is open to everyone who sees the row, and returns the row. */
+    Map<String, @Nullable Object> next(String advice, String command) {
         row.put("advice", advice);
-        row.put("command", command.toString());
+        row.put("command", command);
         return row;
     }
 

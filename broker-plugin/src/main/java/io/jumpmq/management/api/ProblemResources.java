@@ -167,7 +167,7 @@ final class ProblemResources {
             rows.add(problem.is(CRITICAL, "shovel_stopped", ageMillis, "The shovel has stopped: " + cause)
                     .next(
                             "Remove that cause, and restart the shovel.",
-                            new NextCommand("ctl restart_shovel", vhost, name)));
+                            new NextCommand("ctl restart_shovel", vhost, name).needing(Needs.VHOST_ACCESS)));
         } else if ("flow".equals(shovel.get("state")) && ageMillis >= Problem.WAIT_MILLIS) {
             rows.add(problem.is(WARNING, "shovel_waiting", ageMillis, "The shovel waits: " + cause)
                     .next(

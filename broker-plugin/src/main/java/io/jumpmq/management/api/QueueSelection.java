@@ -6,7 +6,6 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.security.NamePattern;
-import io.jumpmq.security.Permission;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -29,14 +28,14 @@ final class QueueSelection {
 
     /** Refuses a user who may not consume from the queue named in the path. */
     static void requireReadable(Call call) {
-        call.require(call.vhost(), Permission.Operation.READ, "queue", call.at("name"));
+        Needs.READ_QUEUE.requireOnQueue(call, call.at("name"));
         named(call).requireAccess(call.operator());
     }
 
     /** Refuses a user who may not both publish to and consume from the queue named in the path. */
     static void requireChangeable(Call call) {
-        call.require(call.vhost(), Permission.Operation.WRITE, "queue", call.at("name"));
-        requireReadable(call);
+        Needs.CHANGE_QUEUE.requireOnQueue(call, call.at("name"));
+        named(call).requireAccess(call.operator());
     }
 
     /** The quorum queues that pass a test, sorted by virtual host and name. */

@@ -64,11 +64,8 @@ final class RetirementResources {
         }
         List<String> queues =
                 names.valueStream().map(JsonNode::asText).distinct().toList();
-        call.require(vhost, Operation.WRITE, "exchange", exchange);
-        for (String queue : queues) {
-            call.require(vhost, Operation.WRITE, "queue", queue);
-            call.require(vhost, Operation.READ, "queue", queue);
-        }
+        Needs.RETIREMENT.requireOnExchange(call, exchange);
+        queues.forEach(queue -> Needs.RETIREMENT.requireOnQueue(call, queue));
         List<Command.Weight> weights = queues.stream()
                 .map(queue -> new Command.Weight(DestinationKind.QUEUE, queue, 0))
                 .toList();

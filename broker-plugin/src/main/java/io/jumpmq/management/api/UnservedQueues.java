@@ -129,14 +129,14 @@ final class UnservedQueues {
                         "queue", queue.name,
                         "messages", queue.messages,
                         "milliseconds", queue.millis,
-                        "command", retirement(queue)))
+                        "command", retirement(queue).toString()))
                 .toList();
     }
 
     /** The command that moves a queue's messages to the ring's other queues. */
-    static String retirement(Queue queue) {
+    static NextCommand retirement(Queue queue) {
         return new NextCommand("ring drain", queue.vhost, queue.exchange, queue.name)
                 .with("--move")
-                .toString();
+                .needing(Needs.RETIREMENT);
     }
 }

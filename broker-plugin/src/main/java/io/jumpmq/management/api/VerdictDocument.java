@@ -16,6 +16,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,10 +140,17 @@ final class VerdictDocument {
         return switch (verdict.kind()) {
             case KEEPS_UP -> remedy;
             case STUCK_KEYS -> remedy + " 'jumpmq queues stuck' lists the stuck ones.";
-            case FREQUENT_FAILURES, OUTAGE -> lag(verdict) + remedy + " 'jumpmq queues stuck' shows how the keys fail.";
-            case PAUSED -> lag(verdict) + remedy + " 'jumpmq queues resume QUEUE --all' resumes the deliveries.";
-            default -> lag(verdict) + remedy;
+            case FREQUENT_FAILURES, OUTAGE ->
+                sentences(lag(verdict), remedy, "'jumpmq queues stuck' shows how the keys fail.");
+            case PAUSED ->
+                sentences(lag(verdict), remedy, "'jumpmq queues resume QUEUE --all' resumes the deliveries.");
+            default -> sentences(lag(verdict), remedy);
         };
+    }
+
+    /** Joins the sentences that are not empty. */
+    static String sentences(String... sentences) {
+        return Stream.of(sentences).filter(one -> !one.isEmpty()).collect(Collectors.joining(" "));
     }
 
     /** What the operator should do, without naming a command. */
@@ -179,14 +188,14 @@ final class VerdictDocument {
         };
     }
 
-    /** A sentence with a trailing space; empty if no message waits. */
+    /** A sentence; empty if no message waits. */
     static String lag(Verdict verdict) {
         if (verdict.lagMillis() == 0) {
             return "";
         }
         return String.format(
                 Locale.ROOT,
-                "The oldest message has waited %.1f s%s. ",
+                "The oldest message has waited %.1f s%s.",
                 verdict.lagMillis() / 1000.0,
                 verdict.lag().isSinceStart() ? " since the queue last restarted or changed its leader" : "");
     }

@@ -114,4 +114,12 @@ class VerdictDocumentTest {
                 .asString()
                 .contains("3.0 s since the queue last restarted");
     }
+
+    @Test
+    void theAdviceStartsWithTheLagAsASentenceOfItsOwn() {
+        Verdict verdict = Verdict.forWholeQueue(Kind.NO_CONSUMERS, 1, new Verdict.Age(1500, false));
+        assertThat(VerdictDocument.lag(verdict)).isEqualTo("The oldest message has waited 1.5 s.");
+        assertThat(document(verdict, null, null))
+                .containsEntry("advice", "The oldest message has waited 1.5 s. Start a consumer.");
+    }
 }

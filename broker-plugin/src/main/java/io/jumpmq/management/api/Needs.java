@@ -1,0 +1,49 @@
+package io.jumpmq.management.api;
+
+import static io.jumpmq.security.Permission.Operation.READ;
+import static io.jumpmq.security.Permission.Operation.WRITE;
+
+import io.jumpmq.management.http.Call;
+import io.jumpmq.security.Permission.Operation;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The permissions that an operation needs in addition to access to the virtual host. Its route enforces them, and
+ * {@link StepPermissions} names those that a user lacks.
+ */
+record Needs(List<Operation> onQueue, List<Operation> onExchange) {
+    static final Needs VHOST_ACCESS = new Needs(List.of(), List.of());
+    static final Needs READ_QUEUE = new Needs(List.of(READ), List.of());
+    static final Needs CHANGE_QUEUE = new Needs(List.of(WRITE, READ), List.of());
+    static final Needs RETIREMENT = new Needs(List.of(WRITE, READ), List.of(WRITE, READ));
+
+    void requireOnQueue(Call call, String queue) {
+        onQueue.forEach(operation -> call.require(call.vhost(), operation, "queue", queue));
+    }
+
+    void requireOnExchange(Call call, String exchange) {
+        onExchange.forEach(operation -> call.require(call.vhost(), operation, "exchange", exchange));
+    }
+
+    /** The form in which one node sends it to another. */
+    Map<String, List<String>> document() {
+        return Map.of(
+                "queue", onQueue.stream().map(Operation::name).toList(),
+                "exchange", onExchange.stream().map(Operation::name).toList());
+    }
+
+    /** Reads a {@link #document}. */
+    static Needs of(Map<String, @Nullable Object> document) {
+        return new Needs(operations(document.get("queue")), operations(document.get("exchange")));
+    }
+
+    private static List<Operation> operations(@Nullable Object names) {
+        return names instanceof List<?> list
+                ? list.stream()
+                        .map(name -> Operation.valueOf(String.valueOf(name)))
+                        .toList()
+                : List.of();
+    }
+}
