@@ -15,8 +15,8 @@ final class DeadLetterOutlook {
     /** The field of a skip's answer that has the result of {@link #countWaiting}. */
     static final String WAITING = "dead_letters_waiting";
 
-    /** How long a skip's answer waits for the targets to take the dead letters. */
-    private static final long WAIT_MILLIS = 2_000;
+    /** How long a skip waits for the targets: well below the time that a forwarding node waits for the response. */
+    private static final long WAIT_MILLIS = 1_000;
 
     private DeadLetterOutlook() {}
 
