@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -134,6 +135,32 @@ class StuckKeysTest extends KeyScenario {
         assertThat(row.path("note").asText()).contains("basic.nack", "delivery limit");
         assertThat(queues(0, "stuck work")).contains(row.path("note").asText(), "last_outcome", "nacked");
         assertThat(row.path("last_outcome").asText()).isEqualTo("nacked");
+    }
+
+    @Test
+    void theListOfProblemsSaysThatAMessageCrashesItsConsumers() throws Exception {
+        declare(
+                "work",
+                Map.of(
+                        "x-queue-type",
+                        "elastic",
+                        "x-hash-header",
+                        "customer",
+                        "x-delayed-retry-min",
+                        3_600_000,
+                        "x-delayed-retry-max",
+                        3_600_000));
+        publish("", "work", Map.of("customer", "k"), "fatal");
+        for (int start = 0; start < 3; start++) {
+            Channel worker = connection.createChannel();
+            AtomicBoolean hasMessage = new AtomicBoolean();
+            worker.basicConsume("work", false, (tag, delivery) -> hasMessage.set(true), tag -> {});
+            await().untilTrue(hasMessage);
+            worker.close();
+        }
+
+        await().untilAsserted(() -> assertThat(api.get("problems").text())
+                .contains("The queue has 1 stuck key. The message of 1 key crashes its consumers"));
     }
 
     @Test

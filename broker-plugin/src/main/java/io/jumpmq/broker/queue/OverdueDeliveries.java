@@ -94,6 +94,7 @@ final class OverdueDeliveries {
         return new StuckFigures(
                 failing.stuckKeys() + overdue,
                 overdue,
+                failing.crashingKeys(),
                 failing.parkedKeys(),
                 failing.pausedKeys(),
                 failing.parkedMessages(),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Settlement;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,18 @@ class SlowRestartTest {
 
     private List<String> delivered() {
         return test.channel.taken().stream().map(RecordingChannel::body).toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ACK", "REJECT", "REQUEUE"})
+    void theKeyCountsAsCrashingUntilAnAttemptEndsInAnotherWay(Settlement how) {
+        assertThat(test.queue.keys().figures().crashingKeys()).isOne();
+
+        test.consume("c", 1);
+        test.pass(60_000);
+        test.queue.settle(how, test.channel.taken(), test.now);
+
+        assertThat(test.queue.keys().figures().crashingKeys()).isZero();
     }
 
     @Test

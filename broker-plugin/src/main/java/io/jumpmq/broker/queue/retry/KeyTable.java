@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,9 @@ final class KeyTable implements Suspects.Turns {
 
     /** The keys whose suspects wait for a trial, each with the consumer that would have got it. */
     private final Map<KeyState, QueueConsumer> awaitingTurn = new LinkedHashMap<>(0);
+
+    /** The keys whose last attempt was a trial in which the consumer went away. Only the statistics use it. */
+    private final Set<KeyState> crashing = new HashSet<>(0);
 
     private long footprint;
     private int pausedKeys;
@@ -92,8 +96,18 @@ final class KeyTable implements Suspects.Turns {
         return ready.keyId(entry.message(), entry.position());
     }
 
+    /** Notes whether the last attempt of a key's failing message has crashed its consumer. */
+    void setCrashing(KeyState state, boolean isCrashing) {
+        if (isCrashing) {
+            crashing.add(state);
+        } else {
+            crashing.remove(state);
+        }
+    }
+
     /** Ends a key's wait for its failing message. */
     void forgetMessage(KeyState state) {
+        crashing.remove(state);
         state.follow(KeyState.NO_MESSAGE);
         state.setOutage(null);
         release(state);
@@ -276,6 +290,7 @@ final class KeyTable implements Suspects.Turns {
         scheduled.clear();
         timedPauses.clear();
         awaitingTurn.clear();
+        crashing.clear();
         footprint = 0;
         pausedKeys = 0;
         oldestSinceMillis = QueueEntry.NEVER;
@@ -289,6 +304,13 @@ final class KeyTable implements Suspects.Turns {
     StuckFigures figures() {
         Backlog.Parked parked = ready.parked();
         return new StuckFigures(
-                stuck.size(), 0, parked.keys(), pausedKeys, parked.messages(), parked.heldBuckets(), oldestSinceMillis);
+                stuck.size(),
+                0,
+                crashing.size(),
+                parked.keys(),
+                pausedKeys,
+                parked.messages(),
+                parked.heldBuckets(),
+                oldestSinceMillis);
     }
 }

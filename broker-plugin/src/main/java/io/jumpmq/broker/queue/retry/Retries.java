@@ -163,6 +163,7 @@ public final class Retries {
         if (state != null && (state.position == entry.position() || (waits && !state.isDelayed()))) {
             Exemption uncounted = cost.isExcused() ? Exemption.OUTAGE : Exemption.OUTCOME;
             state.requeued(entry, requeue.how(), cost.isFailure() ? null : uncounted);
+            keys.setCrashing(state, requeue.how().isDeparture() && settings.isolatesFailures() && cost.isFailure());
             if (waits) {
                 park(state, entry, cost, chosenMillis, nowMillis);
             } else if (!isListed && !cost.isExcused()) {
