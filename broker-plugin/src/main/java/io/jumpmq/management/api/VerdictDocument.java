@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
@@ -25,9 +26,14 @@ import org.jspecify.annotations.Nullable;
  * It includes two sentences for operators, which both the web page and the command line show.
  */
 final class VerdictDocument {
-    /** A restart comes first, because it loses no message. It cures all hangs that no message has caused. */
-    static final String HANG_ADVICE = "If a handler hangs, restart its consumer. If the same key hangs again, skip its"
-            + " message; a consumer with one handler then needs another restart.";
+    /**
+     * A restart comes first, because it loses no message. It cures all hangs that no message has caused. Further restarts
+     * would only pass the message on, and start its time again before it is listed.
+     */
+    static final String HANG_ADVICE = "If a handler hangs, restart its consumer once. If the hang returns, a message"
+            + " causes it: leave that consumer running until the key is listed as stuck, which takes "
+            + KeyOperations.OVERDUE_MILLIS / 1000
+            + " s, and skip the message. A consumer with one handler then needs another restart.";
 
     private static final String TENANTS_ADVICE = " If one customer's messages delay all others, use a queue that is"
             + " declared with x-tenant-header or x-tenant-word, in which customers take turns.";
@@ -75,7 +81,9 @@ final class VerdictDocument {
                 "The queue needs about " + verdict.neededConsumers()
                         + (verdict.neededConsumers() == 1 ? " consumer." : " consumers.");
             case NO_CONSUMERS -> "The queue has no consumers.";
-            case NO_PREFETCH_LIMIT -> "Member " + member + " has no prefetch limit.";
+            case NO_PREFETCH_LIMIT ->
+                "Member " + member + " has no prefetch limit"
+                        + (verdict.isStall() ? ", and has stopped acknowledging." : ".");
             case HIGH_PREFETCH -> "Member " + member + " has prefetched too many messages.";
             case FAILING_MEMBER -> "Member " + member + " fails every message, while others succeed.";
             case FREQUENT_FAILURES ->
@@ -168,7 +176,7 @@ final class VerdictDocument {
             case NEEDS_CONSUMERS ->
                 "Add consumers, or make them faster." + (figures.tenants() == null ? TENANTS_ADVICE : "");
             case NO_CONSUMERS -> "Start a consumer.";
-            case NO_PREFETCH_LIMIT -> prefetchAdvice(verdict) + " If it hangs, close its connection.";
+            case NO_PREFETCH_LIMIT -> sentences(prefetchAdvice(verdict), verdict.isStall() ? HANG_ADVICE : "");
             case HIGH_PREFETCH ->
                 "It holds " + verdict.prefetched()
                         + " messages while other consumers are idle: lower the prefetch limit (basic.qos).";

@@ -22,7 +22,7 @@ async function limitTenant(view, row) {
     const limit = textInput({ value: String(row.max_unacked), inputmode: "numeric" });
     const told = [
         h("p", null, "Its messages wait, and none is lost. The limit stays until you remove it on the queue's page."),
-        field("Most unacknowledged messages", limit, "Choose a number below that of your handlers."),
+        field("Most unacknowledged messages", limit, "The proposal is half of what it has now. A number below that of your handlers keeps some free for other tenants."),
     ];
     if (await confirm({ title: `Limit the tenant “${row.tenant}”?`, told, button: "Limit" })) {
         const overrides = { [row.tenant]: { max_unacked: limit.value.trim() } };

@@ -12,7 +12,7 @@ export async function retire(view, ring, queue) {
     const preview = await view.send("POST", [...pathOf(ring), "preview"], { body: { weights: { [queue]: 0 } } });
     const otherShare = preview.flows.filter(flow => flow.from !== queue).reduce((sum, flow) => sum + flow.share, 0);
     const order = ring.ordered
-        ? "The ring is ordered, so they keep their order too."
+        ? "The ring is ordered, so they keep their order too. A queue that gains them holds all its new messages back until their older ones are finished."
         : "The ring is not ordered, so their newer messages may overtake their older ones.";
     const sure = await confirm({
         title: `Retire ${queue}?`,

@@ -65,6 +65,23 @@ class VerdictDocumentTest {
     }
 
     @Test
+    void aMemberWithoutAPrefetchLimitGetsTheAdviceOnHangsOnlyIfItHasStalled() {
+        Map<String, Object> stalled =
+                document(new Verdict(Kind.NO_PREFETCH_LIMIT, 2, Verdict.Age.NONE, "worker", -1, 90, 0, 1), null, null);
+        assertThat(stalled)
+                .containsEntry("summary", "Member 'worker' has no prefetch limit, and has stopped acknowledging.");
+        assertThat(stalled.get("advice"))
+                .asString()
+                .containsSubsequence(
+                        "basic.qos", "restart its consumer once", "leave that consumer running", "30 s", "skip");
+
+        Map<String, Object> working =
+                document(new Verdict(Kind.NO_PREFETCH_LIMIT, 2, Verdict.Age.NONE, "worker", -1, 90, 0, 0), null, null);
+        assertThat(working).containsEntry("summary", "Member 'worker' has no prefetch limit.");
+        assertThat(working.get("advice")).asString().contains("basic.qos").doesNotContain("hangs");
+    }
+
+    @Test
     void anOverloadedQueueWithoutTenantsNamesTheirArguments() {
         Verdict verdict = Verdict.forWholeQueue(Kind.NEEDS_CONSUMERS, 3, Verdict.Age.NONE);
         assertThat(document(verdict, null, null).get("advice"))

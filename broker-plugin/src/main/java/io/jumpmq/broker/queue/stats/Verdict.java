@@ -98,9 +98,9 @@ public record Verdict(
         return kind == Kind.HIGH_PREFETCH ? 0 : prefetched;
     }
 
-    /** Whether the member that it calls slow acknowledges nothing at all. */
+    /** Whether the member that it names acknowledges nothing at all. */
     public boolean isStall() {
-        return kind == Kind.SLOW_MEMBER && stalledMembers > 0;
+        return (kind == Kind.SLOW_MEMBER || kind == Kind.NO_PREFETCH_LIMIT) && stalledMembers > 0;
     }
 
     public long lagMillis() {
