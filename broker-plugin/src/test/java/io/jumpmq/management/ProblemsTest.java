@@ -315,7 +315,14 @@ class ProblemsTest extends KeyScenario {
                 .untilAsserted(() -> assertThat(rows(api))
                         .singleElement()
                         .asString()
-                        .contains("critical", "has stopped acknowledging", "Skip only a consumer's first key"));
+                        .contains("critical", "has stopped acknowledging", "restart its consumer once"));
+
+        paste("queues skip", "--yes");
+        await().untilAsserted(() ->
+                assertThat(awaitRow("hanging").path("advice").asText()).startsWith("Restart the consumer."));
+        assertThat(run("queues", "stuck", "work").out()).contains("may be healthy");
+        assertThat(run("queues", "skip", "work", "--stuck-keys", "--yes").out()).contains("Keys to skip: 0");
+        assertThat(drain("dead")).hasSize(1);
     }
 
     @Test

@@ -330,8 +330,11 @@ public final class KeyControl {
         List<Long> ids = Stream.concat(
                         affected(action).map(KeyState::id), held.stream().map(this::idOf))
                 .toList();
-        List<Long> page = ids.stream().skip(offset).limit(limit).toList();
-        return new StuckKeys(ids.size(), describe(page, nowMillis).toList());
+        List<StuckKey> keys = describe(ids, nowMillis)
+                .filter(key -> action != Action.SKIP || !key.mayBeHealthy())
+                .toList();
+        return new StuckKeys(
+                keys.size(), keys.stream().skip(offset).limit(limit).toList());
     }
 
     private Stream<StuckKey> describe(List<Long> ids, long nowMillis) {
@@ -340,12 +343,20 @@ public final class KeyControl {
                 .forEach(entry -> unsettled.merge(idOf(entry), entry, (a, b) -> a.position() < b.position() ? a : b));
         Map<Long, KeyState> failing = retries.stuck();
         Map<Long, Integer> counts = elastic == null ? Map.of() : elastic.countReady(ids);
+        Predicate<QueueEntry> mayBeUnstarted = overdue.mayBeUnstarted(nowMillis);
         return ids.stream()
-                .map(id -> describe(id, failing.get(id), unsettled.get(id), counts.getOrDefault(id, 0), nowMillis));
+                .map(id -> describe(
+                        id, failing.get(id), unsettled.get(id), mayBeUnstarted, counts.getOrDefault(id, 0), nowMillis));
     }
 
     private StuckKey describe(
-            long id, @Nullable KeyState state, @Nullable QueueEntry unsettled, int readyCount, long nowMillis) {
+            long id,
+            @Nullable KeyState state,
+            @Nullable QueueEntry unsettled,
+            Predicate<QueueEntry> mayBeUnstarted,
+            int readyCount,
+            long nowMillis) {
+        boolean mayWait = unsettled != null && mayBeUnstarted.test(unsettled);
         String holder =
                 unsettled == null || unsettled.consumer() == null ? null : KeyLookup.nameOf(unsettled.consumer());
         byte[] key = state != null
@@ -356,7 +367,8 @@ public final class KeyControl {
         if (state != null) {
             boolean isReady = state.position() != KeyState.NO_MESSAGE && unacked.attemptAt(state.position()) == 0;
             int first = isReady ? 1 : 0;
-            return state.describe(holder, Math.max(0, readyCount - first), Math.max(0, atMost - first), nowMillis);
+            return state.describe(
+                    holder, mayWait, Math.max(0, readyCount - first), Math.max(0, atMost - first), nowMillis);
         }
         QueueEntry entry = Objects.requireNonNull(unsettled);
         return new StuckKey(
@@ -370,6 +382,7 @@ public final class KeyControl {
                 false,
                 -1,
                 holder,
+                mayWait,
                 readyCount,
                 atMost);
     }

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.BucketBacklog;
 import io.jumpmq.broker.queue.elastic.KeyLookup;
@@ -9,9 +10,13 @@ import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -30,6 +35,7 @@ final class OverdueDeliveries {
 
     // The number of an elastic queue's overdue keys at the last review.
     private volatile int keys;
+    private volatile boolean hasStartedKey;
     private volatile long oldestSinceMillis = QueueEntry.NEVER;
 
     OverdueDeliveries(Backlog ready, UnackedMessages unacked, Retries retries) {
@@ -43,6 +49,7 @@ final class OverdueDeliveries {
             List<QueueEntry> overdue = find(KeyOperations.OVERDUE_MILLIS, nowMillis);
             oldestSinceMillis = overdue.isEmpty() ? QueueEntry.NEVER : nowMillis - ageMillis(overdue.get(0), nowMillis);
             keys = overdue.size();
+            hasStartedKey = !overdue.isEmpty() && !overdue.stream().allMatch(mayBeUnstarted(nowMillis));
         } else if (!isHeadHeld()) {
             headPosition =
                     unacked.entries().mapToLong(QueueEntry::position).min().orElse(-1);
@@ -72,13 +79,35 @@ final class OverdueDeliveries {
         return (ready instanceof BucketBacklog ? unacked.entries() : head())
                 .filter(entry -> ageMillis(entry, nowMillis) >= minAgeMillis)
                 .filter(entry -> !KeyLookup.waitsInPrefetch(entry, minAgeMillis, nowMillis))
-                .sorted(Comparator.comparingLong((QueueEntry entry) -> -ageMillis(entry, nowMillis))
-                        .thenComparingInt(entry -> unacked.attemptAt(entry.position())))
+                .sorted(orderOfDelivery(nowMillis))
                 .filter(entry -> {
                     long id = ready.keyId(entry.message(), entry.position());
                     return !retries.stuck().containsKey(id) && seen.add(id);
                 })
                 .toList();
+    }
+
+    private Comparator<QueueEntry> orderOfDelivery(long nowMillis) {
+        return Comparator.comparingLong((QueueEntry entry) -> -ageMillis(entry, nowMillis))
+                .thenComparingInt(entry -> unacked.attemptAt(entry.position()));
+    }
+
+    /**
+     * Returns a test of whether an unsettled delivery may not have reached a handler. A consumer has surely begun only
+     * those that it has passed, and its first one, unless it still hangs on a message that was skipped.
+     */
+    Predicate<QueueEntry> mayBeUnstarted(long nowMillis) {
+        Map<QueueConsumer, QueueEntry> firsts = new HashMap<>();
+        BinaryOperator<QueueEntry> earlier = BinaryOperator.minBy(orderOfDelivery(nowMillis));
+        unacked.entries().forEach(entry -> {
+            QueueConsumer consumer = entry.consumer();
+            if (consumer != null && !consumer.mayHangOnSkipped()) {
+                firsts.merge(consumer, entry, earlier);
+            }
+        });
+        return entry -> entry.consumer() != null
+                && !entry.equals(firsts.get(entry.consumer()))
+                && !KeyLookup.isPassed(entry, nowMillis);
     }
 
     long ageMillis(QueueEntry entry, long nowMillis) {
@@ -94,6 +123,7 @@ final class OverdueDeliveries {
         return new StuckFigures(
                 failing.stuckKeys() + overdue,
                 overdue,
+                hasStartedKey,
                 failing.crashingKeys(),
                 failing.parkedKeys(),
                 failing.pausedKeys(),

@@ -94,11 +94,12 @@ final class KeyResources {
         map.put("messages_waiting_at_most", key.waitingAtMost());
         StuckKey.Outcome outcome = key.lastOutcome();
         map.put("last_outcome", outcome == null ? null : outcome.name().toLowerCase(Locale.ROOT));
+        map.put("may_be_healthy", key.mayBeHealthy());
         map.put("note", note(key));
         return map;
     }
 
-    /** Explains why the last attempt did not count, and what the key waits for if its retry has no time. */
+    /** Explains why the last attempt did not count, and what the key waits for if it has no time for a retry. */
     private static @Nullable String note(StuckKey key) {
         List<String> sentences = new ArrayList<>();
         StuckKey.Exemption exemption = key.exemption();
@@ -114,6 +115,9 @@ final class KeyResources {
             sentences.add("It is retried as a probe, or when the outage has ended.");
         } else if (key.awaitsTrial()) {
             sentences.add("It waits for its trial, in which a consumer gets it alone.");
+        }
+        if (key.mayBeHealthy()) {
+            sentences.add("Its message may be healthy, and wait behind one that hangs. Restart its consumer.");
         }
         return sentences.isEmpty() ? null : String.join(" ", sentences);
     }

@@ -3,7 +3,6 @@
 import { ApiError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { counted, duration } from "./format.js";
-import { WAITING_ADVICE } from "./held-keys.js";
 import { purgeAfterPreview } from "./key-backlog.js";
 import { shownKey } from "./messages.js";
 import { stateBadge } from "./outage.js";
@@ -11,7 +10,7 @@ import { actionButton as button, badge, confirm, notice, reveal, warning } from 
 import { askForPause, pauseAfterAsking } from "./pause.js";
 import { retire } from "./ring-retirements.js";
 import { href } from "./routes.js";
-import { lastOutcome } from "./stuck-actions.js";
+import { lastOutcome, WAITING_ADVICE } from "./stuck-actions.js";
 
 /** The verdicts that an operator has asked for, or that pass by themselves. */
 const MILD = ["paused", "limited", "recovering", "busy_member"];
@@ -119,7 +118,7 @@ export class Incident {
         const act = (text, verb) => button(text, () => actions.onOne(verb, { hex: oldest.hex }));
         const outcome = lastOutcome(oldest);
         const isPaused = oldest.state === "paused";
-        const offersSkip = oldest.sequence !== null && !oldest.mayOnlyWait;
+        const offersSkip = oldest.sequence !== null && !oldest.may_be_healthy;
         return warning(
             "stuck",
             ["The key ", shownKey(oldest), ` has been ${isPaused ? "paused" : "stuck"} for ${duration(oldest.age_milliseconds)}.`],
@@ -133,7 +132,7 @@ export class Incident {
             outcome && `The outcome of its last attempt: ${outcome}. `,
             offersSkip && "A skip lets the key continue. It shows the message first, and then dead-letters it or asks whether to drop it.",
             offersSkip && oldest.holder && " It frees no handler that hangs: if the consumer has only one, restart it after the skip.",
-            oldest.mayOnlyWait && `The message may be healthy. ${WAITING_ADVICE}`,
+            oldest.may_be_healthy && `The message may be healthy. ${WAITING_ADVICE}`,
         );
     }
 

@@ -3,9 +3,10 @@
 import { ApiError } from "./api.js";
 import { h } from "./dom.js";
 import { count, counted } from "./format.js";
-import { HeldKeys, isHeld, WAITING_ADVICE } from "./held-keys.js";
 import { firstOfKey, shownKey, shownMessage } from "./messages.js";
 import { confirm, notice, table } from "./parts.js";
+
+export const WAITING_ADVICE = "A consumer with one handler does not begin the messages behind the one that hangs, even after a skip. Restart that consumer.";
 
 const MOST_PREVIEWED = 20;
 const SKIPPED_AT_ONCE = 100;
@@ -45,7 +46,6 @@ export class KeyActions {
     #vhost;
     #name;
     #finished;
-    #held;
 
     /** @param finished called after each action that has changed something */
     constructor(view, vhost, name, finished) {
@@ -53,7 +53,6 @@ export class KeyActions {
         this.#vhost = vhost;
         this.#name = name;
         this.#finished = finished;
-        this.#held = new HeldKeys(vhost, name);
     }
 
     path(...segments) {
@@ -62,12 +61,6 @@ export class KeyActions {
 
     first({ hex }) {
         return firstOfKey(this.#view, this.#vhost, this.#name, { hex });
-    }
-
-    /** Adds `mayOnlyWait` to each row. The page offers no skip of such a row, because its message may be healthy. */
-    async assess(rows) {
-        const all = rows.some(isHeld) ? (await this.#view.get(this.path("stuck"))).keys : [];
-        return rows.map(row => ({ ...row, mayOnlyWait: this.#held.mayOnlyWait(row, all) }));
     }
 
     /** Retries, pauses or resumes the key that the body names. */
@@ -110,13 +103,9 @@ export class KeyActions {
 
     /** Skips only the messages that the preview has shown. */
     async skipMany(listed, total = listed.length) {
-        const rows = (await this.assess(listed)).filter(row => !row.mayOnlyWait);
+        const rows = listed.filter(row => !row.may_be_healthy);
         const spared = listed.length - rows.length;
         const reason = `The skip leaves out ${counted(spared, "key")}. ${spared === 1 ? "Its message" : "Their messages"} may be healthy. ${WAITING_ADVICE}`;
-        if (rows.length === 0) {
-            notice(`Nothing was skipped. ${reason}`, "problem");
-            return;
-        }
         const title = `Skip the first message of ${counted(rows.length, "key")}?`;
         if (!(await confirmKeys("skip", title, rows, total - spared, spared > 0 && h("p", null, reason)))) {
             return;
@@ -139,13 +128,8 @@ export class KeyActions {
         for (let done = 0; done < rows.length; ) {
             const keys = rows.slice(done, done + SKIPPED_AT_ONCE).map(({ hex, sequence }) => ({ hex, sequence }));
             const answer = await this.#view.send("POST", this.path("stuck", "skip"), { body: { keys, drop } });
-            for (const result of answer.results) {
-                if (SKIPPED.includes(result)) {
-                    this.#held.skipped(rows[done]);
-                }
-                sent.results.push(result);
-                done++;
-            }
+            sent.results.push(...answer.results);
+            done += answer.results.length;
             sent.waiting = answer.dead_letters_waiting;
         }
     }
@@ -156,7 +140,6 @@ export class KeyActions {
         const send = async drop => {
             const body = { hex: row.hex, if_sequence: message.sequence, drop };
             const result = await this.#view.send("POST", this.path("skip"), { body });
-            this.#held.skipped(row);
             if (result.dead_lettered && result.dead_letters_waiting > 0) {
                 await this.#finish(`The message was skipped. ${stillHeld(result.dead_letters_waiting)}`, "problem");
             } else {

@@ -9,7 +9,6 @@ import { durationField } from "./pause.js";
 import { KeyActions, lastOutcome } from "./stuck-actions.js";
 
 const PAGE_SIZE = 10;
-const MAY_ONLY_WAIT = "Its message may be healthy, and wait behind one that hangs. Restart its consumer.";
 
 const idOf = row => `${row.hex} ${row.sequence}`;
 const note = text => text && h("div", { class: "muted" }, h("small", null, text));
@@ -91,8 +90,7 @@ export class StuckKeys {
     async #fetch(query) {
         const known = { total: this.#queue.stuck_keys ?? 0, keys: [] };
         try {
-            const answer = known.total > 0 || this.#queue.elastic ? await this.#view.get(this.actions.path("stuck"), query) : known;
-            return { ...answer, keys: await this.actions.assess(answer.keys) };
+            return known.total > 0 || this.#queue.elastic ? await this.#view.get(this.actions.path("stuck"), query) : known;
         } catch (error) {
             if (error instanceof ApiError) {
                 return { ...known, problem: error.message };
@@ -129,7 +127,7 @@ export class StuckKeys {
         const waiting = row => [...new Set([row.messages_waiting, row.messages_waiting_at_most])].map(n => count(n)).join(" to ");
         return [
             { title: "Key", cell: row => h("label", { class: "selectable" }, box(row), h("span", null, shownKey(row))) },
-            { title: "State", cell: row => [badge(row.state, row.state === "paused" ? "change" : "bad"), hasNotes && note(row.note), row.mayOnlyWait && note(MAY_ONLY_WAIT)] },
+            { title: "State", cell: row => [badge(row.state, row.state === "paused" ? "change" : "bad"), hasNotes && note(row.note)] },
             { title: "Last outcome", cell: row => lastOutcome(row) ?? "–" },
             { title: "Age", numeric: true, cell: row => duration(row.age_milliseconds) },
             { title: "Attempts", numeric: true, minor: true, cell: row => count(row.attempts) },
@@ -150,7 +148,7 @@ export class StuckKeys {
             "div",
             { class: "actions" },
             button("Peek", peek),
-            !row.mayOnlyWait && button("Skip…", () => this.actions.skip(row)),
+            !row.may_be_healthy && button("Skip…", () => this.actions.skip(row)),
             this.#queue.elastic && (row.state === "paused" ? action("Resume", "resume") : action("Pause", "pause")),
             row.state === "retrying" && action("Retry", "retry"),
         );
@@ -163,7 +161,7 @@ export class StuckKeys {
         return [
             action("Retry", "retry"),
             this.#queue.elastic && [action("Pause", "pause"), action("Resume", "resume")],
-            withMessage.some(row => !row.mayOnlyWait) && button("Skip selected…", () => this.actions.skipMany(withMessage)),
+            withMessage.some(row => !row.may_be_healthy) && button("Skip selected…", () => this.actions.skipMany(withMessage)),
             button("Select none", () => this.#select(rows, false)),
         ];
     }

@@ -162,6 +162,7 @@ class DelayedRetryTest {
                         false,
                         -1,
                         "c",
+                        false,
                         0,
                         0));
         assertThat(test.queue.keys().figures().oldestAgeMillis(test.now)).isEqualTo(70);

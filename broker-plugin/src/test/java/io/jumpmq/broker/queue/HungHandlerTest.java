@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,9 +41,7 @@ class HungHandlerTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4})
     void theFirstStuckKeyIsTheOneThatHangs(int restarts) {
-        for (int i = 0; i < 30; i++) {
-            test.publish(Letter.of("m").key(i == HEALTHY_BEFORE ? "hangs" : "healthy-" + i));
-        }
+        publish();
         QueueConsumer worker = work();
         for (int i = 0; i < restarts; i++) {
             test.queue.remove(List.of(worker), List.copyOf(held), test.now);
@@ -56,5 +55,66 @@ class HungHandlerTest {
                     .oldestFirst();
             assertThat(new String(stuck.get(0).key(), UTF_8)).isEqualTo("hangs");
         }
+        assertThat(skippable()).containsExactly("hangs");
+    }
+
+    @Test
+    void aSkipOfAllStuckKeysTakesOnlyTheMessageThatHangs() {
+        publish();
+        work();
+        assertThat(stuck()).hasSize(27).filteredOn(key -> !key.mayBeHealthy()).hasSize(1);
+        assertThat(skippable()).containsExactly("hangs");
+        assertThat(test.queue.keys().figures().hasStartedKey()).isTrue();
+
+        skip("hangs");
+        test.queue.reviewConsumers(test.now);
+        assertThat(stuck()).hasSize(26).allMatch(StuckKey::mayBeHealthy);
+        assertThat(skippable()).isEmpty();
+        assertThat(test.queue.keys().figures().hasStartedKey()).isFalse();
+    }
+
+    @Test
+    void aWorkerThatContinuesAfterASkipCanHangOnAnotherMessage() {
+        publish();
+        work();
+        skip("hangs");
+        test.acknowledge(held.get(1));
+        test.pass(KeyOperations.OVERDUE_MILLIS);
+
+        assertThat(skippable()).containsExactly("healthy-5");
+    }
+
+    @Test
+    void aWorkerHasBegunEveryMessageThatItHasPassed() {
+        publish();
+        work();
+        test.publish(Letter.of("m").key("later"));
+        test.acknowledge(test.channel.taken().get(0));
+
+        assertThat(skippable()).hasSize(27);
+    }
+
+    private void publish() {
+        for (int i = 0; i < 30; i++) {
+            test.publish(Letter.of("m").key(i == HEALTHY_BEFORE ? "hangs" : "healthy-" + i));
+        }
+    }
+
+    private void skip(String key) {
+        KeyControl keys = test.queue.keys();
+        keys.find(key.getBytes(UTF_8), KeyOperations.ANY_POSITION, found -> keys.skip(found, test.now));
+    }
+
+    private List<StuckKey> stuck() {
+        return test.queue
+                .keys()
+                .stuck(KeyOperations.OVERDUE_MILLIS, 100, test.now)
+                .oldestFirst();
+    }
+
+    private List<String> skippable() {
+        return test.queue.keys().affected(KeyOperations.Action.SKIP, 0, 100, test.now).oldestFirst().stream()
+                .map(key -> new String(key.key(), UTF_8))
+                .toList();
     }
 }

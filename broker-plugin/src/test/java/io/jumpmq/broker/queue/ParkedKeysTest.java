@@ -133,7 +133,7 @@ class ParkedKeysTest {
         assertThat(keys.stuck(30_000, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
                 .containsExactly(new StuckKey(
-                        BAD, StuckKey.State.UNACKNOWLEDGED, 0, 30_000, 0, null, null, false, -1, null, 0, 0));
+                        BAD, StuckKey.State.UNACKNOWLEDGED, 0, 30_000, 0, null, null, false, -1, null, false, 0, 0));
 
         keys.find(BAD, 0, found -> keys.skip(found, test.now));
 
@@ -189,6 +189,7 @@ class ParkedKeysTest {
                         false,
                         6,
                         null,
+                        false,
                         1_000,
                         1_000));
 
@@ -229,12 +230,12 @@ class ParkedKeysTest {
         KeyControl keys = test.queue.keys();
         assertThat(test.channel.deliveries).isEmpty();
         assertThat(test.queue.get(false, test.now)).isNull();
-        assertThat(keys.figures()).isEqualTo(new StuckFigures(10_001, 0, 0, 10_000, 0, 10_000, 1, test.now));
+        assertThat(keys.figures()).isEqualTo(new StuckFigures(10_001, 0, false, 0, 10_000, 0, 10_000, 1, test.now));
         assertThat(keys.pause("other".getBytes(UTF_8), test.now)).isEqualTo(Outcome.TOO_MANY_KEYS);
 
         keys.find("bad7".getBytes(UTF_8), KeyOperations.ANY_POSITION, found -> keys.skip(found, test.now));
         assertThat(work(1, 0)).containsExactly(neighbour);
-        assertThat(keys.figures()).isEqualTo(new StuckFigures(10_000, 0, 0, 10_000, 0, 10_000, 0, test.now));
+        assertThat(keys.figures()).isEqualTo(new StuckFigures(10_000, 0, false, 0, 10_000, 0, 10_000, 0, test.now));
     }
 
     @Test
@@ -247,8 +248,8 @@ class ParkedKeysTest {
         assertThat(keys.stuck(501, 9, test.now).total()).isZero();
         assertThat(keys.stuck(500, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
-                .containsExactly(
-                        new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 500, 0, null, null, false, -1, "m", 2, 2));
+                .containsExactly(new StuckKey(
+                        BAD, StuckKey.State.UNACKNOWLEDGED, 0, 500, 0, null, null, false, -1, "m", false, 2, 2));
 
         List<Outcome> outcomes = new ArrayList<>();
         keys.find(BAD, hung.position(), found -> outcomes.add(keys.skip(found, test.now)));

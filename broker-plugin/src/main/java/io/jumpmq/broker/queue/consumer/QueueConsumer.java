@@ -81,6 +81,8 @@ public final class QueueConsumer {
 
     private boolean isHeldBack;
 
+    private boolean mayHangOnSkipped;
+
     /** Creates a consumer that belongs to no queue yet. */
     public QueueConsumer(ConsumerEndpoint endpoint, Subscription terms) {
         this.endpoint = endpoint;
@@ -234,6 +236,17 @@ public final class QueueConsumer {
 
     public void freeSlot() {
         unacknowledged--;
+        mayHangOnSkipped = false;
+    }
+
+    /** Notes that an operator has skipped one of its deliveries, which does not interrupt its handler. */
+    public void skipped() {
+        mayHangOnSkipped = true;
+    }
+
+    /** Whether it has settled nothing since an operator skipped one of its deliveries. */
+    public boolean mayHangOnSkipped() {
+        return mayHangOnSkipped;
     }
 
     /** Stops deliveries until {@code MessageQueue.reattach}. On the queue's loop. */

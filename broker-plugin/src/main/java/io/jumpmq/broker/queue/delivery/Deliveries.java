@@ -281,9 +281,14 @@ public final class Deliveries implements Claimable {
     /** Rejects a message that is ready or unsettled. Returns false if it is neither. */
     public boolean skip(LogListener.Stored stored, long nowMillis) {
         int attempt = unacked.attemptAt(stored.position());
+        QueueEntry held = unacked.get(stored.position(), attempt);
+        QueueConsumer holder = held == null ? null : held.consumer();
         QueueEntry entry = attempt == 0
                 ? ready.remove(stored)
                 : take(new Delivery(stored.message(), stored.position(), attempt, 0, 0));
+        if (holder != null) {
+            holder.skipped();
+        }
         if (entry != null) {
             reject(entry);
             deliverReady(nowMillis);

@@ -102,6 +102,12 @@ public final class KeyLookup {
                 && !member.pace.hasPassed(entry, nowMillis);
     }
 
+    /** Whether the consumer of an unsettled delivery has acknowledged a later one. Always false in a plain queue. */
+    public static boolean isPassed(QueueEntry entry, long nowMillis) {
+        ElasticMember member = ElasticMember.of(entry.consumer());
+        return member != null && member.pace.hasPassed(entry, nowMillis);
+    }
+
     /** A consumer's member id; in a plain queue, its tag. */
     public static String nameOf(QueueConsumer consumer) {
         ElasticMember member = ElasticMember.of(consumer);

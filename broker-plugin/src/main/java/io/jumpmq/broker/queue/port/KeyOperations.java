@@ -85,7 +85,7 @@ public interface KeyOperations {
     /**
      * Lists the stuck keys to which an action on all of them applies, in the order in which they got stuck: {@link
      * Action#RETRY} to those that wait for a retry and are not paused, {@link Action#RESUME} to the paused ones, and
-     * {@link Action#SKIP} to those with a failing or overdue message.
+     * {@link Action#SKIP} to those with a failing or overdue message, unless that may be healthy.
      *
      * @param offset how many keys to leave out at the start
      */

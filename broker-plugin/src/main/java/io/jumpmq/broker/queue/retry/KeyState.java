@@ -169,7 +169,8 @@ public final class KeyState {
         return isPausedByOperator || isDelayed();
     }
 
-    public StuckKey describe(@Nullable String holder, int waiting, int waitingAtMost, long nowMillis) {
+    public StuckKey describe(
+            @Nullable String holder, boolean mayBeUnstarted, int waiting, int waitingAtMost, long nowMillis) {
         boolean waits = delays > 0 || isDelayed() || exemption == StuckKey.Exemption.OUTAGE;
         StuckKey.State failing =
                 waits || exemption == StuckKey.Exemption.SUSPECT ? StuckKey.State.RETRYING : StuckKey.State.REDELIVERED;
@@ -184,6 +185,7 @@ public final class KeyState {
                 awaitsEndOfOutage() && !isPaused(),
                 nextAttemptInMillis(nowMillis),
                 holder,
+                mayBeUnstarted,
                 waiting,
                 waitingAtMost);
     }

@@ -306,6 +306,7 @@ final class KeyTable implements Suspects.Turns {
         return new StuckFigures(
                 stuck.size(),
                 0,
+                false,
                 crashing.size(),
                 parked.keys(),
                 pausedKeys,

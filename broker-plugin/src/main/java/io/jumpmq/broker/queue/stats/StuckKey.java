@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param awaitsEndOfOutage whether its retry waits for the end of an outage, or for its turn as a probe
  * @param nextAttemptInMillis the time until the next retry, or until the end of a pause with a duration; -1 if none is scheduled
  * @param holder the member, or in a plain queue the consumer tag, that has the message now
+ * @param mayBeUnstarted whether that message may still wait in its holder's prefetch
  * @param waiting the number of the key's ready messages behind that one. Paged-out ones count only once the queue has
  *     read their keys
  * @param waitingAtMost {@code waiting}, plus the paged-out messages of the key's bucket whose keys the queue has not
@@ -31,6 +32,7 @@ public record StuckKey(
         boolean awaitsEndOfOutage,
         long nextAttemptInMillis,
         @Nullable String holder,
+        boolean mayBeUnstarted,
         int waiting,
         int waitingAtMost) {
     public static final int MAX_KEY_BYTES = 1024;
@@ -41,6 +43,12 @@ public record StuckKey(
      */
     public boolean awaitsTrial() {
         return exemption == Exemption.SUSPECT && state != State.PAUSED && holder == null;
+    }
+
+    /** Whether its message is not known to fail, and may only wait behind one on which its consumer hangs. */
+    public boolean mayBeHealthy() {
+        return mayBeUnstarted
+                && (state == State.UNACKNOWLEDGED || state == State.PAUSED || exemption == Exemption.SUSPECT);
     }
 
     /** Why a key is stuck. */
