@@ -173,11 +173,8 @@ public final class ElasticFeed implements Feed {
         members.review(nowMillis);
         ready.lag.balance(unacked, nowMillis);
         dropExpired(nowMillis);
-        for (RetriedKeys.Retry retry : buckets.retried.all()) {
-            KeyLine line = buckets.retried.lineOf(retry);
-            if (line == null || serveRetried(line, deliveries, nowMillis)) {
-                buckets.retried.remove(retry);
-            }
+        if (!buckets.retried.isEmpty()) {
+            serveAllRetried(deliveries, nowMillis);
         }
         serveAwake(deliveries, nowMillis);
         if (tenants != null) {
@@ -185,6 +182,15 @@ public final class ElasticFeed implements Feed {
         }
         startLoad();
         consumers.endWaits(this);
+    }
+
+    private void serveAllRetried(Deliveries deliveries, long nowMillis) {
+        for (RetriedKeys.Retry retry : buckets.retried.all()) {
+            KeyLine line = buckets.retried.lineOf(retry);
+            if (line == null || serveRetried(line, deliveries, nowMillis)) {
+                buckets.retried.remove(retry);
+            }
+        }
     }
 
     /** Offers a key that an operator has retried to its consumer. Returns false if the key must wait for a later call. */

@@ -39,9 +39,13 @@ final class RetriedKeys {
         retries.remove(retry);
     }
 
+    boolean isEmpty() {
+        return retries.isEmpty();
+    }
+
     /** A copy of the list of retries, the oldest first. */
     List<Retry> all() {
-        return retries.isEmpty() ? List.of() : List.copyOf(retries);
+        return List.copyOf(retries);
     }
 
     /** The line of a retry's key; null if its message has left, or the key is parked again. */
