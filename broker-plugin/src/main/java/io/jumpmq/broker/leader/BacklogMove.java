@@ -193,7 +193,7 @@ final class BacklogMove implements BacklogDrain, Transfer.Source, QueueTarget.Se
     @Override
     public QueueTarget.@Nullable Routed route(Delivery delivery, boolean isFirst) {
         Retirement retirement = retirements.of(queue);
-        holdsExpired = core.expiryOf(delivery) <= loop.nowMillis();
+        holdsExpired = core.moves().expiryOf(delivery) <= loop.nowMillis();
         if (retirement == null || holdsExpired || !leader.mayAct() || !forwarder.maySend()) {
             return null;
         }
@@ -224,7 +224,7 @@ final class BacklogMove implements BacklogDrain, Transfer.Source, QueueTarget.Se
     private Message forTarget(Delivery delivery, QueueRecord target) {
         boolean deduplicates = target.settings().deduplication().isEnabled();
         Message message = deduplicates ? Exemption.grant(delivery.message()) : delivery.message();
-        long expiry = core.expiryOf(delivery);
+        long expiry = core.moves().expiryOf(delivery);
         return expiry == QueueEntry.NEVER
                 ? RemainingTtl.detach(message)
                 : RemainingTtl.attach(message, expiry - loop.nowMillis());

@@ -122,7 +122,7 @@ final class BacklogRelay implements BacklogDrain {
         Delivery delivery = lineOf(key).element();
         long availability = leader.availability().version();
         QueueRecord target = leader.mayAct() && forwarder.maySend() ? targetOf(key) : null;
-        if (state == State.CANCELLED || core.expiryOf(delivery) <= loop.nowMillis()) {
+        if (state == State.CANCELLED || core.moves().expiryOf(delivery) <= loop.nowMillis()) {
             release(key); // An expired message is dead-lettered once it is back in the queue.
         } else if (target == null) {
             idle.add(key);
@@ -131,7 +131,7 @@ final class BacklogRelay implements BacklogDrain {
                     .relay(
                             loop,
                             delivery,
-                            core.isSuspect(delivery),
+                            core.moves().isSuspect(delivery),
                             availability,
                             reply -> mailbox.send(loop, () -> answered(key, target, reply)));
         }

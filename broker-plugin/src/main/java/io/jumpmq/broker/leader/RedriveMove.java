@@ -120,7 +120,7 @@ final class RedriveMove implements Transfer.Source, QueueTarget.Sender, Transfer
             return;
         }
         Redrive.Letter letter = redrive.letters().get(next++);
-        Delivery delivery = core.take(letter.stored(), loop.nowMillis());
+        Delivery delivery = core.moves().take(letter.stored(), loop.nowMillis());
         if (delivery == null) {
             missing.add(letter.stored().position());
             request();

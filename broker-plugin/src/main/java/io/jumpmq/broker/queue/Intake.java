@@ -35,25 +35,16 @@ final class Intake {
     private final QueueCounters counters;
     private final Deduplication window;
 
-    Intake(
-            Backlog ready,
-            Gate gate,
-            Feed feed,
-            Deliveries deliveries,
-            DeadLettering deadLetters,
-            QueueStorage storage,
-            QueueOutput output,
-            QueueCounters counters,
-            Deduplication window) {
-        this.ready = ready;
-        this.gate = gate;
-        this.feed = feed;
-        this.deliveries = deliveries;
-        this.deadLetters = deadLetters;
-        this.storage = storage;
-        this.output = output;
-        this.counters = counters;
-        this.window = window;
+    Intake(QueueParts parts) {
+        this.ready = parts.ready();
+        this.gate = parts.gate();
+        this.feed = parts.feed();
+        this.deliveries = parts.deliveries();
+        this.deadLetters = parts.deadLetters();
+        this.storage = parts.storage();
+        this.output = parts.output();
+        this.counters = parts.counters();
+        this.window = parts.window();
     }
 
     /** See {@link MessageQueue#publish}. */

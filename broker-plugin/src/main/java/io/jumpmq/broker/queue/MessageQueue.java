@@ -1,62 +1,37 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Backlog;
-import io.jumpmq.broker.queue.backlog.DelayOutput;
 import io.jumpmq.broker.queue.backlog.Gate;
-import io.jumpmq.broker.queue.backlog.PagedSequence;
-import io.jumpmq.broker.queue.backlog.PendingAnnotations;
-import io.jumpmq.broker.queue.backlog.PriorityBacklog;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.backlog.UnusedReason;
 import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.dedup.Deduplication;
-import io.jumpmq.broker.queue.delay.DelayBacklog;
-import io.jumpmq.broker.queue.delay.DelayFeed;
 import io.jumpmq.broker.queue.delivery.Claimable;
 import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.Deliveries;
 import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.delivery.DeliveryMemory;
 import io.jumpmq.broker.queue.delivery.Feed;
-import io.jumpmq.broker.queue.delivery.HeadFeed;
-import io.jumpmq.broker.queue.delivery.Relays;
-import io.jumpmq.broker.queue.delivery.RoundRobinDispatcher;
-import io.jumpmq.broker.queue.delivery.SingleActiveDispatcher;
-import io.jumpmq.broker.queue.delivery.UnackedMessages;
-import io.jumpmq.broker.queue.elastic.BucketBacklog;
-import io.jumpmq.broker.queue.elastic.ElasticFeed;
-import io.jumpmq.broker.queue.elastic.Interruptions;
-import io.jumpmq.broker.queue.forward.DeadLettering;
-import io.jumpmq.broker.queue.forward.ForwardPaging;
-import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
-import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
-import io.jumpmq.broker.queue.retry.Retries;
-import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
-import io.jumpmq.broker.queue.stats.Failures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
-import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.broker.queue.stored.Stamp;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,36 +49,24 @@ import org.jspecify.annotations.Nullable;
  * the holding queues in which a delayed exchange keeps its messages, use another {@link Backlog}, {@link Feed} and
  * {@code Dispatcher}.
  *
+ * <p>This class handles the calls of publishers and consumers. {@link QueueAssembly} creates the parts that it works
+ * with, and {@link QueueLifecycle} applies the events that concern all of them.
+ *
  * <p>Times are milliseconds since the epoch.
  */
 public final class MessageQueue {
     private final String name;
-    private final QueueOutput output;
-    private final QueueCounters counters = new QueueCounters();
-    private final UnackedMessages unacked = new UnackedMessages();
+    private final QueueParts parts;
     private final QueueStorage storage;
-    private final Forwarding forwarding;
-    private final DeadLettering deadLetters;
-    private final Backlog ready;
-    private final Gate gate;
     private final Feed feed;
-    private final DeliveryControl control;
     private final Consumers consumers;
-    private final Retries retries;
-    private final Relays relays;
-    private final OverdueDeliveries overdue;
-    private final DeliveryMemory deliveryMemory;
     private final Deliveries deliveries;
-    private final Deduplication window;
-    private final Intake intake;
     private final Lease lease;
-    private final QueuePause pause;
     private final QueueStatistics statistics;
-
-    private QueueSettings settings;
-
-    /** Whether the queue was deleted, or has stopped on this node because another node may lead it. */
-    private boolean isClosed;
+    private final Intake intake;
+    private final QueuePaging paging;
+    private final MessageMoves moves;
+    private final QueueLifecycle lifecycle;
 
     /**
      * Creates a queue without messages or consumers. The log stores its persistent messages, and transient ones when
@@ -111,54 +74,17 @@ public final class MessageQueue {
      */
     public MessageQueue(String name, QueueSettings settings, QueueOutput output, MessageLog log, long nowMillis) {
         this.name = name;
-        this.output = output;
-        this.settings = settings;
-        this.storage = new QueueStorage(settings, log, output);
-        DelayOutput delays = output.delays();
-        Sum dead = new Sum();
-        Sum forwarded = delays == null ? dead : new Sum();
-        this.forwarding = new Forwarding(delays == null ? output : delays, storage, forwarded, this::forward);
-        this.deadLetters = new DeadLettering(output, storage, counters, forwarding, dead, this::died);
-        this.control = new DeliveryControl(settings.limits(), unacked);
-        ElasticSettings elastic = settings.elastic();
-        if (delays != null) {
-            DelayBacklog backlog = new DelayBacklog(storage, delays, forwarded);
-            this.consumers = new Consumers(false, new RoundRobinDispatcher(control), control);
-            this.gate = new Gate(settings, backlog, storage);
-            this.feed = new DelayFeed(settings, backlog, forwarding, delays, output);
-            this.ready = backlog;
-        } else if (elastic == null) {
-            PriorityBacklog backlog = new PriorityBacklog(settings, storage);
-            boolean single = settings.singleActiveConsumer();
-            this.consumers = new Consumers(
-                    single,
-                    single ? new SingleActiveDispatcher(settings.quorum()) : new RoundRobinDispatcher(control),
-                    control);
-            this.gate = new Gate(settings, backlog, storage);
-            this.feed = new HeadFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage, output);
-            this.ready = backlog;
-        } else {
-            BucketBacklog backlog = new BucketBacklog(
-                    elastic, storage, output, new Interruptions(this::pausePeriod, this::failures, control::isAtLimit));
-            this.consumers = new Consumers(false, backlog.members, control);
-            this.gate = new Gate(settings, backlog, storage);
-            this.feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
-            this.ready = backlog;
-        }
-        this.retries = new Retries(name, settings, ready, storage, consumers::resume, consumers, output);
-        this.overdue = new OverdueDeliveries(ready, unacked, retries);
-        this.deliveryMemory = new DeliveryMemory(unacked, consumers, storage);
-        this.relays = new Relays(feed, consumers, retries);
-        this.deliveries = new Deliveries(
-                ready, feed, unacked, deliveryMemory, consumers, deadLetters, retries, relays, storage, counters);
-        this.window = new Deduplication(settings.deduplication(), storage, output, counters);
-        this.intake = new Intake(ready, gate, feed, deliveries, deadLetters, storage, output, counters, window);
-        this.lease = new Lease(consumers);
-        this.pause = new QueuePause(storage.states(), control, lease, output::report);
-        this.statistics = new QueueStatistics(
-                ready, unacked, consumers, deadLetters, forwarding, retries, overdue, storage, counters);
-        deadLetters.adopt(settings);
-        lease.adopt(settings, nowMillis);
+        this.parts = QueueAssembly.assemble(name, settings, output, log, nowMillis);
+        this.storage = parts.storage();
+        this.feed = parts.feed();
+        this.consumers = parts.consumers();
+        this.deliveries = parts.deliveries();
+        this.lease = parts.lease();
+        this.statistics = parts.statistics();
+        this.intake = new Intake(parts);
+        this.paging = new QueuePaging(storage, parts.ready(), parts.deadLetters(), parts.forwarding(), parts.retries());
+        this.moves = new MessageMoves(parts);
+        this.lifecycle = new QueueLifecycle(name, settings, parts);
     }
 
     // Publishing.
@@ -184,8 +110,8 @@ public final class MessageQueue {
             boolean redelivered,
             @Nullable PublishTicket ticket,
             long nowMillis) {
-        if (!isClosed) {
-            return intake.publish(settings, message, stamp, redelivered, ticket, nowMillis);
+        if (!lifecycle.isClosed()) {
+            return intake.publish(settings(), message, stamp, redelivered, ticket, nowMillis);
         } else if (ticket != null) {
             ticket.refused();
         }
@@ -194,7 +120,7 @@ public final class MessageQueue {
 
     /** Whether the deduplication window would discard a message. */
     public boolean isDuplicate(Message message, long nowMillis) {
-        return window.isDuplicate(message, nowMillis);
+        return parts.window().isDuplicate(message, nowMillis);
     }
 
     /** Makes sure that new messages get this position or a higher one. */
@@ -233,7 +159,7 @@ public final class MessageQueue {
 
     /** The gate, which holds back the queue's newer messages during a ring wait. */
     public Gate gate() {
-        return gate;
+        return parts.gate();
     }
 
     /**
@@ -249,52 +175,6 @@ public final class MessageQueue {
         }
         lease.fetched(nowMillis);
         Delivery delivery = deliveries.get(noAck, nowMillis);
-        feed.followUp(deliveries, nowMillis);
-        return delivery;
-    }
-
-    /** Passes another queue's delivery to a consumer; see {@code QueuePort.relay}. */
-    public void relay(Delivery delivery, boolean isSuspect, Receiver<Optional<Settlement>> answer, long nowMillis) {
-        if (!relays.accepts()) {
-            answer.receive(Optional.empty());
-            return;
-        }
-        QueueEntry entry = ready.newEntry(delivery.message(), storage.newPosition(), QueueEntry.NEVER, null, nowMillis);
-        entry.raiseCounts(delivery.acquiredCount(), delivery.deliveryCount());
-        if (delivery.redelivered()) {
-            entry.markPossiblyAcquired();
-        }
-        relays.add(entry, isSuspect, answer, nowMillis);
-        deliveries.deliverReady(nowMillis);
-    }
-
-    /** Whether an outstanding delivery's message is suspected of making consumers go away. */
-    public boolean isSuspect(Delivery delivery) {
-        return retries.suspects().isSuspect(delivery.position());
-    }
-
-    /** When an outstanding delivery's message expires; {@link QueueEntry#NEVER} if it does not. */
-    public long expiryOf(Delivery delivery) {
-        QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
-        return entry == null ? QueueEntry.NEVER : entry.expiresAtMillis();
-    }
-
-    /** Reads a page of messages from a position on, without delivering them. */
-    public void browse(long position, Receiver<Browsed> receiver) {
-        Browsing browsing = new Browsing(position, nextPosition());
-        if (position < nextPosition()) {
-            unacked.entries().forEach(browsing::offer);
-            ready.forEachHeld(browsing::offer);
-        }
-        browsing.finish(storage, receiver);
-    }
-
-    /**
-     * Takes a message that {@link #browse} has returned out of the backlog, wherever it is, and makes it an unsettled
-     * delivery. Returns null if the message is no longer ready.
-     */
-    public @Nullable Delivery take(LogListener.Stored stored, long nowMillis) {
-        Delivery delivery = deliveries.take(stored, null);
         feed.followUp(deliveries, nowMillis);
         return delivery;
     }
@@ -319,30 +199,28 @@ public final class MessageQueue {
     }
 
     private long deliveryLimit() {
+        QueueSettings settings = settings();
         if (settings.quorum()) {
-            return settings.deliveryLimit().orElse(output.defaultDeliveryLimit());
+            return settings.deliveryLimit().orElse(parts.output().defaultDeliveryLimit());
         }
         return settings.elastic() == null
                 ? Long.MAX_VALUE
                 : settings.deliveryLimit().orElse(Integer.MAX_VALUE);
     }
 
-    private void died(QueueEntry entry) {
-        retries.forget(entry);
-    }
-
     /** The operations that operators apply to the queue's keys. */
     public KeyControl keys() {
-        return new KeyControl(ready, unacked, deliveries, retries, overdue, storage);
+        return new KeyControl(parts.ready(), parts.unacked(), deliveries, parts.retries(), parts.overdue(), storage);
     }
 
-    private Failures failures() {
-        return retries.failures();
+    /** The operations by which single messages are read, or move to and from other queues. */
+    public MessageMoves moves() {
+        return moves;
     }
 
     /** Looks for consumers that hang, or whose settings limit an elastic queue. It is called periodically. */
     public void reviewConsumers(long nowMillis) {
-        overdue.review(nowMillis);
+        parts.overdue().review(nowMillis);
         statistics.reviewConsumers(nowMillis);
     }
 
@@ -351,37 +229,16 @@ public final class MessageQueue {
         deliveries.annotate(delivery, header);
     }
 
-    /**
-     * Sends more dead letters or due delayed messages to their target queues. It is called when a target has answered,
-     * since that may allow more to be sent. New messages go before retries, so that a long backlog of retries does not
-     * delay them.
-     */
-    private void forward(long nowMillis) {
-        deadLetters.send();
-        feed.followUp(deliveries, nowMillis);
-        forwarding.retry(nowMillis);
-    }
-
     /** Drops all ready and dead messages, and returns their number. Unacknowledged ones stay. */
     public int purge() {
-        int count = ready.count() + deadLetters.count();
-        boolean hasMoreInLog = storage.hasMoreInLog();
-        forwarding.clear(storage::discard);
-        deadLetters.clear(storage::discard);
-        ready.clear(storage::discard);
-        retries.forget(position -> unacked.attemptAt(position) == 0);
-        if (hasMoreInLog) {
-            storage.deleteAll(nextPosition(), unacked.positions());
-        }
-        consumers.endWaits(feed);
-        return count;
+        return lifecycle.purge();
     }
 
     // Consumers.
 
     /** Returns what {@link #add} would return now, for callers that must answer before the first delivery. */
     public ConsumeOutcome check(QueueConsumer consumer) {
-        if (isClosed) {
+        if (lifecycle.isClosed()) {
             return ConsumeOutcome.QUEUE_DELETED;
         }
         return consumers.mayJoin(consumer) ? ConsumeOutcome.ACCEPTED : ConsumeOutcome.EXCLUSIVE_USE;
@@ -424,20 +281,20 @@ public final class MessageQueue {
      */
     public void pauseConsumers(boolean on, long nowMillis) {
         if (on != areConsumersPaused()) {
-            control.setPaused(DeliveryControl.Pause.RETIREMENT, on);
+            parts.control().setPaused(DeliveryControl.Pause.RETIREMENT, on);
             deliveries.deliverReady(nowMillis);
         }
     }
 
     public boolean areConsumersPaused() {
-        return control.isPaused(DeliveryControl.Pause.RETIREMENT);
+        return parts.control().isPaused(DeliveryControl.Pause.RETIREMENT);
     }
 
     private void consumersLeft(long nowMillis) {
         deliveries.deliverReady(nowMillis); // A single active consumer's successor may get messages now.
         lease.renew(nowMillis);
-        if (consumers.count() == 0 && settings.autoDelete()) {
-            output.unused(UnusedReason.LAST_CONSUMER_GONE);
+        if (consumers.count() == 0 && settings().autoDelete()) {
+            parts.output().unused(UnusedReason.LAST_CONSUMER_GONE);
         }
     }
 
@@ -447,7 +304,7 @@ public final class MessageQueue {
      */
     public void written(QueueConsumer consumer, int bytes, long nowMillis) {
         consumer.written(bytes);
-        deliveryMemory.recount(consumer);
+        parts.deliveryMemory().recount(consumer);
         consumers.resume(consumer);
         deliveries.deliverReady(nowMillis);
     }
@@ -485,7 +342,7 @@ public final class MessageQueue {
         ConsumeOutcome outcome = check(consumer);
         if (outcome == ConsumeOutcome.ACCEPTED) {
             if (consumers.count() == 0) {
-                retries.firstConsumerAdded(nowMillis);
+                parts.retries().firstConsumerAdded(nowMillis);
             }
             consumers.add(consumer);
             lease.renew(nowMillis);
@@ -499,7 +356,7 @@ public final class MessageQueue {
      */
     public void reattach(QueueConsumer consumer, ConsumerEndpoint endpoint, Subscription terms) {
         consumer.reattach(endpoint, terms);
-        deliveryMemory.recount(consumer);
+        parts.deliveryMemory().recount(consumer);
         consumers.resume(consumer);
     }
 
@@ -516,19 +373,19 @@ public final class MessageQueue {
      * @param untilMillis when the queue resumes by itself, or {@link QueueEntry#NEVER}
      */
     public void pause(long untilMillis, long nowMillis) {
-        pause.begin(untilMillis, nowMillis);
+        parts.pause().begin(untilMillis, nowMillis);
         deliveries.deliverReady(nowMillis); // Declines waiting relays, and ends AMQP 1.0 drains.
     }
 
     /** Ends an operator's pause of the queue, if there is one. Paused keys stay paused. */
     public void resume(long nowMillis) {
-        pause.end(nowMillis);
+        parts.pause().end(nowMillis);
         deliveries.deliverReady(nowMillis);
     }
 
     /** Null unless an operator has paused the queue. Any thread may call it. */
     public @Nullable PausePeriod pausePeriod() {
-        return pause.period();
+        return parts.pause().period();
     }
 
     /** See {@code QueueLeader.unusedSinceMillis}. Any thread may call it. */
@@ -538,17 +395,17 @@ public final class MessageQueue {
 
     /** See {@code QueueLeader.deadLettersFailSinceMillis}. Any thread may call it. */
     public long deadLettersFailSinceMillis() {
-        return forwarding.failingSinceMillis();
+        return parts.forwarding().failingSinceMillis();
     }
 
     /** Whether an operator has paused the queue. Any thread may call it. */
     public boolean isPaused() {
-        return pause.period() != null;
+        return parts.pause().period() != null;
     }
 
     /** Whether the queue has a pause or a limit on deliveries, so that its backlog may not be lag. */
     public boolean isRestricted() {
-        return control.isRestricted();
+        return parts.control().isRestricted();
     }
 
     /**
@@ -557,41 +414,12 @@ public final class MessageQueue {
      * @throws IllegalArgumentException if a setting differs that is fixed when a queue is declared
      */
     public void update(QueueSettings next, long nowMillis) {
-        if (!settings.mayBecome(next)) {
-            throw new IllegalArgumentException(
-                    "these settings of " + this + " cannot change: from " + settings + " to " + next);
-        }
-        settings = next;
-        if (!isClosed) {
-            window.adopt(next.deduplication(), nowMillis);
-            gate.adopt(next);
-            feed.adopt(next, nowMillis);
-            retries.adopt(next, nowMillis);
-            deadLetters.adopt(next);
-            forwarding.retry(nowMillis + Forwarding.RETRY_MILLIS); // Retry now: the new settings may let it succeed.
-            lease.adopt(next, nowMillis);
-            control.adopt(next.limits());
-            feed.dropOverflow();
-            feed.dropExpired(nowMillis);
-            deliveries.deliverReady(nowMillis);
-            feed.followUp(deliveries, nowMillis);
-        }
+        lifecycle.update(next, nowMillis);
     }
 
     /** Deletes the queue with its consumers, and returns how many messages it dropped. Later calls have no effect. */
     public long delete() {
-        if (isClosed) {
-            return 0;
-        }
-        deadLetters.flush();
-        long dropped = statistics.messages();
-        close();
-        window.close(PublishTicket::accepted);
-        storage.deleteQueue();
-        for (QueueConsumer consumer : consumers.removeAll()) {
-            consumer.endpoint().cancelled(consumer);
-        }
-        return dropped;
+        return lifecycle.delete();
     }
 
     /**
@@ -599,24 +427,7 @@ public final class MessageQueue {
      * learn that the outcome is {@linkplain PublishTicket#abandoned unknown}.
      */
     public void abandon() {
-        close();
-        window.close(PublishTicket::abandoned);
-        storage.abandon();
-        consumers.removeAll();
-    }
-
-    private void close() {
-        isClosed = true;
-        lease.cancel();
-        pause.close();
-        feed.close();
-        retries.close();
-        relays.close();
-        forwarding.close();
-        forwarding.clear(entry -> {});
-        ready.clear(entry -> {});
-        deadLetters.clear(entry -> {});
-        unacked.clear();
+        lifecycle.abandon();
     }
 
     /** Restarts the queue's {@code x-expires}, for example because the queue was declared again. */
@@ -626,35 +437,19 @@ public final class MessageQueue {
 
     /** Whether the queue is still unused for the reason that it reported to {@link QueueOutput#unused}. */
     public boolean isUnused(UnusedReason reason) {
-        return consumers.count() == 0 && !isClosed && (reason != UnusedReason.EXPIRED || lease.hasExpired());
+        return consumers.count() == 0
+                && !lifecycle.isClosed()
+                && (reason != UnusedReason.EXPIRED || lease.hasExpired());
     }
 
     /** Runs the work that is due. Call it at {@link #nextDeadline} or later. */
     public void tick(long nowMillis) {
-        pause.tick(nowMillis);
-        retries.release(nowMillis);
-        ready.resume();
-        forwarding.paging.pager.resume();
-        feed.dropOverflow();
-        feed.dropExpired(nowMillis);
-        if (lease.expire(nowMillis)) {
-            output.unused(UnusedReason.EXPIRED);
-        }
-        forwarding.retry(nowMillis);
-        deadLetters.send();
-        consumers.tick(nowMillis);
-        control.tick(nowMillis);
-        window.tick(nowMillis);
-        deliveries.deliverReady(nowMillis);
+        lifecycle.tick(nowMillis);
     }
 
     /** The next time at which {@link #tick} has work, or {@link Long#MAX_VALUE}. Any call may change it. */
     public long nextDeadline() {
-        return Math.min(
-                Math.min(Math.min(lease.endMillis(), window.nextDeadline()), consumers.awaitedUntilMillis()),
-                Math.min(
-                        Math.min(forwarding.retryAtMillis(), Math.min(pause.untilMillis(), control.nextDeadline())),
-                        Math.min(retries.nextDueMillis(), Math.min(feed.nextDeadline(), relays.nextDeadline()))));
+        return lifecycle.nextDeadline();
     }
 
     // The log.
@@ -664,8 +459,7 @@ public final class MessageQueue {
      * runs. It runs at once unless the queue's saved state, such as paused keys, must be read from the log.
      */
     public void recover(LogListener.Recovered recovered, long nowMillis, Runnable then) {
-        new QueueRecovery(storage, ready, feed, retries, deadLetters, window, pause, output)
-                .run(recovered, () -> isClosed, nowMillis, then);
+        lifecycle.recover(recovered, nowMillis, then);
     }
 
     public StateRecords states() {
@@ -679,23 +473,11 @@ public final class MessageQueue {
 
     /** Receives the result of a {@link MessageLog#load}. */
     public void loaded(LogListener.Loaded loaded, long nowMillis) {
-        if (isClosed) {
-            return;
-        } else if (loaded.ticket() == PagedSequence.DEAD) {
-            deadLetters.loaded(loaded);
-        } else if (loaded.ticket() == PendingAnnotations.TICKET) {
-            storage.annotations().loaded(loaded);
-        } else if (loaded.ticket() == ForwardPaging.TICKET) {
-            forwarding.paging.loaded(loaded);
-            forwarding.retry(nowMillis);
-        } else {
-            ready.loaded(loaded);
-            if (!loaded.stops()) {
-                loaded.unreadable().forEach(lost -> retries.forget(position -> position == lost.position()));
-            }
+        if (!lifecycle.isClosed()) {
+            paging.loaded(loaded, nowMillis);
+            feed.dropOverflow();
+            deliveries.deliverReady(nowMillis);
         }
-        feed.dropOverflow();
-        deliveries.deliverReady(nowMillis);
     }
 
     /**
@@ -716,8 +498,8 @@ public final class MessageQueue {
      */
     public long noteSeen() {
         feed.saveTable();
-        window.saveTransient();
-        return ready.noteSeen(unacked.count() > 0, nextPosition());
+        parts.window().saveTransient();
+        return parts.ready().noteSeen(parts.unacked().count() > 0, nextPosition());
     }
 
     /** Whether requeued messages or waiting dead letters have become eligible for paging out since the last call. */
@@ -727,7 +509,7 @@ public final class MessageQueue {
 
     /** The interface through which the node limits the memory of unsettled deliveries. */
     public DeliveryMemory deliveryMemory() {
-        return deliveryMemory;
+        return parts.deliveryMemory();
     }
 
     /**
@@ -735,10 +517,8 @@ public final class MessageQueue {
      * load.
      */
     public void pageOut(long keepBytes) {
-        if (storage.log().loads() && !isClosed) {
-            forwarding.paging.pageOut(keepBytes);
-            deadLetters.pageOut(keepBytes);
-            ready.pageOut(keepBytes);
+        if (!lifecycle.isClosed()) {
+            paging.pageOut(keepBytes);
         }
     }
 
@@ -764,23 +544,23 @@ public final class MessageQueue {
 
     /** Whether a paged-out dead letter is being loaded. Calling {@link #delete} now would lose it. */
     public boolean isLoadingDeadLetters() {
-        return deadLetters.isLoading();
+        return parts.deadLetters().isLoading();
     }
 
     // Settings and statistics.
 
     public QueueSettings settings() {
-        return settings;
+        return lifecycle.settings();
     }
 
     /** How many messages wait to be delivered. */
     public int ready() {
-        return ready.count();
+        return parts.ready().count();
     }
 
     /** How many messages wait to be settled. */
     public int unacknowledged() {
-        return unacked.count();
+        return parts.unacked().count();
     }
 
     /** Whether a shovel of this cluster has unacknowledged deliveries. */
@@ -794,7 +574,7 @@ public final class MessageQueue {
     }
 
     public QueueCounters counters() {
-        return counters;
+        return parts.counters();
     }
 
     public QueueStatistics statistics() {

@@ -69,7 +69,7 @@ class BrowsingTest {
         private void browse() {
             browsed.clear();
             for (long[] next = {0}; next[0] < queue.nextPosition(); ) {
-                queue.browse(next[0], page -> {
+                queue.moves().browse(next[0], page -> {
                     browsed.addAll(page.messages());
                     next[0] = page.next();
                 });
@@ -84,7 +84,7 @@ class BrowsingTest {
         private void take() {
             if (!browsed.isEmpty()) {
                 LogListener.Stored stored = browsed.get(random.nextInt(browsed.size()));
-                Delivery delivery = queue.take(stored, NOW);
+                Delivery delivery = queue.moves().take(stored, NOW);
                 assertThat(delivery != null).isEqualTo(ready.remove(stored.position()));
                 if (delivery != null) {
                     held.add(delivery);

@@ -311,7 +311,7 @@ class BucketHandOverTest {
         test.publish("a:1", "a:2", "a:3");
         Object first = test.delivery("a:1").message().header("x-assignment");
         Delivery claimed = hasMessage
-                ? test.queue.take(test.log.kept.lastEntry().getValue(), test.now())
+                ? test.queue.moves().take(test.log.kept.lastEntry().getValue(), test.now())
                 : holdBucketOf("a", null);
 
         test.acknowledge("a:1");

@@ -339,7 +339,7 @@ class DeliveryLimitsTest {
         addWorkers(1, 0, false, 0);
         List<Optional<Settlement>> answers = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            test.queue.relay(retiring.queue.get(false, retiring.now), false, answers::add, test.now);
+            test.queue.moves().relay(retiring.queue.get(false, retiring.now), false, answers::add, test.now);
         }
         run(150);
         assertThat(answers).hasSize(2);

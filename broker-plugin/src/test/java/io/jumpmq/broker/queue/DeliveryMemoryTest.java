@@ -97,7 +97,7 @@ class DeliveryMemoryTest {
         List<Browsed> pages = new ArrayList<>();
         List<KeyControl.Found> found = new ArrayList<>();
 
-        test.queue.browse(0, pages::add);
+        test.queue.moves().browse(0, pages::add);
         test.queue.reviewConsumers(test.now);
         test.queue.keys().find("key".getBytes(UTF_8), KeyOperations.ANY_POSITION, found::add);
 

@@ -104,7 +104,7 @@ class LoadWaitsTest {
     void aGetDoesNotWaitForATenantsMessageThatCannotBeRead() {
         KeyedQueue test = unreadable(Type.TENANTS, "t.a");
         test.publish("other.a:1", "other.a:2");
-        test.queue.take(test.log.kept.lastEntry().getValue(), test.now());
+        test.queue.moves().take(test.log.kept.lastEntry().getValue(), test.now());
 
         test.answerLoads();
 

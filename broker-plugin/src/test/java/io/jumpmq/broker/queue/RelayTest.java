@@ -29,11 +29,14 @@ class RelayTest {
     }
 
     private void relay(String name, boolean isSuspect) {
-        test.queue.relay(
-                new Delivery(test.letter(name).message(), 0, 1, 0, 0),
-                isSuspect,
-                answer -> answers.add(name + " " + answer.map(Settlement::name).orElse("declined")),
-                test.now());
+        test.queue
+                .moves()
+                .relay(
+                        new Delivery(test.letter(name).message(), 0, 1, 0, 0),
+                        isSuspect,
+                        answer -> answers.add(
+                                name + " " + answer.map(Settlement::name).orElse("declined")),
+                        test.now());
     }
 
     @ParameterizedTest

@@ -65,11 +65,11 @@ class TrialTest {
 
         test.restart("c");
         assertThat(test.held()).containsExactly("a", "b");
-        assertThat(test.queue.isSuspect(test.delivery("a"))).isFalse();
+        assertThat(test.queue.moves().isSuspect(test.delivery("a"))).isFalse();
 
         test.restart("c");
         assertThat(test.held()).containsExactly("a");
-        assertThat(test.queue.isSuspect(test.delivery("a"))).isTrue();
+        assertThat(test.queue.moves().isSuspect(test.delivery("a"))).isTrue();
         assertThat(test.delivery("a").deliveryCount()).isZero();
 
         test.restart("c");
@@ -116,7 +116,7 @@ class TrialTest {
         List<Boolean> suspected = new ArrayList<>();
 
         for (int i = 0; i < 257; i++) {
-            suspected.add(test.queue.isSuspect(test.delivery(test.get())));
+            suspected.add(test.queue.moves().isSuspect(test.delivery(test.get())));
         }
 
         assertThat(suspected.indexOf(false)).isEqualTo(256);
@@ -172,7 +172,7 @@ class TrialTest {
         test.pass(1_000);
         test.publish("other");
 
-        assertThat(test.queue.isSuspect(test.delivery("s"))).isEqualTo(staysSuspect);
+        assertThat(test.queue.moves().isSuspect(test.delivery("s"))).isEqualTo(staysSuspect);
         assertThat(test.held()).hasSize(staysSuspect ? 1 : 2);
     }
 
@@ -260,7 +260,7 @@ class TrialTest {
         test.publish("later");
 
         assertThat(test.held()).containsExactly("s");
-        assertThat(test.queue.isSuspect(test.delivery("s"))).isTrue();
+        assertThat(test.queue.moves().isSuspect(test.delivery("s"))).isTrue();
     }
 
     // Slow trials.
@@ -373,7 +373,7 @@ class TrialTest {
         test.fail(test.get());
         test.pass(1_000);
 
-        assertThat(test.queue.isSuspect(test.delivery(test.get()))).isFalse();
+        assertThat(test.queue.moves().isSuspect(test.delivery(test.get()))).isFalse();
     }
 
     @ParameterizedTest
@@ -381,7 +381,7 @@ class TrialTest {
     void aRelayedSuspectGetsATrialAndItsOwnQueueLearnsTheResult(boolean isSuspect, boolean isSlow, Settlement how) {
         List<Optional<Settlement>> answers = new ArrayList<>();
         test.consume("c", 0);
-        test.queue.relay(new Delivery(message("s"), 7, 1, 0, 0), isSuspect, answers::add, test.now);
+        test.queue.moves().relay(new Delivery(message("s"), 7, 1, 0, 0), isSuspect, answers::add, test.now);
         test.publish("own");
         test.pass(isSlow ? 300_000 : 299_999);
         Delivery relayed = test.delivery("s");
@@ -391,7 +391,7 @@ class TrialTest {
 
         assertThat(answers).containsExactly(Optional.of(how));
         assertThat(test.held()).containsExactly("own");
-        assertThat(test.queue.isSuspect(relayed)).isFalse();
+        assertThat(test.queue.moves().isSuspect(relayed)).isFalse();
     }
 
     @Test

@@ -52,7 +52,7 @@ class UnsettledDeliveriesTest {
         test.get();
         assertThat(test.queue.noteSeen()).isZero();
 
-        test.queue.take(stored(1), test.now());
+        test.queue.moves().take(stored(1), test.now());
         assertThat(test.queue.noteSeen()).isOne();
     }
 
@@ -117,7 +117,8 @@ class UnsettledDeliveriesTest {
         test.queue.pageOut(0);
 
         if (isTaken) {
-            assertThat(test.queue.take(stored(0), test.now()).acquiredCount()).isEqualTo(2);
+            assertThat(test.queue.moves().take(stored(0), test.now()).acquiredCount())
+                    .isEqualTo(2);
         } else {
             test.pass(100);
             test.answerLoads();
@@ -173,7 +174,7 @@ class UnsettledDeliveriesTest {
         test.queue.deliveryMemory().setReleasesBodies(true);
 
         test.get();
-        test.queue.take(stored(1), test.now());
+        test.queue.moves().take(stored(1), test.now());
 
         assertThat(test.queue.figures().heldBytes()).isZero();
     }

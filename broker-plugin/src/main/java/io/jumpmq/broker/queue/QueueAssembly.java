@@ -1,0 +1,150 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.DelayOutput;
+import io.jumpmq.broker.queue.backlog.Gate;
+import io.jumpmq.broker.queue.backlog.PriorityBacklog;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.dedup.Deduplication;
+import io.jumpmq.broker.queue.delay.DelayBacklog;
+import io.jumpmq.broker.queue.delay.DelayFeed;
+import io.jumpmq.broker.queue.delivery.Consumers;
+import io.jumpmq.broker.queue.delivery.Deliveries;
+import io.jumpmq.broker.queue.delivery.DeliveryControl;
+import io.jumpmq.broker.queue.delivery.DeliveryMemory;
+import io.jumpmq.broker.queue.delivery.Feed;
+import io.jumpmq.broker.queue.delivery.HeadFeed;
+import io.jumpmq.broker.queue.delivery.Relays;
+import io.jumpmq.broker.queue.delivery.RoundRobinDispatcher;
+import io.jumpmq.broker.queue.delivery.SingleActiveDispatcher;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.BucketBacklog;
+import io.jumpmq.broker.queue.elastic.ElasticFeed;
+import io.jumpmq.broker.queue.elastic.Interruptions;
+import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.forward.Forwarding;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.retry.Retries;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.Failures;
+import io.jumpmq.broker.queue.stats.PausePeriod;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import io.jumpmq.broker.queue.stats.Sum;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the parts of a plain, an elastic or a holding queue, and connects them. */
+final class QueueAssembly {
+    private final QueueParts parts;
+
+    /** Returns the parts of a queue without messages or consumers. */
+    static QueueParts assemble(
+            String name, QueueSettings settings, QueueOutput output, MessageLog log, long nowMillis) {
+        QueueParts parts = new QueueAssembly(name, settings, output, log).parts;
+        parts.deadLetters().adopt(settings);
+        parts.lease().adopt(settings, nowMillis);
+        return parts;
+    }
+
+    private QueueAssembly(String name, QueueSettings settings, QueueOutput output, MessageLog log) {
+        QueueCounters counters = new QueueCounters();
+        UnackedMessages unacked = new UnackedMessages();
+        QueueStorage storage = new QueueStorage(settings, log, output);
+        DelayOutput delays = output.delays();
+        Sum dead = new Sum();
+        Sum forwarded = delays == null ? dead : new Sum();
+        Forwarding forwarding = new Forwarding(delays == null ? output : delays, storage, forwarded, this::forward);
+        DeadLettering deadLetters = new DeadLettering(output, storage, counters, forwarding, dead, this::died);
+        DeliveryControl control = new DeliveryControl(settings.limits(), unacked);
+
+        Backlog ready;
+        Consumers consumers;
+        Gate gate;
+        Feed feed;
+        ElasticSettings elastic = settings.elastic();
+        if (delays != null) {
+            DelayBacklog backlog = new DelayBacklog(storage, delays, forwarded);
+            consumers = new Consumers(false, new RoundRobinDispatcher(control), control);
+            gate = new Gate(settings, backlog, storage);
+            feed = new DelayFeed(settings, backlog, forwarding, delays, output);
+            ready = backlog;
+        } else if (elastic == null) {
+            PriorityBacklog backlog = new PriorityBacklog(settings, storage);
+            boolean single = settings.singleActiveConsumer();
+            consumers = new Consumers(
+                    single,
+                    single ? new SingleActiveDispatcher(settings.quorum()) : new RoundRobinDispatcher(control),
+                    control);
+            gate = new Gate(settings, backlog, storage);
+            feed = new HeadFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage, output);
+            ready = backlog;
+        } else {
+            BucketBacklog backlog = new BucketBacklog(
+                    elastic, storage, output, new Interruptions(this::pausePeriod, this::failures, control::isAtLimit));
+            consumers = new Consumers(false, backlog.members, control);
+            gate = new Gate(settings, backlog, storage);
+            feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
+            ready = backlog;
+        }
+
+        Retries retries = new Retries(name, settings, ready, storage, consumers::resume, consumers, output);
+        OverdueDeliveries overdue = new OverdueDeliveries(ready, unacked, retries);
+        DeliveryMemory deliveryMemory = new DeliveryMemory(unacked, consumers, storage);
+        Relays relays = new Relays(feed, consumers, retries);
+        Deliveries deliveries = new Deliveries(
+                ready, feed, unacked, deliveryMemory, consumers, deadLetters, retries, relays, storage, counters);
+        Deduplication window = new Deduplication(settings.deduplication(), storage, output, counters);
+        Lease lease = new Lease(consumers);
+        QueuePause pause = new QueuePause(storage.states(), control, lease, output::report);
+        QueueStatistics statistics = new QueueStatistics(
+                ready, unacked, consumers, deadLetters, forwarding, retries, overdue, storage, counters);
+        this.parts = new QueueParts(
+                output,
+                counters,
+                unacked,
+                storage,
+                forwarding,
+                deadLetters,
+                ready,
+                gate,
+                feed,
+                control,
+                consumers,
+                retries,
+                relays,
+                overdue,
+                deliveryMemory,
+                deliveries,
+                window,
+                lease,
+                pause,
+                statistics);
+    }
+
+    // Callbacks, through which a part reaches those that are created after it.
+
+    /**
+     * Sends more dead letters or due delayed messages to their target queues. It is called when a target has answered,
+     * since that may allow more to be sent. New messages go before retries, so that a long backlog of retries does not
+     * delay them.
+     */
+    private void forward(long nowMillis) {
+        parts.deadLetters().send();
+        parts.feed().followUp(parts.deliveries(), nowMillis);
+        parts.forwarding().retry(nowMillis);
+    }
+
+    private void died(QueueEntry entry) {
+        parts.retries().forget(entry);
+    }
+
+    private Failures failures() {
+        return parts.retries().failures();
+    }
+
+    private @Nullable PausePeriod pausePeriod() {
+        return parts.pause().period();
+    }
+}
