@@ -60,6 +60,11 @@ public interface QueueOutput extends ForwardOutput {
         return null;
     }
 
+    /** The limits on the queue's internal structures. They must not change while the queue exists. */
+    default Capacities capacities() {
+        return Capacities.DEFAULT;
+    }
+
     /** Reports an event for the operator's log. */
     default void report(QueueEvent event) {}
 

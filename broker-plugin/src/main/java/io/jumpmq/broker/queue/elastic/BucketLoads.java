@@ -172,7 +172,9 @@ final class BucketLoads {
 
     /** How many messages one member may load: the members with a backlog share the memory equally. */
     private int shareMessages() {
-        return pager.messagesIn(paging.keepBytes(output.keepBytes()) / 2 / Math.max(1, buckets.busyMembers()));
+        return Math.min(
+                output.capacities().loadMessages(),
+                pager.messagesIn(paging.keepBytes(output.keepBytes()) / 2 / Math.max(1, buckets.busyMembers())));
     }
 
     /**
@@ -198,7 +200,9 @@ final class BucketLoads {
         if (most > 0 && pager.reserve(most, outstandingBytes)) {
             addMembers(next, share, next.size() + most);
         }
-        int unsorted = Math.min(sortable, pager.messagesIn(paging.keepBytes(output.keepBytes()) / 2));
+        int unsorted = Math.min(
+                Math.min(sortable, output.capacities().loadMessages()),
+                pager.messagesIn(paging.keepBytes(output.keepBytes()) / 2));
         if (unsorted > 0 && maySort() && pager.reserve(unsorted, outstandingBytes)) {
             Objects.requireNonNull(buckets.tenantLines).chooseForSorting(unsorted, next::add);
             sortable = 0;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OrderRule {
     /** Where each key has one delivery at a time, a bucket may have this many keys in flight. */
-    private static final int MAX_KEYS_IN_FLIGHT = 64;
+    int maxKeysInFlight = 64;
 
     /**
      * A consumer gets a second key of a bucket only while it holds fewer deliveries than this.
@@ -31,7 +31,7 @@ final class OrderRule {
     void adopt(ElasticSettings settings) {
         isPerKey = settings.bucketPrefetch() == ElasticSettings.PER_KEY;
         int prefetch = settings.bucketPrefetch() == 0 ? Integer.MAX_VALUE : settings.bucketPrefetch();
-        limit = isPerKey ? MAX_KEYS_IN_FLIGHT : prefetch;
+        limit = prefetch;
         hasTenants = settings.tenants() != null;
     }
 
@@ -60,7 +60,7 @@ final class OrderRule {
         }
         // With tenants, the consumer's DeliveryWindow keeps it from taking the whole backlog.
         boolean hasMany = !hasTenants && owner.active.unacknowledged() >= MAX_DELIVERIES_FOR_SECOND_KEY;
-        return bucket.isOpenForOtherKeys(owner.active, hasMany ? 1 : limit);
+        return bucket.isOpenForOtherKeys(owner.active, hasMany ? 1 : maxKeysInFlight);
     }
 
     /** The part of a shared line whose first message the bucket's owner may get; null if there is none. */

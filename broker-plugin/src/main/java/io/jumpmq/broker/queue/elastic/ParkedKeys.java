@@ -31,6 +31,7 @@ final class ParkedKeys {
      */
     private final Map<Long, BucketLine> blocking = new LinkedHashMap<>();
 
+    int maxKeys = KeyOperations.MAX_PARKED_KEYS;
     private int messages;
     private int blockedBuckets;
 
@@ -49,7 +50,7 @@ final class ParkedKeys {
 
     /** Parks a key that is not parked yet. Beyond the limit on parked keys, the key stops its whole shared line instead. */
     void park(BucketLine bucket, long hash) {
-        if (parked.size() == KeyOperations.MAX_PARKED_KEYS) {
+        if (parked.size() == maxKeys) {
             blocking.put(hash, bucket);
             blockedBuckets += bucket.blockingKeys++ == 0 ? 1 : 0;
             return;

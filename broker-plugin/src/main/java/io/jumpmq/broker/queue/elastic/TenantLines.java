@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TenantLines {
     /** Once a queue has this many shared lines, only a tenant with less than an equal share of them gets more. */
-    static final int MAX_LINES = 100_000;
+    int maxLines = 100_000;
 
     /** That share is at least this many lines. */
     private static final int MIN_SHARE = 4;
@@ -54,8 +54,8 @@ final class TenantLines {
 
     /** How many more shared lines the tenants of an unsorted line may get. */
     int allowance(UnsortedLine of) {
-        int share = Math.max(MIN_SHARE, MAX_LINES / Math.max(1, tenantsWithLines));
-        return Math.max(MAX_LINES - count(), (of == common ? MAX_LINES : share) - of.sharedLines);
+        int share = Math.max(Math.min(MIN_SHARE, maxLines), maxLines / Math.max(1, tenantsWithLines));
+        return Math.max(maxLines - count(), (of == common ? maxLines : share) - of.sharedLines);
     }
 
     /** Finds or creates a tenant's line in a bucket. */

@@ -8,8 +8,10 @@ import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 public final class KeyActions {
     private final KeyTable keys;
     private final Suspects suspects;
+    private final int maxParkedKeys;
 
-    KeyActions(KeyTable keys, Suspects suspects) {
+    KeyActions(KeyTable keys, Suspects suspects, int maxParkedKeys) {
+        this.maxParkedKeys = maxParkedKeys;
         this.keys = keys;
         this.suspects = suspects;
     }
@@ -38,7 +40,7 @@ public final class KeyActions {
 
     public Outcome pause(long id, byte[] key, long untilMillis, long nowMillis) {
         KeyState known = keys.all().get(id);
-        if ((known == null || !known.isParked()) && keys.figures().parkedKeys() >= KeyOperations.MAX_PARKED_KEYS) {
+        if ((known == null || !known.isParked()) && keys.figures().parkedKeys() >= maxParkedKeys) {
             return Outcome.TOO_MANY_KEYS;
         }
         keys.pause(keys.stateOf(id, key, nowMillis), untilMillis);

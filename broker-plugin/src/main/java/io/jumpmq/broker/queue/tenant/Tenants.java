@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.tenant;
 
+import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -23,14 +24,12 @@ public final class Tenants<T extends Tenant> {
     /** Stands for every tenant without a number of its own. The numbers of the others are lower. */
     public static final int NO_NUMBER = 65_535;
 
-    /** Beyond this many tenants, each new one replaces idle ones. */
-    private static final int REMEMBERED = 16_384;
-
     /** For each new tenant, this many of the least recently used ones are examined, and forgotten if they are idle. */
     private static final int EXAMINED = 4;
 
     private final Function<String, T> create;
     private final TenantRecords records;
+    private final Capacities capacities;
 
     /** The least recently used tenant is first. */
     private final Map<String, T> byName = new LinkedHashMap<>(16, 0.75f, true);
@@ -42,7 +41,8 @@ public final class Tenants<T extends Tenant> {
 
     private TenantSettings settings;
 
-    public Tenants(TenantSettings settings, StateRecords states, Function<String, T> create) {
+    public Tenants(TenantSettings settings, StateRecords states, Capacities capacities, Function<String, T> create) {
+        this.capacities = capacities;
         this.settings = settings;
         this.create = create;
         this.records = new TenantRecords(states);
@@ -80,7 +80,7 @@ public final class Tenants<T extends Tenant> {
     }
 
     private void forgetIdle() {
-        for (int examined = 0; examined < EXAMINED && byName.size() >= REMEMBERED; examined++) {
+        for (int examined = 0; examined < EXAMINED && byName.size() >= capacities.rememberedTenants(); examined++) {
             T eldest = byName.values().iterator().next();
             byName.remove(eldest.name());
             if (!eldest.isIdle()) {
@@ -97,7 +97,7 @@ public final class Tenants<T extends Tenant> {
      * tenant with messages gets none, because a new leader could not keep its older and newer messages in order.
      */
     public void number(T tenant) {
-        if (tenant.number() == NO_NUMBER && tenant.isIdle() && taken.nextClearBit(0) < NO_NUMBER) {
+        if (tenant.number() == NO_NUMBER && tenant.isIdle() && taken.nextClearBit(0) < capacities.tenantNumbers()) {
             assign(tenant, taken.nextClearBit(0));
             records.save(tenant.number(), byNumber::get);
         }
