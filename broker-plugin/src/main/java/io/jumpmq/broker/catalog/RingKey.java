@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.KeySource;
 import io.jumpmq.broker.exchange.RingMember;
-import io.jumpmq.broker.queue.elastic.MessageKeys;
+import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.plugin.Destination;

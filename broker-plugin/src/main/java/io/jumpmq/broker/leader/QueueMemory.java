@@ -69,7 +69,7 @@ final class QueueMemory {
         // requeued or die during the alarm are paged out here.
         boolean isAlarmed = queue.takeMayPageOut() && budget.isSpent();
         long keep = isAlarmed ? 0 : budget.keepBytes();
-        if (isAlarmed || queue.statistics().heldFootprint() > keep) {
+        if (isAlarmed || queue.statistics().pageableBytes() > keep) {
             queue.pageOut(keep);
         }
         DeliveryMemory deliveries = queue.deliveryMemory();

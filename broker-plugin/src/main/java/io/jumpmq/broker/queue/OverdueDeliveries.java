@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.BucketBacklog;
 import io.jumpmq.broker.queue.elastic.KeyLookup;
+import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.retry.Retries;
@@ -107,7 +108,7 @@ final class OverdueDeliveries {
         });
         return entry -> entry.consumer() != null
                 && !entry.equals(firsts.get(entry.consumer()))
-                && !KeyLookup.isPassed(entry, nowMillis);
+                && !ElasticMember.isPassed(entry);
     }
 
     long ageMillis(QueueEntry entry, long nowMillis) {

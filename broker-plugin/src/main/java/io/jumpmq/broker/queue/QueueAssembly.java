@@ -21,7 +21,7 @@ import io.jumpmq.broker.queue.delivery.SingleActiveDispatcher;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.BucketBacklog;
 import io.jumpmq.broker.queue.elastic.ElasticFeed;
-import io.jumpmq.broker.queue.elastic.Interruptions;
+import io.jumpmq.broker.queue.elastic.balancing.Interruptions;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.MessageLog;
@@ -83,7 +83,7 @@ final class QueueAssembly {
         } else {
             BucketBacklog backlog = new BucketBacklog(
                     elastic, storage, output, new Interruptions(this::pausePeriod, this::failures, control::isAtLimit));
-            consumers = new Consumers(false, backlog.members, control);
+            consumers = new Consumers(false, backlog.members(), control);
             gate = new Gate(settings, backlog, storage);
             feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
             ready = backlog;

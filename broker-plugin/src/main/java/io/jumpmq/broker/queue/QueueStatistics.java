@@ -102,6 +102,11 @@ public final class QueueStatistics {
         return (long) heldMessages() * Message.OVERHEAD_BYTES + heldBytes() + storage.headerBytes();
     }
 
+    /** The memory that paging out may free: that of those messages, and of tenants that may be idle. */
+    public long pageableBytes() {
+        return heldFootprint() + ready.cachedBytes();
+    }
+
     /** The size of the ready messages' bodies. */
     public long readyBytes() {
         return ready.bytes();
@@ -136,8 +141,7 @@ public final class QueueStatistics {
 
     /** See {@code TenantSurvey.list}. Null unless the queue has tenants. On the queue's loop. */
     public @Nullable TenantListing tenants(int count, Collection<String> named, long nowMillis) {
-        return ready instanceof BucketBacklog buckets && buckets.survey != null
-                ? buckets.survey.list(count, named, nowMillis)
+        return ready instanceof BucketBacklog buckets ? ElasticStatistics.tenants(buckets, count, named, nowMillis)
                 : null;
     }
 
@@ -151,19 +155,14 @@ public final class QueueStatistics {
      */
     public void reviewConsumers(long nowMillis) {
         if (ready instanceof BucketBacklog buckets) {
-            buckets.review.sample(unacked, nowMillis);
-            buckets.lag.review(unacked, nowMillis);
-            if (buckets.survey != null) {
-                buckets.survey.refresh(nowMillis);
-            }
+            ElasticStatistics.review(buckets, unacked, nowMillis);
         }
     }
 
     /** Whether {@link #reviewConsumers} has yet to report the end of a state. Any thread may call it. */
     public boolean awaitsReview() {
         return ready instanceof BucketBacklog buckets
-                && (buckets.lag.awaitsReview()
-                        || (buckets.survey != null && buckets.survey.figures().total() > 0));
+                && ElasticStatistics.awaitsReview(buckets);
     }
 
     /**

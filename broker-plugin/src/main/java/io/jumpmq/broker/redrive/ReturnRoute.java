@@ -5,7 +5,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.KeySource;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.elastic.MessageKeys;
+import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import java.nio.ByteBuffer;

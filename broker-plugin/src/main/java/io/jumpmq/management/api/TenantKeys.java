@@ -2,7 +2,7 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.TenantOverride;
-import io.jumpmq.broker.queue.elastic.MessageKeys;
+import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.TenantListing;
 import io.jumpmq.management.http.HttpError;

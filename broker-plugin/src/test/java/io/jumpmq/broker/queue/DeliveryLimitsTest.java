@@ -207,7 +207,7 @@ class DeliveryLimitsTest {
     @EnumSource(Type.class)
     void aNewMessageDoesNotOvertakeThoseThatWaitForTheRate(Type type) {
         start(type, "50/s", UNLIMITED);
-        addWorkers(1, 0, false, Long.MAX_VALUE / 2);
+        addWorkers(1, 100, false, Long.MAX_VALUE / 2);
         run(1_000, () -> publish(1));
         assertRate(50, 1_000, 1_000);
         assertThat(workers.get(0).buffer).extracting(Delivery::position).isSorted();
@@ -302,7 +302,7 @@ class DeliveryLimitsTest {
     @EnumSource(Type.class)
     void aPolicySetsChangesAndRemovesTheLimitsWhileConsumersRun(Type type) {
         start(type, null, UNLIMITED);
-        addWorkers(1, 0, false, Long.MAX_VALUE / 2);
+        addWorkers(1, 100, false, Long.MAX_VALUE / 2);
         publish(3);
         test.queue.update(type.rules().limited(null, 2).settings(), test.now);
         publish(20);

@@ -138,7 +138,7 @@ class KeyPauseTest {
         failOver();
 
         assertThat(test.awaitDelivery()).isEqualTo(2_000);
-        assertThat(test.held()).containsExactly("b", "c");
+        assertThat(test.held()).containsExactlyInAnyOrder("b", "c");
         assertThat(test.awaitDelivery()).isEqualTo(1_000);
         assertThat(test.awaitDelivery()).isEqualTo(NOTHING);
     }

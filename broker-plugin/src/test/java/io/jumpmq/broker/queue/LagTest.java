@@ -55,6 +55,12 @@ class LagTest {
         return consumer;
     }
 
+    /** Adds a member whose delivery window lets it take hundreds of messages at once. */
+    private void joinWithWideWindow(String id, int prefetch) {
+        MemberOptions options = new MemberOptions(id, 1, 0, false, 1_000);
+        test.queue.add(new QueueConsumer(test.channel, new Subscription(id, false, false, prefetch, false, 0, options)), test.now);
+    }
+
     private QueueConsumer joinWorking(String id) {
         working.add(new RecordingChannel());
         return join(id, working.get(working.size() - 1));
@@ -259,7 +265,7 @@ class LagTest {
     @ParameterizedTest
     @CsvSource({"0, NO_PREFETCH_LIMIT", "250, HIGH_PREFETCH"})
     void aMemberThatHasPrefetchedTheWorkOfIdleOnesIsNamedLongBeforeItLags(int prefetch, Kind kind) {
-        join("first", test.channel, prefetch);
+        joinWithWideWindow("first", prefetch);
         publishFor("first", 200);
         joinWorking("b");
         joinWorking("c");
@@ -274,8 +280,8 @@ class LagTest {
 
     @Test
     void noConsumersAreRecommendedForMessagesThatAreAllInOneConsumersBuffer() {
-        join("a", test.channel, 0);
-        publishFor("a", 200);
+        joinWithWideWindow("a", 0);
+ publishFor("a", 200);
         for (Delivery delivery : test.channel.taken().subList(0, 100)) {
             test.pass(100);
             test.acknowledge(delivery);

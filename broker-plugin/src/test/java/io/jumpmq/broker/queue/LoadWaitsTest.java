@@ -112,16 +112,13 @@ class LoadWaitsTest {
     }
 
     @Test
-    void aTenantsBacklogIsReadOnlyAsFarAsAConsumerHasCapacity() {
+    void aTenantsBacklogIsSortedAlthoughNoConsumerHasCapacity() {
         KeyedQueue test = withUnsortedBacklog();
-        QueueConsumer consumer = test.join("m", 1);
-        test.answerLoads();
-        assertThat(test.log.messagesRead).isLessThan(50);
-
-        test.queue.setPrefetch(consumer, 2, test.now());
+        test.join("m", 1);
         test.answerLoads();
 
-        assertThat(test.received()).containsExactly("t.a:1", "t.b");
+        assertThat(test.log.messagesRead).isGreaterThanOrEqualTo(51);
+ assertThat(test.work(3)).contains("t.b");
     }
 
     @ParameterizedTest

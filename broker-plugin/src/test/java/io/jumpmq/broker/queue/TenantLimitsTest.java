@@ -147,7 +147,7 @@ class TenantLimitsTest {
         test.publishMany("t.hot:", 30);
         test.publish("t.a", "t.b");
 
-        assertThat(test.work(4)).containsExactly("t.hot:1", "t.a", "t.b", "t.hot:2");
+        assertThat(test.work(4)).containsExactly("t.hot:1", "t.hot:2", "t.a", "t.b");
     }
 
     @Test

@@ -196,6 +196,7 @@ class TenantOutageTest {
         assertThat(remaining()).isZero();
         work(4_000, ALL);
         assertThat(reported()).isEqualTo(List.of(new TenantOutage("broken", false), new TenantOutage("broken", true)));
+        test.queue.pageOut(0); // Forgets the idle tenants.
         assertThat(test.queue.statistics().footprint()).isZero();
     }
 
@@ -235,6 +236,7 @@ class TenantOutageTest {
         work(10_000, ALL);
         assertThat(remaining()).isZero();
         work(4_000, ALL);
+        test.queue.pageOut(0); // Forgets the idle tenants.
         assertThat(test.queue.statistics().footprint()).isZero();
     }
 
@@ -264,6 +266,7 @@ class TenantOutageTest {
 
         assertThat(done).hasSize(50);
         assertThat(remaining()).isZero();
+        test.queue.pageOut(0); // Forgets the idle tenants.
         assertThat(test.queue.statistics().footprint()).isZero();
     }
 
@@ -331,6 +334,7 @@ class TenantOutageTest {
 
         assertThat(failed).hasSize(200 * 20);
         assertThat(reported()).isEqualTo(List.of(new TenantOutage("broken", false), new TenantOutage("broken", true)));
+        test.queue.pageOut(0); // Forgets the idle tenants.
         assertThat(test.queue.statistics().footprint()).isZero();
     }
 
@@ -350,6 +354,7 @@ class TenantOutageTest {
         work(MINUTE + 1_000, NONE);
         test.queue.purge();
         work(6_000, NONE);
+        test.queue.pageOut(0); // Forgets the idle tenants.
         assertThat(test.queue.statistics().footprint()).isZero();
 
         publish("broken", 10);

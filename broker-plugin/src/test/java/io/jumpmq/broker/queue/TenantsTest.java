@@ -107,6 +107,7 @@ class TenantsTest {
         consume(Integer.MAX_VALUE);
         assertThat(consumed.equals(published)).isTrue();
         assertThat(log.kept).isEmpty();
+        test.queue.pageOut(0); // Forgets the idle tenants.
         assertThat(test.queue.statistics().footprint()).isZero();
     }
 

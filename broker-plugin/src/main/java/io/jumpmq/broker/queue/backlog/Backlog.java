@@ -58,6 +58,16 @@ public interface Backlog {
         return null;
     }
 
+    /** Whether the queue has ready or unsettled messages of other tenants than this one. */
+    default boolean hasMessagesBeside(Tenant tenant) {
+        return false;
+    }
+
+    /** The part of {@link #indexBytes} that {@link #pageOut} may be able to free. */
+    default long cachedBytes() {
+        return 0;
+    }
+
     /** The memory of the structures that order the messages, where that can be large. Any thread may call it. */
     default long indexBytes() {
         return 0;
@@ -103,7 +113,7 @@ public interface Backlog {
     default void unpark(long keyId) {}
 
     /**
-     * Gives the queue's next delivery to a key that has been unparked, even if its tenant has an outage. Returns false,
+     * Lets a key that has been unparked go before all others, as soon as its consumer and the limits allow. Returns false,
      * and does nothing, unless the key's next ready message has this position. Only elastic queues implement it.
      */
     default boolean putFirst(long keyId, long position) {

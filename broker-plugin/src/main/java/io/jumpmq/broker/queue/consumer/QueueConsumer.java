@@ -17,6 +17,9 @@ public final class QueueConsumer {
     /** A member of an elastic queue: a group of consumers that share the same buckets. */
     public interface Member {}
 
+    /** The {@linkplain #setDeliveryWindow delivery window} of a consumer that has none. */
+    public static final int NO_WINDOW = Integer.MAX_VALUE;
+
     /**
      * The output window of a suspended consumer. It is so negative that reports of written bytes cannot make it
      * positive, so the consumer stays blocked.
@@ -42,7 +45,7 @@ public final class QueueConsumer {
     private boolean isThrottled;
 
     private int prefetch;
-    private int deliveryWindow = Integer.MAX_VALUE;
+    private int deliveryWindow = NO_WINDOW;
 
     /** By how much the client has raised its prefetch limit above the lowest one that it has had. */
     private int prefetchRaise;
@@ -127,6 +130,11 @@ public final class QueueConsumer {
         return prefetch;
     }
 
+    /** Whether neither a prefetch limit nor credit bounds its unsettled deliveries. */
+    public boolean hasNoPrefetchLimit() {
+        return prefetch == 0 && !needsCredit;
+    }
+
     public int priority() {
         return priority;
     }
@@ -193,6 +201,10 @@ public final class QueueConsumer {
      */
     public void setDeliveryWindow(int limit) {
         deliveryWindow = limit;
+    }
+
+    public boolean hasDeliveryWindow() {
+        return deliveryWindow != NO_WINDOW;
     }
 
     public void requireCredit(boolean required) {

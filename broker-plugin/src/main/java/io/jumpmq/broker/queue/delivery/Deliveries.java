@@ -112,7 +112,7 @@ public final class Deliveries implements Claimable {
         if (!entry.relayed()) {
             ready.markSeen(entry);
         }
-        feed.handedOut(entry);
+        feed.handedOut(entry, consumer);
         Delivery delivery;
         if (noAck) {
             feed.sent(entry, consumer);
@@ -259,8 +259,9 @@ public final class Deliveries implements Claimable {
     public void defer(Delivery delivery, long nowMillis) {
         QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
         if (entry != null) {
-            detach(entry);
-            deliverReady(nowMillis);
+ feed.finished(entry, nowMillis);
+ detach(entry);
+ deliverReady(nowMillis);
         }
     }
 

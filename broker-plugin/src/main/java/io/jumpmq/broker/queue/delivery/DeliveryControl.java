@@ -88,7 +88,7 @@ public final class DeliveryControl {
     }
 
     /** Whether the limits allow a get. They do not apply to a retirement, which passes the messages to other queues. */
-    boolean mayFetch(long nowMillis) {
+    public boolean mayFetch(long nowMillis) {
         return limiter == null
                 || isPaused(Pause.RETIREMENT)
                 || (!limiter.isFull(unacked.count()) && nowMillis >= limiter.nextMillis());

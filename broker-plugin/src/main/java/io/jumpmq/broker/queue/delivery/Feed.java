@@ -67,8 +67,8 @@ public interface Feed {
     // Only an elastic queue needs the remaining methods, because it tracks each bucket's holder, and saves the buckets'
     // owners for the next leader.
 
-    /** A consumer or a get receives a message. */
-    default void handedOut(QueueEntry entry) {}
+    /** A consumer receives a message, or a get does, for which the consumer is null. */
+    default void handedOut(QueueEntry entry, @Nullable QueueConsumer consumer) {}
 
     /**
      * A message has become an unsettled delivery. The consumer is null if the delivery counts against no prefetch
@@ -94,6 +94,11 @@ public interface Feed {
      * follows.
      */
     default void acknowledged(QueueEntry entry, long nowMillis) {}
+
+    /**
+     * Notes that a client has finished a message, but its settlement is deferred. The entry still refers to its consumer.
+     */
+    default void finished(QueueEntry entry, long nowMillis) {}
 
     /** As {@link #acknowledged}, for a delivery that its consumer has failed to process, and that is requeued. */
     default void failed(QueueEntry entry, long nowMillis) {}

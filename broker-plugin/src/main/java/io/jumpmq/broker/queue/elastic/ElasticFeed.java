@@ -6,47 +6,51 @@ import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.Deliveries;
-import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.delivery.Feed;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.DeliveryRule.Obstacle;
+import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
+import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.lines.Buckets;
+import io.jumpmq.broker.queue.elastic.lines.FetchTurns;
+import io.jumpmq.broker.queue.elastic.lines.MessageLine;
+import io.jumpmq.broker.queue.elastic.lines.SharedLine;
+import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
+import io.jumpmq.broker.queue.elastic.members.AssignmentHeaders;
+import io.jumpmq.broker.queue.elastic.members.ElasticMember;
+import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
+import io.jumpmq.broker.queue.elastic.paging.BucketLoads;
+import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Turns;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
-import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Feeds each member of an elastic queue from its own buckets, in the order of their {@link BucketRanks}. A member that takes nothing
- * delays no other. Reasons: {@code docs/decisions/0014-elastic-queue.md}.
+ * Feeds each member of an elastic queue from its own buckets, so a member that takes nothing delays no other. The {@link
+ * Turns} choose the next message, and the {@link DeliveryRule} decides whether it may leave. Reasons: {@code
+ * docs/decisions/0014-elastic-queue.md}.
  */
 public final class ElasticFeed implements Feed {
-    /**
-     * Keeps a bucket with the consumer that has an unsettled delivery from an earlier leader, although this leader
-     * lacks that message.
-     */
-    private record Hold(BucketLine line, long position, boolean isWithHolder) {}
-
     private final BucketBacklog ready;
     private final Gate gate;
     private final Buckets buckets;
+    private final Turns turns;
     private final ElasticMembers members;
     private final BucketLoads loads;
-    private final @Nullable TenantDispatch tenants;
+    private final LagControl lag;
+    private final DeliveryRule rule;
+    private final ClaimedBuckets claimed;
     private final Consumers consumers;
     private final UnackedMessages unacked;
     private final DeadLettering deadLetters;
 
-    /** The holds, by attempt number. */
-    private final Map<Integer, Hold> holds = new HashMap<>();
-
-    private int lastHoldAttempt = Resumed.GONE;
     private QueueLimits limits;
     private boolean isClosed;
 
@@ -60,10 +64,13 @@ public final class ElasticFeed implements Feed {
         this.limits = new QueueLimits(settings);
         this.ready = ready;
         this.gate = gate;
-        this.buckets = ready.buckets;
-        this.members = ready.members;
-        this.loads = ready.loads;
-        this.tenants = ready.tenantDispatch;
+        this.buckets = ready.parts().buckets();
+        this.turns = buckets.turns();
+        this.members = ready.members();
+        this.loads = ready.parts().loads();
+        this.lag = ready.parts().lag();
+        this.rule = new DeliveryRule(buckets, consumers.control());
+        this.claimed = new ClaimedBuckets(buckets);
         this.consumers = consumers;
         this.unacked = unacked;
         this.deadLetters = deadLetters;
@@ -71,15 +78,8 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public void adopt(QueueSettings settings, long nowMillis) {
-        ElasticSettings elastic = Objects.requireNonNull(settings.elastic());
         limits = new QueueLimits(settings);
-        buckets.adopt(elastic);
-        members.roster.adopt(elastic);
-        if (ready.tenants != null) {
-            ready.tenants.adopt(Objects.requireNonNull(elastic.tenants()));
-        }
-        ready.arrivals.start(nowMillis);
-        ready.nowMillis = nowMillis;
+        ready.adopt(Objects.requireNonNull(settings.elastic()), nowMillis);
     }
 
     @Override
@@ -132,7 +132,7 @@ public final class ElasticFeed implements Feed {
             return head.expiresAtMillis();
         }
         return loads.isIdle() && oldest.needsLoad() && !deadLetters.isBehind()
-                ? ready.paging.expiresAtMillis(oldest.headPosition())
+                ? ready.parts().paging().expiresAtMillis(oldest.headPosition())
                 : QueueEntry.NEVER;
     }
 
@@ -142,26 +142,24 @@ public final class ElasticFeed implements Feed {
             return QueueEntry.NEVER;
         }
         return Math.min(
-                Math.min(nextExpiryMillis(), tenants == null ? QueueEntry.NEVER : tenants.nextDeadline()),
-                Math.min(members.roster.nextDeadline(), ready.lag.nextDeadline(unacked)));
+                Math.min(nextExpiryMillis(), buckets.restraints().nextDeadline()),
+                Math.min(members.nextDeadline(), lag.nextDeadline(unacked)));
     }
 
     // Consumers.
 
     @Override
     public @Nullable QueueConsumer passThrough(QueueEntry entry) {
-        return tenantAllows(((BucketEntry) entry).tenant(), ready.nowMillis) ? members.next(entry) : null;
+        BucketEntry arriving = (BucketEntry) entry;
+        return rule.obstacleTo(arriving, ready.nowMillis()) == Obstacle.NONE && buckets.isFirst(arriving)
+                ? members.next(entry)
+                : null;
     }
 
     @Override
     public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry, long nowMillis) {
-        BucketEntry relayed = (BucketEntry) entry;
-        ready.nowMillis = nowMillis;
-        return tenantAllows(relayed.tenant(), nowMillis) ? members.takingTurn(buckets.receiverOf(relayed)) : null;
-    }
-
-    private boolean tenantAllows(@Nullable TenantBacklog tenant, long nowMillis) {
-        return tenant == null || Objects.requireNonNull(tenants).restraints.allows(tenant, nowMillis);
+        ready.setTime(nowMillis);
+        return rule.obstacleTo((BucketEntry) entry, nowMillis) == Obstacle.NONE ? members.next(entry) : null;
     }
 
     @Override
@@ -169,77 +167,18 @@ public final class ElasticFeed implements Feed {
         if (isClosed) {
             return;
         }
-        ready.nowMillis = nowMillis;
+        ready.setTime(nowMillis);
         members.review(nowMillis);
-        ready.lag.balance(unacked, nowMillis);
+        lag.balance(unacked, nowMillis);
+        buckets.restraints().review(nowMillis);
         dropExpired(nowMillis);
-        if (!buckets.retried.isEmpty()) {
-            serveAllRetried(deliveries, nowMillis);
-        }
-        serveAwake(deliveries, nowMillis);
-        if (tenants != null) {
-            serveTenants(tenants, deliveries, nowMillis);
-        }
+        do {
+            while (serveNext(deliveries, nowMillis)) {
+                dropExpired(nowMillis);
+            }
+        } while (buckets.restraints().releaseOne(nowMillis));
         startLoad();
         consumers.endWaits(this);
-    }
-
-    private void serveAllRetried(Deliveries deliveries, long nowMillis) {
-        for (RetriedKeys.Retry retry : buckets.retried.all()) {
-            KeyLine line = buckets.retried.lineOf(retry);
-            if (line == null || serveRetried(line, deliveries, nowMillis)) {
-                buckets.retried.remove(retry);
-            }
-        }
-    }
-
-    /** Offers a key that an operator has retried to its consumer. Returns false if the key must wait for a later call. */
-    private boolean serveRetried(KeyLine own, Deliveries deliveries, long nowMillis) {
-        SharedLine shared = own.shared();
-        ElasticMember owner = shared.bucket.owner;
-        if (owner == null
-                || members.withCapacity(owner) == null
-                || (shared.tenant != null && !shared.tenant.isWithinLimits(nowMillis))
-                || !consumers.control().mayDeliver(nowMillis)) {
-            return false;
-        }
-        shared.release();
-        buckets.place(shared);
-        MessageLine line = shared.next;
-        BucketEntry head = line == null || hasExpired(line, nowMillis) ? null : line.head();
-        QueueConsumer consumer = head == null ? null : members.takingTurn(owner);
-        if (line == null || head == null || consumer == null) {
-            return false;
-        } else if (!deliveries.admit(consumer, head, nowMillis)) {
-            return true;
-        }
-        deliveries.deliver(consumer, ready.take(line), nowMillis);
-        dropExpired(nowMillis);
-        return line.equals(own); // Another key of its bucket may have had the turn.
-    }
-
-    private void serveAwake(Deliveries deliveries, long nowMillis) {
-        for (ElasticMember member = nextMember();
-                member != null && serve(member, deliveries, nowMillis);
-                member = nextMember()) {
-            dropExpired(nowMillis);
-        }
-    }
-
-    private @Nullable ElasticMember nextMember() {
-        return consumers.control().limitsUnsettled() ? buckets.awake.leastBusy() : buckets.awake.next();
-    }
-
-    /** Delivers the messages that have waited for their tenants' limits, and asks for unsorted ones if they are needed. */
-    private void serveTenants(TenantDispatch dispatch, Deliveries deliveries, long nowMillis) {
-        dispatch.review(nowMillis);
-        do {
-            serveAwake(deliveries, nowMillis);
-        } while (dispatch.restraints.releaseOne(nowMillis));
-        dispatch.planReview(unacked.count() > 0, nowMillis);
-        if (!loads.isInFlight() && loads.maySort() && (buckets.byAge.isEmpty() || members.anyHasCapacity())) {
-            loads.supplyUnsorted();
-        }
     }
 
     private void startLoad() {
@@ -249,40 +188,56 @@ public final class ElasticFeed implements Feed {
     }
 
     /**
-     * Delivers what a member can take, or one message if the members must take turns. Returns false if the queue may
-     * deliver nothing now; the member then keeps its turn.
+     * Delivers what the next owner can take, or one message if the owners must take turns. Returns false if there is none,
+     * or the queue may deliver nothing now.
+     *
+     * <p>If the consumers share a limited number of unsettled deliveries, the one with the fewest buffered ones goes first,
+     * because otherwise the slowest would collect them all.
      */
-    private boolean serve(ElasticMember member, Deliveries deliveries, long nowMillis) {
-        QueueConsumer consumer = members.withCapacity(member);
+    private boolean serveNext(Deliveries deliveries, long nowMillis) {
+        LineOwner owner = turns.awake().next(consumers.control().limitsUnsettled());
+        if (owner == null) {
+            return false;
+        }
+        QueueConsumer consumer = members.withCapacity(owner);
         boolean hasDelivered = false;
-        for (; consumer != null && !member.inMemory.isEmpty(); consumer = members.withCapacity(member)) {
+        for (; consumer != null && owner.hasInMemory(); consumer = members.withCapacity(owner)) {
             if (hasDelivered && consumers.control().isRestricted()) {
                 break;
             }
             ElasticMember taker = Objects.requireNonNull(ElasticMember.of(consumer));
-            SharedLine shared = consumers.prefersNewest() ? buckets.newestFor(taker) : buckets.nextFor(taker);
-            MessageLine line = Objects.requireNonNull(shared.next);
+            SharedLine shared = buckets.table().line(turns.next(taker, consumers.prefersNewest()));
+            MessageLine line = shared.next();
             if (hasExpired(line, nowMillis)) {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
-            } else if (tenants != null && !tenants.restraints.allowsLine(shared, nowMillis)) {
-                tenants.restraints.setAside(shared);
-            } else if (!consumers.control().mayDeliver(nowMillis)) {
-                return false;
-            } else if (buckets.confirm(shared)
-                    && consumer.takesTurn()
-                    && deliveries.admit(consumer, Objects.requireNonNull(line.head()), nowMillis)) {
-                deliveries.deliver(consumer, ready.take(line), nowMillis);
-                hasDelivered = true;
+                continue;
+            }
+            switch (rule.obstacleTo(line, false, nowMillis)) {
+                case TENANT -> buckets.restraints().setAside(shared.ranked());
+                case GATE, ORDER ->
+                    buckets.place(shared); // Its consumer has taken many deliveries since it was placed.
+                case QUEUE -> {
+                    turns.awake().keepTurn(owner);
+                    return false;
+                }
+                case NONE -> hasDelivered |= offer(consumer, line, deliveries, nowMillis);
             }
         }
         if (hasDelivered || consumer != null) {
-            loads.supply(member);
-            loads.supply(buckets.pool);
+            loads.supply(owner);
+            loads.supply(turns.pool());
         }
-        buckets.awake.served();
-        if (consumer != null && !member.inMemory.isEmpty()) {
-            buckets.awake.wake(member);
+        turns.awake().served(owner, consumer != null && owner.hasInMemory());
+        return true;
+    }
+
+    /** Delivers a line's first message, unless the consumer lacks credit or the message needs a trial. */
+    private boolean offer(QueueConsumer consumer, MessageLine line, Deliveries deliveries, long nowMillis) {
+        if (!consumer.takesTurn() || !deliveries.admit(consumer, Objects.requireNonNull(line.head()), nowMillis)) {
+            return false;
         }
+        turns.served(line.shared().ranked());
+        deliveries.deliver(consumer, ready.take(line), nowMillis);
         return true;
     }
 
@@ -308,28 +263,30 @@ public final class ElasticFeed implements Feed {
         }
         return loads.isInFlight()
                 && member != null
-                && member.active == consumer
-                && (!member.pagedOut.isEmpty() || !buckets.pool.pagedOut.isEmpty() || loads.maySort());
+                && member.active() == consumer
+                && (member.hasPagedOut()
+                        || turns.pool().hasPagedOut()
+                        || buckets.unsorted().maySort());
     }
 
     // Gets.
 
     @Override
     public @Nullable QueueEntry fetch(long nowMillis) {
-        ready.nowMillis = nowMillis;
+        ready.setTime(nowMillis);
         MessageLine line = nextToFetch(nowMillis);
-        if (line == null || line.head() == null) {
+        if (line == null || line.head() == null || rule.obstacleTo(line, true, nowMillis) != Obstacle.NONE) {
             return null;
         }
         loads.tookOldest();
+        buckets.fetches().served(line.shared().tenant());
         return ready.take(line);
     }
 
     @Override
     public boolean awaitsLoad(boolean accumulates, long nowMillis) {
         MessageLine line = nextToFetch(nowMillis);
-        if (line == null && loads.maySort()) {
-            loads.supplyUnsorted();
+        if (line == null && buckets.unsorted().maySort()) {
             startLoad();
             return !loads.isIdle();
         } else if (line == null || line.head() != null) {
@@ -339,30 +296,27 @@ public final class ElasticFeed implements Feed {
         return true;
     }
 
-    /** The line with the oldest message among those without unsettled deliveries. */
+    /** The line whose first message the next get takes, once that is in memory and the queue's limits allow it. */
     private @Nullable MessageLine nextToFetch(long nowMillis) {
-        while (true) {
-            MessageLine line = firstToFetch(buckets.byAge, nowMillis);
-            MessageLine limited = firstToFetch(buckets.restrainedByAge, nowMillis);
-            line = line == null || (limited != null && limited.headPosition() < line.headPosition()) ? limited : line;
-            if (line == null || buckets.order.isGated(line.headPosition())) {
-                return null;
-            } else if (!hasExpired(line, nowMillis)) {
+        FetchTurns fetches = buckets.fetches();
+        for (TenantBacklog tenant = fetches.next(rule.isRetiring(), nowMillis);
+                tenant != null;
+                tenant = fetches.next(rule.isRetiring(), nowMillis)) {
+            SharedLine shared = fetches.oldestOf(
+                    tenant, one -> !one.isStopped() && rule.obstacleTo(one.front(), true, nowMillis) != Obstacle.ORDER);
+            MessageLine line = shared == null ? null : shared.front();
+            Obstacle obstacle = line == null ? Obstacle.ORDER : rule.obstacleTo(line, true, nowMillis);
+            if (line == null || obstacle == Obstacle.GATE) {
+                fetches.postpone(tenant, QueueEntry.NEVER);
+            } else if (obstacle == Obstacle.TENANT) {
+                fetches.postpone(tenant, rule.fetchableAtMillis(tenant));
+            } else if (hasExpired(line, nowMillis)) {
+                drop(line, DeathReason.EXPIRED);
+            } else {
                 return line;
             }
-            drop(line, DeathReason.EXPIRED);
         }
-    }
-
-    private @Nullable MessageLine firstToFetch(BucketHeap byAge, long nowMillis) {
-        boolean isRetiring = consumers.control().isPaused(DeliveryControl.Pause.RETIREMENT);
-        int found = byAge.first(id -> {
-            SharedLine line = buckets.shared(id);
-            return line.bucket.unsettled() == 0
-                    && !line.isStopped()
-                    && (line.tenant == null || line.tenant.mayFetch(isRetiring, nowMillis));
-        });
-        return found == BucketHeap.NONE ? null : buckets.shared(found).front();
+        return null;
     }
 
     @Override
@@ -374,12 +328,9 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public void held(QueueEntry entry, @Nullable QueueConsumer consumer) {
-        ((BucketEntry) entry).deliveredMillis = (int) ready.nowMillis;
         noteReceiver(entry.bucket(), consumer);
-        buckets.hold((BucketEntry) entry, consumer);
-        if (tenants != null) {
-            tenants.held((TenantEntry) entry, consumer, ready.nowMillis);
-        }
+        buckets.hold((BucketEntry) entry, consumer, ready.nowMillis());
+        members.windows().delivered(entry, ready.nowMillis());
     }
 
     /**
@@ -387,56 +338,59 @@ public final class ElasticFeed implements Feed {
      * different consumer than the bucket's previous delivery.
      */
     private void noteReceiver(int bucket, @Nullable QueueConsumer consumer) {
-        if (members.headers != null) {
-            members.headers.wentTo(bucket, consumer);
+        AssignmentHeaders headers = members.headers();
+        if (headers != null) {
+            headers.wentTo(bucket, consumer);
         }
     }
 
     @Override
-    public void handedOut(QueueEntry entry) {
-        if (entry instanceof TenantEntry own) {
-            own.tenant().handedOut(ready.nowMillis);
-            loads.countDelivery();
+    public void handedOut(QueueEntry entry, @Nullable QueueConsumer consumer) {
+        TenantBacklog tenant = ((BucketEntry) entry).tenant();
+        ElasticMember member = ElasticMember.of(consumer);
+        tenant.handedOut(ready.nowMillis());
+        if (member != null) {
+            turns.delivered(tenant, member);
         }
     }
 
     @Override
     public Delivery labelled(Delivery delivery, @Nullable QueueConsumer consumer) {
-        return members.headers == null ? delivery : members.headers.addTo(delivery, consumer);
+        AssignmentHeaders headers = members.headers();
+        return headers == null ? delivery : headers.addTo(delivery, consumer);
     }
 
     @Override
     public MessageHeader unlabelled(MessageHeader header) {
-        return members.headers == null ? header : AssignmentHeaders.removeFrom(header);
+        return members.headers() == null ? header : AssignmentHeaders.removeFrom(header);
+    }
+
+    @Override
+    public void finished(QueueEntry entry, long nowMillis) {
+        members.windows().finished((BucketEntry) entry, nowMillis);
+        lag.meter().finished(entry, nowMillis);
     }
 
     @Override
     public void acknowledged(QueueEntry entry, long nowMillis) {
-        ready.lag.meter.acknowledged(entry, nowMillis);
-        if (tenants != null) {
-            tenants.acknowledged((TenantEntry) entry, nowMillis);
-        }
+        finished(entry, nowMillis);
+        lag.meter().completed(entry);
     }
 
     @Override
     public void failed(QueueEntry entry, long nowMillis) {
-        ready.lag.meter.failed(entry, nowMillis);
-        if (tenants != null) {
-            tenants.failed((TenantEntry) entry, nowMillis);
-        }
+        members.windows().failed((BucketEntry) entry, nowMillis);
+        lag.meter().failed((BucketEntry) entry, nowMillis);
     }
 
     @Override
     public void sent(QueueEntry entry, @Nullable QueueConsumer consumer) {
-        ready.lag.meter.sent(entry, consumer);
+        lag.meter().sent(entry, consumer);
     }
 
     @Override
     public void settled(QueueEntry entry) {
         buckets.release((BucketEntry) entry);
-        if (entry instanceof TenantEntry own) {
-            own.tenant().settled();
-        }
     }
 
     @Override
@@ -445,46 +399,30 @@ public final class ElasticFeed implements Feed {
             return Resumed.GONE;
         }
         BucketLine line = buckets.line(claim.bucket());
-        noteReceiver(line.number, consumer);
-        holds.put(--lastHoldAttempt, new Hold(line, claim.position(), line.hold(consumer, claim.position())));
-        buckets.place(line);
-        return lastHoldAttempt;
+        noteReceiver(line.number(), consumer);
+        return claimed.hold(line, claim.position(), consumer);
     }
 
     @Override
     public int keepBucket(Delivery delivery) {
-        Hold hold = takeHold(delivery);
-        if (hold == null) {
-            return Resumed.REFUSED;
-        }
-        holds.put(--lastHoldAttempt, hold);
-        return lastHoldAttempt;
+        return claimed.keep(delivery);
     }
 
     @Override
     public void releaseBucket(Delivery delivery) {
-        Hold hold = takeHold(delivery);
-        if (hold != null) {
-            hold.line.release(hold.isWithHolder);
-            buckets.place(hold.line);
-        }
-    }
-
-    private @Nullable Hold takeHold(Delivery delivery) {
-        Hold hold = holds.get(delivery.attempt());
-        return hold != null && hold.position == delivery.position() ? holds.remove(delivery.attempt()) : null;
+        claimed.release(delivery);
     }
 
     // Saving and restoring the table of the buckets' owners.
 
     @Override
     public void restoreTable(byte[] table) {
-        members.roster.restore(table);
+        members.roster().restore(table);
     }
 
     @Override
     public void saveTable() {
-        members.roster.save();
+        members.roster().save();
     }
 
     @Override

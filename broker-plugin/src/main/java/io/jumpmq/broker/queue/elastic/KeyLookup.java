@@ -1,6 +1,11 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.lines.KeyLine;
+import io.jumpmq.broker.queue.elastic.lines.ParkedKeys;
+import io.jumpmq.broker.queue.elastic.lines.SharedLine;
+import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.tenant.Tenant;
 import io.jumpmq.broker.queue.tenant.Tenants;
@@ -16,21 +21,21 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the messages of an elastic queue's keys and tenants, for operators. */
 public final class KeyLookup {
-    private final BucketBacklog ready;
+    private final ElasticParts parts;
 
-    public KeyLookup(BucketBacklog ready) {
-        this.ready = ready;
+    public KeyLookup(BucketBacklog backlog) {
+        this.parts = backlog.parts();
     }
 
     public MessageSelection ofTenant(String name) {
         return new MessageSelection(
-                () -> ready.entries.linesOf(name),
-                message -> ready.messageKeys.tenantOf(message).equals(name));
+                () -> parts.entries().linesOf(name),
+                message -> parts.messageKeys().tenantOf(message).equals(name));
     }
 
     /** A tenant whose counts include all its messages; null if some of them may not have been read yet. */
     public @Nullable Tenant countedTenant(String name) {
-        Tenant tenant = Objects.requireNonNull(ready.tenants).find(name);
+        Tenant tenant = Objects.requireNonNull(parts.tenants()).find(name);
         return tenant == null || tenant.number() == Tenants.NO_NUMBER ? null : tenant;
     }
 
@@ -38,12 +43,13 @@ public final class KeyLookup {
 
     public MessageSelection ofKey(long hash, byte[] key) {
         return new MessageSelection(
-                () -> ready.entries.linesOf(hash, key), message -> ready.messageKeys.hashOf(message) == hash);
+                () -> parts.entries().linesOf(hash, key),
+                message -> parts.messageKeys().hashOf(message) == hash);
     }
 
     /** Visits the ready messages in memory that may belong to a key. */
     public void forEachHeld(long hash, byte[] key, Consumer<QueueEntry> visitor) {
-        ready.entries.linesOf(hash, key).forEach(line -> line.forEachInMemory(visitor));
+        parts.entries().linesOf(hash, key).forEach(line -> line.forEachInMemory(visitor));
     }
 
     /** The position of the next paged-out message that may belong to a key; {@link Long#MAX_VALUE} if there is none. */
@@ -53,9 +59,9 @@ public final class KeyLookup {
 
     /** Counts the paged-out messages that {@link #countReady} leaves out, and that may belong to a key. */
     public int countUnread(long hash, byte[] key) {
-        return ready.entries
+        return parts.entries()
                 .linesOf(hash, key)
-                .mapToInt(line -> line instanceof KeyLine ? 0 : line.pagedOut.size())
+                .mapToInt(line -> line instanceof KeyLine ? 0 : line.pagedOut().size())
                 .sum();
     }
 
@@ -67,20 +73,21 @@ public final class KeyLookup {
         Map<Long, Integer> counts = new HashMap<>();
         Set<SharedLine> lines = new HashSet<>();
         for (long hash : hashes) {
-            BucketLine bucket = ready.buckets.lineOfKey(hash);
+            BucketLine bucket = parts.buckets().lineOfKey(hash);
             KeyLine own = ParkedKeys.lineOf(bucket, hash);
             counts.put(hash, own == null ? 0 : own.count());
             lines.addAll(bucket.sharedLines());
         }
         for (SharedLine line : lines) {
-            line.forEachInMemory(entry -> counts.computeIfPresent(entry.key, (hash, count) -> count + 1));
+            line.forEachInMemory(entry -> counts.computeIfPresent(entry.key(), (hash, count) -> count + 1));
         }
         return counts;
     }
 
     /** The hashes of the parked keys that have a message before a position. */
     public Stream<Long> parkedBefore(long position) {
-        return ready.buckets.parked.byAge.headMap(position).values().stream().map(line -> line.hash);
+        return parts.buckets().parked().byAge().headMap(position).values().stream()
+                .map(line -> line.hash());
     }
 
     /**
@@ -88,7 +95,7 @@ public final class KeyLookup {
      * are none.
      */
     public long firstUnparkedPosition() {
-        return ready.buckets.firstUnparkedPosition();
+        return parts.buckets().firstUnparkedPosition();
     }
 
     /**
@@ -98,19 +105,13 @@ public final class KeyLookup {
     public static boolean waitsInPrefetch(QueueEntry entry, long periodMillis, long nowMillis) {
         ElasticMember member = ElasticMember.of(entry.consumer());
         return member != null
-                && member.pace.hasAcknowledgedSince(nowMillis - periodMillis + 1)
-                && !member.pace.hasPassed(entry, nowMillis);
-    }
-
-    /** Whether the consumer of an unsettled delivery has acknowledged a later one. Always false in a plain queue. */
-    public static boolean isPassed(QueueEntry entry, long nowMillis) {
-        ElasticMember member = ElasticMember.of(entry.consumer());
-        return member != null && member.pace.hasPassed(entry, nowMillis);
+                && member.profile().hasAcknowledgedSince(nowMillis - periodMillis + 1)
+                && !ElasticMember.isPassed(entry);
     }
 
     /** A consumer's member id; in a plain queue, its tag. */
     public static String nameOf(QueueConsumer consumer) {
         ElasticMember member = ElasticMember.of(consumer);
-        return member == null ? consumer.tag() : member.id;
+        return member == null ? consumer.tag() : member.id();
     }
 }

@@ -1,7 +1,18 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
-import io.jumpmq.broker.queue.elastic.Interruptions.Phase;
+import io.jumpmq.broker.queue.elastic.balancing.ArrivalTimes;
+import io.jumpmq.broker.queue.elastic.balancing.Interruptions;
+import io.jumpmq.broker.queue.elastic.balancing.Interruptions.Phase;
+import io.jumpmq.broker.queue.elastic.balancing.LagBalancer;
+import io.jumpmq.broker.queue.elastic.balancing.LagMeter;
+import io.jumpmq.broker.queue.elastic.balancing.OvertakenMembers;
+import io.jumpmq.broker.queue.elastic.diagnosis.Diagnosis;
+import io.jumpmq.broker.queue.elastic.diagnosis.VerdictEvents;
+import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.elastic.lines.Buckets;
+import io.jumpmq.broker.queue.elastic.members.ElasticMember;
+import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
@@ -19,14 +30,14 @@ import org.jspecify.annotations.Nullable;
  * Triggers the {@link LagMeter}'s measurements of an elastic queue (<i>rounds</i>). After each, it updates the {@link
  * Verdict} on whether the queue keeps up, and may move buckets. With {@link Balance#AUTO}, the queue's timer ends a
  * round each second while there are messages and several members. With {@link Balance#LOAD}, it does so while a member
- * {@linkplain FailingMembers fails}. Otherwise no buckets move, and {@link #review} ends a round every few seconds.
+ * fails. Otherwise no buckets move, and {@link #review} ends a round every few seconds.
  */
 public final class LagControl {
     /** The weight of one round in {@link #busyMembers} while the queue is at a limit. */
     private static final double BUSY_WEIGHT = 0.05;
 
-    final LagMeter meter;
-    final Interruptions interruptions;
+    private final LagMeter meter;
+    private final Interruptions interruptions;
     private final Buckets buckets;
     private final ElasticMembers members;
     private final ArrivalTimes arrivals;
@@ -46,11 +57,11 @@ public final class LagControl {
 
     private volatile Verdict verdict = Verdict.IDLE;
 
-    /** The age of the oldest ready or unsettled message when the verdict was updated. Any thread may read it. */
-    volatile long oldestMillis;
+    private volatile long oldestMillis;
+    private volatile long troubleSinceMillis;
 
-    /** See {@link ElasticFigures#troubleSinceMillis}. Any thread may read it. */
-    volatile long troubleSinceMillis;
+    /** The moves that end the waits which the last round has found under a limit. */
+    private Map<Integer, String> overtakenMoves = Map.of();
 
     LagControl(
             Buckets buckets,
@@ -64,6 +75,24 @@ public final class LagControl {
         this.members = members;
         this.arrivals = arrivals;
         this.events = new VerdictEvents(events);
+    }
+
+    LagMeter meter() {
+        return meter;
+    }
+
+    Interruptions interruptions() {
+        return interruptions;
+    }
+
+    /** The age of the oldest ready or unsettled message when the verdict was updated. Any thread may call it. */
+    long oldestMillis() {
+        return oldestMillis;
+    }
+
+    /** See {@link ElasticFigures#troubleSinceMillis}. Any thread may call it. */
+    long troubleSinceMillis() {
+        return troubleSinceMillis;
     }
 
     /** The verdict of the last {@link #refresh}, without regard to stuck keys. Any thread may call it. */
@@ -89,8 +118,8 @@ public final class LagControl {
 
     /** Also ends a recovery that is complete. */
     private void updateVerdict(UnackedMessages unacked, long nowMillis) {
-        long waitedMillis =
-                Math.max(measured.lagMillis(), arrivals.ageMillis(buckets.byAge.firstPosition(), nowMillis));
+        long waitedMillis = Math.max(
+                measured.lagMillis(), arrivals.ageMillis(buckets.table().firstLagPosition(), nowMillis));
         if (waitedMillis <= meter.toleranceMillis()) {
             interruptions.caughtUp();
         }
@@ -98,7 +127,9 @@ public final class LagControl {
         boolean lacksConsumers = oldestReady != PositionLine.NONE && activeMembers() == 0;
         int needed = isInterrupted()
                 ? neededInInterruption
-                : Math.max(measured.neededConsumers(), lacksConsumers && !buckets.byAge.isEmpty() ? 1 : 0);
+                : Math.max(
+                        measured.neededConsumers(),
+                        lacksConsumers && buckets.table().hasLag() ? 1 : 0);
         Kind kind = kindForWholeQueue(lacksConsumers);
         Verdict.Age oldest = arrivals.age(
                 unacked.entries().mapToLong(QueueEntry::position).reduce(oldestReady, Math::min), nowMillis);
@@ -116,7 +147,7 @@ public final class LagControl {
         }
         interruptions.update(
                 unacked.count() > 0 || buckets.firstPosition() != PositionLine.NONE,
-                !buckets.byAge.isEmpty(),
+                buckets.table().hasLag(),
                 nowMillis);
         if (interruptions.phase() == Phase.OUTAGE || interruptions.phase() == Phase.RECOVERY) {
             neededInInterruption = Math.max(1, neededInInterruption); // Only a consumer can end an outage.
@@ -145,7 +176,7 @@ public final class LagControl {
 
     private int activeMembers() {
         return (int) members.present().stream()
-                .filter(member -> member.active != null)
+                .filter(member -> member.active() != null)
                 .count();
     }
 
@@ -160,12 +191,13 @@ public final class LagControl {
             LagMeter.Round round = endRound(unacked, nowMillis);
             boolean delivers = interruptions.phase() != Phase.PAUSE && interruptions.phase() != Phase.OUTAGE;
             Map<Integer, String> moves = new HashMap<>();
-            if (delivers && members.roster.balance() == Balance.AUTO) {
+            if (delivers && members.roster().balance() == Balance.AUTO) {
                 moves.putAll(LagBalancer.moves(
-                        round, members.roster.assignment(), buckets.tenantLines != null, arrivals, nowMillis));
+                        round, members.roster().assignment(), members.roster().hasTenants(), arrivals, nowMillis));
             }
-            moves.putAll(meter.failures.moves(round, nowMillis));
-            members.roster.move(moves);
+            moves.putAll(overtakenMoves);
+            moves.putAll(meter.failures().moves(round, nowMillis));
+            members.roster().move(moves);
             members.review(nowMillis);
         }
     }
@@ -181,8 +213,9 @@ public final class LagControl {
     }
 
     private boolean mayMove() {
-        Balance balance = members.roster.balance();
-        return (balance == Balance.AUTO || (balance == Balance.LOAD && meter.failures.mayMove()))
+        Balance balance = members.roster().balance();
+        return (balance == Balance.AUTO
+                        || (balance == Balance.LOAD && meter.failures().mayMove()))
                 && members.present().size() > 1;
     }
 
@@ -193,13 +226,16 @@ public final class LagControl {
         busyMembers += (interruptions.phase() == Phase.LIMIT ? BUSY_WEIGHT : 1) * (busy - busyMembers);
         updateInterruptions(unacked, nowMillis);
         LagMeter.Round round = meter.endRound(unacked, nowMillis);
-        measured = Diagnosis.of(round, members.roster.balance(), meter.failures);
+        OvertakenMembers overtaken = OvertakenMembers.find(buckets, members, interruptions.phase(), nowMillis);
+        overtakenMoves = overtaken.moves();
+        measured = Diagnosis.of(round, members.roster().balance(), meter.failures(), overtaken.waiting());
         Stream<ElasticMember> stalled = round.members().stream()
-                .filter(lag -> lag.isStalled && members.roster.balance() == Balance.AUTO)
-                .map(lag -> lag.member);
-        members.roster.avoid(Stream.concat(stalled, meter.failures.resting(round.toleranceMillis(), nowMillis))
-                .map(member -> member.id)
-                .collect(Collectors.toUnmodifiableSet()));
+                .filter(lag -> lag.isStalled() && members.roster().balance() == Balance.AUTO)
+                .map(lag -> lag.member());
+        members.roster()
+                .avoid(Stream.concat(stalled, meter.failures().resting(round.toleranceMillis(), nowMillis))
+                        .map(member -> member.id())
+                        .collect(Collectors.toUnmodifiableSet()));
         updateVerdict(unacked, nowMillis);
         return round;
     }

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -28,7 +29,7 @@ public final class MessageSelection {
     /** The position of the next paged-out message after this one; {@link Long#MAX_VALUE} if there is none. */
     public long nextPagedOut(long position) {
         return lines.get()
-                .mapToLong(line -> line.pagedOut.after(position))
+                .mapToLong(line -> line.pagedOut().after(position))
                 .min()
                 .orElseThrow();
     }

@@ -203,7 +203,10 @@ final class KeyTable implements Suspects.Turns {
     // Changing a key.
 
     private void releaseFirst(Stream<KeyState> states) {
-        states.findFirst().ifPresent(this::release);
+        states.findFirst().ifPresent(state -> {
+            release(state);
+            putFirst(state); // Otherwise the consumer that has become idle for it would get other messages.
+        });
     }
 
     void release(KeyState state) {

@@ -29,4 +29,9 @@ public enum Balance {
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }
+
+    /** Whether a member that falls behind loses its waiting keys to the others. */
+    public boolean movesByLag() {
+        return this == AUTO || this == FREE;
+    }
 }

@@ -17,6 +17,7 @@ public abstract class Tenant {
     private int number = Tenants.NO_NUMBER;
     private boolean isStoppedForOutage;
     private boolean hasOutage;
+    private boolean prefersNewest;
     private long trialAtMillis = Long.MIN_VALUE;
     private int unsettled;
 
@@ -86,28 +87,9 @@ public abstract class Tenant {
 
     /** Why none of its messages may leave now; null if one may. */
     public final @Nullable Hold restraint(long nowMillis) {
-        return restraint(true, nowMillis);
-    }
-
-    /**
-     * Whether a get may take one of its messages now. An outage and trials limit only the deliveries to consumers.
-     *
-     * @param isRetirement whether the get passes the message to another queue, which only a pause prevents
-     */
-    public final boolean mayFetch(boolean isRetirement, long nowMillis) {
-        Hold restraint = restraint(false, nowMillis);
-        return restraint == null || (isRetirement && restraint != Hold.PAUSE);
-    }
-
-    /** Whether its pause and its limits allow a delivery now, whatever its outage and its trials. */
-    public final boolean isWithinLimits(long nowMillis) {
-        return restraint(false, nowMillis) == null;
-    }
-
-    private @Nullable Hold restraint(boolean isForConsumer, long nowMillis) {
         if (rules.pausedUntilMillis() > nowMillis) {
             return Hold.PAUSE;
-        } else if (isForConsumer && (isStoppedForOutage || trialAtMillis > nowMillis)) {
+        } else if (isStoppedForOutage || trialAtMillis > nowMillis) {
             return isStoppedForOutage || hasOutage ? Hold.OUTAGE : Hold.TRIAL;
         } else if (limiter.isFull(unsettled)) {
             return Hold.MAX_UNACKED;
@@ -115,14 +97,21 @@ public abstract class Tenant {
         return limiter.nextMillis() > nowMillis ? Hold.RATE : null;
     }
 
-    /** As {@link #restraint}, but also one that has held it back within about the last second. */
-    public abstract @Nullable Hold recentRestraint(long nowMillis);
+    
 
     /** The time from which it has no {@link #restraint}; {@link QueueEntry#NEVER} if time alone does not end that. */
     public final long opensAtMillis() {
-        return isStoppedForOutage || limiter.isFull(unsettled)
-                ? QueueEntry.NEVER
-                : Math.max(Math.max(rules.pausedUntilMillis(), trialAtMillis), limiter.nextMillis());
+        return isStoppedForOutage ? QueueEntry.NEVER : Math.max(trialAtMillis, fetchableAtMillis(false));
+    }
+
+    /**
+     * The same for a get. An outage and trials limit only the deliveries to consumers.
+     *
+     * @param isRetirement whether the get passes the message to another queue, which only a pause prevents
+     */
+    public final long fetchableAtMillis(boolean isRetirement) {
+        long limitMillis = limiter.isFull(unsettled) ? QueueEntry.NEVER : limiter.nextMillis();
+        return Math.max(rules.pausedUntilMillis(), isRetirement ? Long.MIN_VALUE : limitMillis);
     }
 
     /** Called when {@link #opensAtMillis} may have become earlier. */
@@ -148,8 +137,14 @@ public abstract class Tenant {
         hasOutage = on;
     }
 
-    /** Makes its next delivery come from the bucket with its newest message, or ends that. */
-    public abstract void setPrefersNewest(boolean on);
+    /** Makes its next delivery come from the line with its newest messages, or ends that. */
+    public final void setPrefersNewest(boolean on) {
+        prefersNewest = on;
+    }
+
+    public final boolean prefersNewest() {
+        return prefersNewest;
+    }
 
     /** Counts a delivery against the rate. */
     public final void handedOut(long nowMillis) {

@@ -35,6 +35,11 @@ final class TenantRecords {
         this.records = records;
     }
 
+    /** The lowest number that shares its record with this one. */
+    static int firstOfPage(int number) {
+        return number - number % PAGE_SIZE;
+    }
+
     /** Replaces the record that has this number. */
     void save(int changed, IntFunction<@Nullable Tenant> byNumber) {
         int page = changed / PAGE_SIZE;

@@ -3,20 +3,24 @@ package io.jumpmq.broker.queue.tenant;
 import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.settings.TenantSettings;
+import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An elastic queue's tenants, by name and by number. The log stores a tenant's number with each of its messages, in place
  * of the bucket, so a new leader can tell the tenants' backlogs apart without reading them. An idle tenant keeps its
- * number until many others have come.
+ * number until many others have come, or memory is short.
  *
  * @param <T> the backlog's kind of tenant
  */
@@ -24,8 +28,11 @@ public final class Tenants<T extends Tenant> {
     /** Stands for every tenant without a number of its own. The numbers of the others are lower. */
     public static final int NO_NUMBER = 65_535;
 
-    /** For each new tenant, this many of the least recently used ones are examined, and forgotten if they are idle. */
+    /** A new tenant replaces at most this many idle ones. The search for those ends at as many in a row that must stay. */
     private static final int EXAMINED = 4;
+
+    /** The measured memory of a tenant with a short name, without its messages and their lines. */
+    private static final int TENANT_BYTES = 700;
 
     private final Function<String, T> create;
     private final TenantRecords records;
@@ -40,6 +47,7 @@ public final class Tenants<T extends Tenant> {
     private final BitSet taken = new BitSet();
 
     private TenantSettings settings;
+ private long footprint;
 
     public Tenants(TenantSettings settings, StateRecords states, Capacities capacities, Function<String, T> create) {
         this.capacities = capacities;
@@ -66,8 +74,8 @@ public final class Tenants<T extends Tenant> {
     public T of(String name) {
         T tenant = byName.get(name);
         if (tenant == null) {
-            forgetIdle();
-            tenant = add(name);
+            forgetDownTo(Math.max(capacities.rememberedTenants(), byName.size() + 1 - EXAMINED) - 1, Tenant::isIdle);
+ tenant = add(name);
         }
         return tenant;
     }
@@ -76,20 +84,60 @@ public final class Tenants<T extends Tenant> {
         T tenant = create.apply(name);
         tenant.adopt(settings.rulesOf(name));
         byName.put(name, tenant);
+ footprint += bytesOf(tenant);
         return tenant;
     }
 
-    private void forgetIdle() {
-        for (int examined = 0; examined < EXAMINED && byName.size() >= capacities.rememberedTenants(); examined++) {
+    private static long bytesOf(Tenant tenant) {
+        return TENANT_BYTES + tenant.name().length();
+    }
+
+    /** Any thread may call it, and the value may be slightly stale. */
+    public long footprint() {
+        return footprint;
+    }
+
+    /**
+     * Forgets idle tenants if all tenants take more than this much memory. One that must still wait for its rate stays, unless
+     * the limit is 0, because its next message would not wait.
+     */
+    public void forgetIdle(long keepBytes, long nowMillis) {
+        if (keepBytes == 0) {
+            forget(byName.values().stream().filter(Tenant::isIdle).toList());
+        } else if (footprint > keepBytes) {
+            int most = (int) (byName.size() * (keepBytes / 2.0) / footprint);
+            forgetDownTo(most, tenant -> tenant.isIdle() && tenant.restraint(nowMillis) != Hold.RATE);
+        }
+    }
+
+    /** Forgets the least recently used tenants that pass a test, until {@code most} are left. */
+    private void forgetDownTo(int most, Predicate<Tenant> mayGo) {
+        List<T> leaving = new ArrayList<>(0);
+        for (int stayed = 0; stayed < EXAMINED && byName.size() > most; ) {
             T eldest = byName.values().iterator().next();
             byName.remove(eldest.name());
-            if (!eldest.isIdle()) {
+            if (mayGo.test(eldest)) {
+                leaving.add(eldest);
+                stayed = 0;
+            } else {
                 byName.put(eldest.name(), eldest);
-            } else if (byNumber.remove(eldest.number()) != null) {
-                taken.clear(eldest.number());
-                records.save(eldest.number(), byNumber::get);
+                stayed++;
             }
         }
+        forget(leaving);
+    }
+
+    private void forget(List<T> leaving) {
+        BitSet freed = new BitSet(0);
+        for (T tenant : leaving) {
+            byName.remove(tenant.name());
+            footprint -= bytesOf(tenant);
+            if (byNumber.remove(tenant.number()) != null) {
+                taken.clear(tenant.number());
+                freed.set(TenantRecords.firstOfPage(tenant.number()));
+            }
+        }
+        freed.stream().forEach(number -> records.save(number, byNumber::get));
     }
 
     /**

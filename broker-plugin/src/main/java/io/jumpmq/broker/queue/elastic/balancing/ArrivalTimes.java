@@ -1,0 +1,75 @@
+package io.jumpmq.broker.queue.elastic.balancing;
+
+import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.stats.Verdict.Age;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Estimates when the message at a position arrived, without storing a time in each message. It keeps ten samples a
+ * second, and thins out the older ones so that the error stays a small part of the age.
+ */
+public final class ArrivalTimes {
+    private static final long STEP_MILLIS = 100;
+    private static final int MAX_SAMPLES = 256;
+
+    private record Sample(long position, long millis) {}
+
+    private final List<Sample> samples = new ArrayList<>();
+    private long nextMillis = Long.MIN_VALUE;
+
+    /** Starts the clock. Recovered messages count as having arrived at the first call. */
+    public void start(long nowMillis) {
+        if (samples.isEmpty()) {
+            samples.add(new Sample(-1, nowMillis));
+        }
+    }
+
+    /** Records a message's arrival. Positions must ascend. */
+    public void note(long position, long nowMillis) {
+        if (nowMillis >= nextMillis) {
+            nextMillis = nowMillis + STEP_MILLIS;
+            samples.add(new Sample(position, nowMillis));
+            if (samples.size() > MAX_SAMPLES) {
+                samples.remove(leastUseful(nowMillis));
+            }
+        }
+    }
+
+    /** The first two samples stay, because they separate the recovered messages from the published ones. */
+    private int leastUseful(long nowMillis) {
+        int least = 2;
+        for (int i = 3; i < samples.size() - 1; i++) {
+            least = errorWithout(i, nowMillis) < errorWithout(least, nowMillis) ? i : least;
+        }
+        return least;
+    }
+
+    private double errorWithout(int index, long nowMillis) {
+        long before = samples.get(index - 1).millis;
+        return (double) (samples.get(index + 1).millis - before) / Math.max(1, nowMillis - before);
+    }
+
+    /** How long ago a message arrived. */
+    public long ageMillis(long position, long nowMillis) {
+        return age(position, nowMillis).millis();
+    }
+
+    /** As {@link #ageMillis}; {@link Age#NONE} for {@link PositionLine#NONE}. */
+    public Age age(long position, long nowMillis) {
+        if (position == PositionLine.NONE || samples.isEmpty()) {
+            return Age.NONE;
+        }
+        int index = samples.size() - 1;
+        while (index > 0 && samples.get(index).position > position) {
+            index--;
+        }
+        Sample sample = samples.get(index);
+        return new Age(nowMillis - sample.millis, sample.position < 0);
+    }
+
+    /** How long ago the newest message arrived. */
+    long quietMillis(long nowMillis) {
+        return samples.isEmpty() ? 0 : nowMillis - samples.get(samples.size() - 1).millis;
+    }
+}

@@ -1,0 +1,134 @@
+package io.jumpmq.broker.queue.elastic.balancing;
+
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stats.Failures;
+import io.jumpmq.broker.queue.stats.OutageFigures;
+import io.jumpmq.broker.queue.stats.PausePeriod;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the periods in which an elastic queue's backlog says nothing about its consumers: an operator's pause, an
+ * outage, the recovery from it, and the time at a limit on deliveries. The time that a message waits in such a period is not lag.
+ */
+public final class Interruptions {
+    /** A backlog that remains this long after an outage is lag again, because more consumers would shorten it. */
+    private static final long MAX_RECOVERY_MILLIS = 60_000;
+
+    /**
+     * Only a success ends an outage. If the failing messages are gone instead, the outage is no longer reported after
+     * this time without a failure.
+     */
+    private static final long EMPTY_OUTAGE_MILLIS = 10_000;
+
+    private static final double RATE_WINDOW_MILLIS = 15_000;
+
+    /** What interrupts the queue. */
+    public enum Phase {
+        NONE,
+        PAUSE,
+        OUTAGE,
+        LIMIT,
+        RECOVERY
+    }
+
+    private final Supplier<@Nullable PausePeriod> pauseSource;
+    private final Supplier<Failures> failureSource;
+    private final LongPredicate isAtLimit;
+
+    // The state at the last update. Any thread may read these two.
+    private volatile @Nullable PausePeriod pause;
+    private volatile @Nullable OutageFigures outage;
+
+    private Failures failures = Failures.NONE;
+    private Phase phase = Phase.NONE;
+    private long updatedMillis;
+    private long failedMillis;
+
+    /** The number of failed attempts, as a sum that decays. */
+    private double recentFailures;
+
+    private long recoveryEndMillis = Long.MIN_VALUE;
+
+    /** The last time at which the queue was found interrupted. */
+    private long lastMillis = Long.MIN_VALUE;
+
+    /**
+     * @param failures any thread must be able to call it
+     * @param isAtLimit whether a limit on deliveries determines the queue's speed at the given time
+     */
+    public Interruptions(Supplier<@Nullable PausePeriod> pause, Supplier<Failures> failures, LongPredicate isAtLimit) {
+        this.pauseSource = pause;
+        this.failureSource = failures;
+        this.isAtLimit = isAtLimit;
+    }
+
+    /** Reads the queue's current state. */
+    public void update(boolean hasMessages, boolean hasReady, long nowMillis) {
+        Failures next = failureSource.get();
+        long failed = next.attempts() - failures.attempts();
+        recentFailures = recentFailures * decay(nowMillis - updatedMillis) + failed;
+        failedMillis = failed > 0 ? nowMillis : failedMillis;
+        updatedMillis = nowMillis;
+        failures = next;
+        pause = pauseSource.get();
+        boolean isOutage = next.outageSinceMillis() != QueueEntry.NEVER
+                && (hasMessages || nowMillis - failedMillis < EMPTY_OUTAGE_MILLIS);
+        if (next.outageSinceMillis() == QueueEntry.NEVER && (outage != null || next.isThrottled())) {
+            recoveryEndMillis = nowMillis + MAX_RECOVERY_MILLIS;
+        }
+        outage = isOutage ? describeOutage(nowMillis) : null;
+        Phase ended = phase;
+        if (pause != null) {
+            phase = Phase.PAUSE;
+        } else if (isOutage) {
+            phase = Phase.OUTAGE;
+        } else if (hasReady && isAtLimit.test(nowMillis)) {
+            phase = Phase.LIMIT;
+        } else {
+            phase = nowMillis < recoveryEndMillis ? Phase.RECOVERY : Phase.NONE;
+        }
+        lastMillis = phase != Phase.NONE || ended != Phase.NONE ? nowMillis : lastMillis;
+    }
+
+    private OutageFigures describeOutage(long nowMillis) {
+        long millis = nowMillis - failures.outageSinceMillis();
+        double measuredMillis = RATE_WINDOW_MILLIS * (1 - decay(Math.max(1_000, millis)));
+        return new OutageFigures(failures.outageSinceMillis(), millis, 1_000 * recentFailures / measuredMillis);
+    }
+
+    private static double decay(long millis) {
+        return Math.exp(-Math.max(0, millis) / RATE_WINDOW_MILLIS);
+    }
+
+    /** Ends a recovery early, because the consumers have cleared the backlog. */
+    public void caughtUp() {
+        if (phase == Phase.RECOVERY && !failures.isThrottled()) {
+            recoveryEndMillis = Long.MIN_VALUE;
+            phase = Phase.NONE;
+        }
+    }
+
+    public Phase phase() {
+        return phase;
+    }
+
+    /** How long the queue has run without an interruption; {@link Long#MAX_VALUE} if it has never had one. */
+    long uninterruptedMillis(long nowMillis) {
+        return lastMillis == Long.MIN_VALUE ? Long.MAX_VALUE : nowMillis - lastMillis;
+    }
+
+    public @Nullable PausePeriod pause() {
+        return pause;
+    }
+
+    public @Nullable OutageFigures outage() {
+        return outage;
+    }
+
+    /** The current counts. Any thread may call it. */
+    public Failures failures() {
+        return failureSource.get();
+    }
+}

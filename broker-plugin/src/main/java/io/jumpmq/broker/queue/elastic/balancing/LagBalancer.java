@@ -1,0 +1,375 @@
+package io.jumpmq.broker.queue.elastic.balancing;
+
+import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.members.ConsumerProfile;
+import io.jumpmq.broker.queue.elastic.members.ElasticMember;
+import io.jumpmq.ring.Assignment;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the buckets that {@code x-balance=auto} moves between members after one {@link LagMeter} measurement (a
+ * <i>round</i>). A member's lag decides whether it gives buckets away or takes them, and its <i>level</i> decides how
+ * many. The level is its utilisation: the work that arrives in its buckets, divided by its capacity.
+ *
+ * <ol>
+ * <li>A stalled member, which has long acknowledged nothing, gives all its buckets to members that are not stalled.
+ * <li>A member that is behind gives buckets to members that keep up, the most loaded bucket first, until it is at the
+ *     target level. If it is already near that level, its lag is taken to be chance, and it gives nothing.
+ * <li>If a member's {@linkplain #HEAVY heavy} buckets alone overload it, one of them goes to a member that can handle
+ *     it better. That member then gives away other buckets.
+ * <li>A member that has kept up for a while takes back its <i>original</i> buckets, which it would own without these
+ *     moves, from members that are busier and no faster. A bucket with a parked key stays where it is.
+ * </ol>
+ *
+ * <p>In a queue with tenants, a member that is behind with a flood still serves the other tenants at once. So it gives only
+ * buckets whose messages wait. If a flood keeps all members behind, a slow one gives buckets to the others all the same.
+ *
+ * <p>Reasons: {@code docs/decisions/0019-balancing.md}.
+ */
+public final class LagBalancer {
+    // The target level, which overloaded members are brought down to, is the members' mean level within these bounds.
+    private static final double MIN_TARGET = 0.8;
+    private static final double MAX_TARGET = 0.95;
+
+    /** A member gives buckets only if it is this far above the target level. */
+    private static final double MARGIN = 0.05;
+
+    /**
+     * A member stops taking its original buckets back when its load would reach this fraction of the load of their
+     * current owner. Each load is first divided by that member's weight.
+     */
+    private static final double RECLAIMED_LOAD = 0.85;
+
+    /**
+     * A member that keeps up accepts this rise of its level in one round, even beyond the target level. A consumer with
+     * a thread pool always seems fully used, so its spare capacity shows only when it gets more work.
+     */
+    private static final double PROBE = 0.05;
+
+    /** A bucket is heavy if its load is at least this share of a typical member's capacity. */
+    private static final double HEAVY = 0.1;
+
+    /**
+     * When a bucket's backlog is added to its estimated work, the result is capped at this share of a typical member's
+     * capacity. So an idle member can still take a bucket with a long backlog.
+     */
+    private static final double MAX_BACKLOG_DEMAND = 0.7;
+
+    /**
+     * One measurement counts as clearly larger than another if it is larger by this factor. A smaller difference may be
+     * noise.
+     */
+    private static final double CLEARLY = 1.25;
+
+    // The time in which a backlog should be cleared, as a multiple of the tolerated lag (one second, or more if
+    // messages take long).
+    private static final int DRAIN = 20;
+    private static final int CALM_TO_TAKE = 2;
+    static final int CALM_TO_RECLAIM = 30;
+
+    /** For how many tolerances a bucket stays where it is, after a move that might otherwise be repeated. */
+    static final int PIN = 300;
+
+    /** One round moves at most the number of buckets divided by this, or {@link #MIN_BUDGET} if that is more. */
+    private static final int BUDGET_ONE_IN = 32;
+
+    private static final int MIN_BUDGET = 8;
+
+    /**
+     * In one round, a member takes back at most the average number of buckets per member divided by this, but at least
+     * one.
+     */
+    private static final int RECLAIM_ONE_IN = 100;
+
+    /** A member's load, as it will be after the moves planned so far in this round. */
+    private final class Plan {
+        private final MemberLag lag;
+        private final double weight;
+        private final double firstLevel;
+        private double load;
+        private double demand;
+        private double heavyLoad;
+        private int reclaimed;
+
+        Plan(MemberLag lag, double weight) {
+            this.lag = lag;
+            this.weight = weight;
+            for (BucketLine line : lag.lines()) {
+                add(line, 1);
+            }
+            this.firstLevel = levelWith(0);
+        }
+
+        void add(BucketLine line, int sign) {
+            load += sign * line.demand().load();
+            demand += sign * demandOf(line);
+            heavyLoad += isHeavy(line) ? sign * line.demand().load() : 0;
+        }
+
+        double levelWith(double change) {
+            return (demand + change) / lag.capacity();
+        }
+
+        double heavyLevelWith(double change) {
+            return (heavyLoad + change) / lag.capacity();
+        }
+
+        /** Whether it may get buckets. A member that has failed gets them again after a while, as a test. */
+        boolean works() {
+            return lag.member().profile().awaitedMillis() == 0
+                    && (!lag.member().failures().isSuspect() || hasKeptUp(CALM_TO_RECLAIM));
+        }
+
+        boolean hasKeptUp(int tolerances) {
+            return lag.member().hasKeptUpSince(nowMillis - tolerances * round.toleranceMillis());
+        }
+    }
+
+    private final LagMeter.Round round;
+    private final Assignment assignment;
+    private final boolean hasTenants;
+    private final ArrivalTimes arrivals;
+    private final long nowMillis;
+    private final Map<String, Plan> plans = new LinkedHashMap<>();
+    private final Map<Integer, String> moves = new HashMap<>();
+    private final List<Plan> takers;
+    private final List<Plan> notSlow;
+    private final int budget;
+    private final double meanLevel;
+    private final double target;
+
+    private LagBalancer(
+            LagMeter.Round round, Assignment assignment, boolean hasTenants, ArrivalTimes arrivals, long nowMillis) {
+        this.round = round;
+        this.assignment = assignment;
+        this.hasTenants = hasTenants;
+        this.arrivals = arrivals;
+        this.nowMillis = nowMillis;
+        this.budget = Math.max(MIN_BUDGET, assignment.bucketCount() / BUDGET_ONE_IN);
+        double load = 0;
+        double capacity = 0;
+        for (MemberLag lag : round.members()) {
+            int weight =
+                    Objects.requireNonNull(assignment.member(lag.member().id())).weight();
+            plans.put(lag.member().id(), new Plan(lag, weight));
+            load += Math.min(lag.load(), 2 * lag.capacity());
+            capacity += lag.isStalled() || lag.member().failures().isFailing() ? 0 : lag.capacity();
+        }
+        this.meanLevel = load / capacity;
+        this.target = Math.max(MIN_TARGET, Math.min(MAX_TARGET, meanLevel));
+        this.takers = plans.values().stream()
+                .filter(plan -> plan.hasKeptUp(CALM_TO_TAKE) && plan.works())
+                .toList();
+        this.notSlow = plans.values().stream()
+                .filter(plan -> plan.works() && !plan.lag.member().isSlow())
+                .toList();
+    }
+
+    /** Returns the new owners' ids, by bucket. The owners must not have changed since the round was measured. */
+    public static Map<Integer, String> moves(
+            LagMeter.Round round, Assignment assignment, boolean hasTenants, ArrivalTimes arrivals, long nowMillis) {
+        return round.capacity() == 0
+                ? Map.of()
+                : new LagBalancer(round, assignment, hasTenants, arrivals, nowMillis).plan();
+    }
+
+    private Map<Integer, String> plan() {
+        List<Plan> givers = plans.values().stream()
+                .filter(plan -> plan.lag.isBehind())
+                .sorted(Comparator.comparingLong(plan -> -plan.lag.millis()))
+                .toList();
+        for (Plan giver : givers) {
+            List<BucketLine> lines = new ArrayList<>(giver.lag.lines());
+            lines.sort(Comparator.comparingDouble(this::demandOf).reversed());
+            if (giver.lag.isStalled()) {
+                evacuate(giver, lines);
+            } else if (!takersFrom(giver).isEmpty()
+                    && giver.firstLevel > Math.min(1, targetOf(giver) + MARGIN)
+                    && !hasIdleThreads(giver)) {
+                lines.removeIf(line -> hasTenants && !waits(line));
+                moveHeavyBucket(giver, lines);
+                relieve(giver, lines);
+            }
+        }
+        reclaim();
+        return moves;
+    }
+
+    private List<Plan> takersFrom(Plan giver) {
+        return hasTenants && takers.isEmpty() && giver.lag.member().isSlow() ? notSlow : takers;
+    }
+
+    private boolean waits(BucketLine line) {
+        return 2 * arrivals.ageMillis(line.headPosition(), nowMillis) > round.toleranceMillis();
+    }
+
+    /**
+     * The level down to which a member gives buckets away. A member that has just become slow gives more, down to the
+     * mean level, because its capacity is still overestimated. That does not apply if one message hangs in one of the
+     * member's threads, since such a member only seems slow.
+     */
+    private double targetOf(Plan giver) {
+        return giver.lag.member().isSlow() && !giver.lag.hasPassedDelivery() ? Math.min(target, meanLevel) : target;
+    }
+
+    /**
+     * Whether the member's consumer has a thread pool with idle threads. Such a member lags only on keys that are too
+     * busy for one thread, and no move helps those.
+     */
+    private boolean hasIdleThreads(Plan plan) {
+        ElasticMember member = plan.lag.member();
+        return member.profile().isConcurrent()
+                && !member.hasDeliverable()
+                && takers.stream()
+                        .map(taker -> taker.lag.member().profile())
+                        .noneMatch(other -> isSlower(member.profile(), other));
+    }
+
+    private static boolean isSlower(ConsumerProfile one, ConsumerProfile other) {
+        return one.isKnown() && other.isKnown() && one.latencyMillis() > CLEARLY * other.latencyMillis() + 1;
+    }
+
+    /** The work per second that a bucket needs for its arrivals, and to clear its backlog soon. */
+    private double demandOf(BucketLine line) {
+        double load = line.demand().load();
+        double withBacklog = load + 1_000 * line.demand().backlog() / (DRAIN * round.toleranceMillis());
+        return Math.max(load, Math.min(withBacklog, MAX_BACKLOG_DEMAND * round.capacity()));
+    }
+
+    private boolean isHeavy(BucketLine line) {
+        return line.demand().load() >= HEAVY * round.capacity();
+    }
+
+    private void evacuate(Plan giver, List<BucketLine> lines) {
+        List<Plan> candidates =
+                takers.isEmpty() ? plans.values().stream().filter(Plan::works).toList() : takers;
+        if (candidates.isEmpty()) {
+            return;
+        }
+        for (BucketLine line : lines) {
+            if (moves.size() < budget && demandOf(line) > 0) {
+                move(line, giver, idlestWith(candidates, demandOf(line)));
+            }
+        }
+        for (int bucket = 0; bucket < assignment.bucketCount() && moves.size() < budget; bucket++) {
+            if (giver.lag.member().id().equals(assignment.ownerOf(bucket))) {
+                moves.putIfAbsent(
+                        bucket,
+                        candidates
+                                .get(moves.size() % candidates.size())
+                                .lag
+                                .member()
+                                .id());
+            }
+        }
+    }
+
+    /**
+     * Moves one heavy bucket away if the giver's heavy buckets alone overload it. The bucket is then pinned for a
+     * while: a key that is both hot and costly makes each owner seem slow, and would otherwise move from member to
+     * member.
+     */
+    private void moveHeavyBucket(Plan giver, List<BucketLine> lines) {
+        if (giver.heavyLevelWith(0) <= MAX_TARGET || moves.size() >= budget) {
+            return;
+        }
+        for (BucketLine line : lines) {
+            if (isHeavy(line) && !line.demand().isPinned(nowMillis)) {
+                double load = line.demand().load();
+                Plan taker = Collections.min(
+                        takersFrom(giver), Comparator.comparingDouble(plan -> plan.heavyLevelWith(load)));
+                double peak = Math.max(taker.heavyLevelWith(load), giver.heavyLevelWith(-load));
+                if (CLEARLY * peak < giver.heavyLevelWith(0)) {
+                    line.demand().pin(nowMillis + PIN * round.toleranceMillis());
+                    move(line, giver, taker);
+                    return;
+                }
+            }
+        }
+    }
+
+    private void relieve(Plan giver, List<BucketLine> lines) {
+        for (BucketLine line : lines) {
+            double demand = demandOf(line);
+            if (moves.size() >= budget || giver.levelWith(0) <= targetOf(giver) || demand == 0) {
+                return;
+            }
+            if (!moves.containsKey(line.number())) {
+                Plan taker = takerOf(demand, giver);
+                if (taker != null) {
+                    move(line, giver, taker);
+                }
+            }
+        }
+    }
+
+    /**
+     * Chooses the member that should take a bucket: the one with the lowest level afterwards, among those with enough
+     * capacity. Returns null unless that level would be below the level of the member that gives the bucket.
+     *
+     * <p>If only one of the giving member's buckets is behind, that bucket may just be limited to one message per
+     * network round trip, which no move cures. In that case no member is loaded beyond the target level.
+     */
+    private @Nullable Plan takerOf(double demand, Plan giver) {
+        double limit = giver.levelWith(-demand / 2);
+        Plan best = null;
+        for (Plan taker : takersFrom(giver)) {
+            double level = taker.levelWith(demand);
+            if (level <= (giver.lag.isWidelyBehind() ? Math.max(target, taker.firstLevel + PROBE) : target)
+                    && level < (best == null ? limit : best.levelWith(demand))) {
+                best = taker;
+            }
+        }
+        return best;
+    }
+
+    private static Plan idlestWith(List<Plan> candidates, double demand) {
+        return Collections.min(candidates, Comparator.comparingDouble(plan -> plan.levelWith(demand)));
+    }
+
+    private void reclaim() {
+        int most = Math.max(1, assignment.bucketCount() / Math.max(1, plans.size()) / RECLAIM_ONE_IN);
+        for (Plan owner : plans.values()) {
+            for (BucketLine line : owner.lag.lines()) {
+                Plan home = plans.get(assignment.homeOf(line.number()));
+                if (home != null
+                        && home != owner
+                        && home.reclaimed < most
+                        && line.parkedCount() == 0
+                        && moves.size() < budget
+                        && !moves.containsKey(line.number())
+                        && mayReclaim(home, owner, line.demand().load())) {
+                    home.reclaimed++;
+                    move(line, owner, home);
+                }
+            }
+        }
+    }
+
+    /**
+     * Whether a bucket may return to its original member ({@code home}). If that member has had no messages recently,
+     * its speed is unknown. It is then assumed to be no slower than the current owner, and gets a few buckets as a
+     * test.
+     */
+    private boolean mayReclaim(Plan home, Plan owner, double load) {
+        ConsumerProfile own = home.lag.member().profile();
+        return home.hasKeptUp(CALM_TO_RECLAIM)
+                && own.awaitedMillis() == 0
+                && !isSlower(own, owner.lag.member().profile())
+                && (home.load + load) / home.weight < RECLAIMED_LOAD * owner.load / owner.weight;
+    }
+
+    private void move(BucketLine line, Plan from, Plan to) {
+        from.add(line, -1);
+        to.add(line, 1);
+        moves.put(line.number(), to.lag.member().id());
+    }
+}

@@ -1,0 +1,165 @@
+package io.jumpmq.broker.queue.elastic.balancing;
+
+import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.members.ElasticMember;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of one {@link LagMeter} measurement for one member of an elastic queue, or for the buckets that no member with
+ * a consumer owns. Work is counted in messages of average processing time.
+ */
+public final class MemberLag {
+    private final @Nullable ElasticMember member;
+    private final List<BucketLine> lines = new ArrayList<>();
+    private final boolean isFull;
+    private boolean isAwaited;
+    private boolean hasPassedDelivery;
+    private int buffered;
+    private int bufferedForOthers;
+    private double load;
+
+    // The position and the bucket of its oldest message, and the position of its oldest in any other bucket.
+    private long oldestPosition = PositionLine.NONE;
+    private @Nullable BucketLine oldestLine;
+    private long secondPosition = PositionLine.NONE;
+
+    private long millis;
+    private long secondMillis;
+    private boolean isCatchingUp;
+    private double capacity;
+    private boolean isStalled;
+    private long toleranceMillis;
+
+    MemberLag(@Nullable ElasticMember member, boolean isFull) {
+        this.member = member;
+        this.isFull = isFull;
+        this.isAwaited = isFull;
+    }
+
+    // Measuring.
+
+    void own(BucketLine line) {
+        lines.add(line);
+        load += line.demand().load();
+    }
+
+    /** Counts one of its unsettled deliveries. */
+    void count(boolean isPassed, boolean ownsBucket) {
+        hasPassedDelivery |= isPassed;
+        buffered += isPassed ? 0 : 1;
+        bufferedForOthers += isPassed || ownsBucket ? 0 : 1;
+    }
+
+    void markAwaited() {
+        isAwaited = true;
+    }
+
+    void waitsWith(BucketLine line, long position) {
+        if (position < oldestPosition) {
+            secondPosition = line == oldestLine ? secondPosition : oldestPosition;
+            oldestPosition = position;
+            oldestLine = line;
+        } else if (line != oldestLine) {
+            secondPosition = Math.min(secondPosition, position);
+        }
+    }
+
+    /** Finds the ages of its oldest messages, once all have been counted. */
+    void age(ArrivalTimes arrivals, long uninterruptedMillis, long nowMillis) {
+        long ageMillis = arrivals.ageMillis(oldestPosition, nowMillis);
+        millis = Math.min(ageMillis, uninterruptedMillis);
+        secondMillis = Math.min(arrivals.ageMillis(secondPosition, nowMillis), uninterruptedMillis);
+        isCatchingUp = ageMillis > uninterruptedMillis;
+    }
+
+    void judge(double work, boolean stalls, long tolerance) {
+        capacity = work;
+        isStalled = stalls;
+        toleranceMillis = tolerance;
+    }
+
+    // The results.
+
+    public ElasticMember member() {
+        return Objects.requireNonNull(member);
+    }
+
+    /** The buckets that it owns, except those that are stuck. */
+    public List<BucketLine> lines() {
+        return lines;
+    }
+
+    /** The work that arrives per second in its buckets. */
+    public double load() {
+        return load;
+    }
+
+    /** The work that it can do per second, or a typical member's capacity while its own is unknown. */
+    public double capacity() {
+        return capacity;
+    }
+
+    /**
+     * The age of the oldest message that waits for it, in the queue or in its consumer's prefetch buffer. The time
+     * until the end of the last {@linkplain Interruptions interruption} does not count.
+     */
+    public long millis() {
+        return millis;
+    }
+
+    long oldestPosition() {
+        return oldestPosition;
+    }
+
+    public @Nullable BucketLine oldestLine() {
+        return oldestLine;
+    }
+
+    /** Whether its consumer takes no further message, and the cause is not that the queue is interrupted. */
+    boolean isFull() {
+        return isFull;
+    }
+
+    /** Whether the queue waits for it, because it has unacknowledged deliveries or does not take its ready messages. */
+    public boolean isAwaited() {
+        return isAwaited;
+    }
+
+    public boolean isBehind() {
+        return millis > toleranceMillis || isStalled;
+    }
+
+    /** Whether more than one of its buckets has a message that has waited longer than the tolerated lag. */
+    public boolean isWidelyBehind() {
+        return secondMillis > toleranceMillis;
+    }
+
+    /** Whether its oldest message arrived before the end of an interruption. */
+    public boolean isCatchingUp() {
+        return isCatchingUp;
+    }
+
+    /** Whether it has acknowledged nothing for a long time, although it had messages. */
+    public boolean isStalled() {
+        return isStalled;
+    }
+
+    /** Whether it holds a delivery and has acknowledged a later one, which suggests that one of its threads hangs. */
+    boolean hasPassedDelivery() {
+        return hasPassedDelivery;
+    }
+
+    /** Its unsettled deliveries that are newer than any that it has acknowledged, so may be in its prefetch buffer. */
+    public int buffered() {
+        return buffered;
+    }
+
+    /** How many of those belong to buckets that another member owns. */
+    public int bufferedForOthers() {
+        return bufferedForOthers;
+    }
+}

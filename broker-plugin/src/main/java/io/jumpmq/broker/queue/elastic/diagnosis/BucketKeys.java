@@ -1,0 +1,79 @@
+package io.jumpmq.broker.queue.elastic.diagnosis;
+
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
+import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
+import io.jumpmq.broker.queue.elastic.lines.Buckets;
+import io.jumpmq.broker.queue.elastic.lines.MessageLine;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.ElasticSnapshot.Bucket;
+import io.jumpmq.broker.queue.stats.StuckKey;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+
+/**
+ * Names buckets by a key, because a bucket's number means nothing to an operator. It uses only messages in memory. A
+ * key above {@link StuckKey#MAX_KEY_BYTES} names no bucket.
+ */
+public final class BucketKeys {
+    /** How many of a line's oldest messages are compared. */
+    private static final int SAMPLED = 64;
+
+    private BucketKeys() {}
+
+    /** For each of the longest lines, the key with the most ready messages, or else one with an unsettled delivery. */
+    public static Map<Integer, byte[]> ofLongestLines(
+            Buckets lines, MessageKeys names, UnackedMessages unacked, List<Bucket> buckets) {
+        Set<Integer> longest = ElasticSnapshot.longest(buckets, ElasticSnapshot.LONGEST_LINES).stream()
+                .map(Bucket::number)
+                .collect(Collectors.toSet());
+        Map<Integer, byte[]> keys = unsettled(names, unacked, longest::contains);
+        lines.forEach(bucket -> {
+            if (longest.contains(bucket.number())) {
+                bucket.lines().stream()
+                        .filter(line -> line.head() != null)
+                        .max(Comparator.comparingInt(MessageLine::count))
+                        .ifPresent(line -> put(keys, bucket.number(), names, mostFrequent(line)));
+            }
+        });
+        return keys;
+    }
+
+    /** For each bucket that waits for a hand-over, a key with an unsettled delivery. */
+    public static Map<Integer, byte[]> ofHandOvers(MessageKeys names, UnackedMessages unacked, List<Bucket> buckets) {
+        return unsettled(names, unacked, number -> buckets.get(number).waitedMillis() >= 0);
+    }
+
+    private static Map<Integer, byte[]> unsettled(MessageKeys names, UnackedMessages unacked, IntPredicate isWanted) {
+        Map<Integer, byte[]> keys = new HashMap<>();
+        unacked.entries().forEach(entry -> {
+            if (entry instanceof BucketEntry own && isWanted.test(own.bucket()) && !keys.containsKey(own.bucket())) {
+                put(keys, own.bucket(), names, own);
+            }
+        });
+        return keys;
+    }
+
+    private static BucketEntry mostFrequent(MessageLine line) {
+        Map<Long, Integer> counts = new HashMap<>();
+        List<BucketEntry> sample = new ArrayList<>();
+        line.visitInMemory(entry -> sample.size() < SAMPLED && sample.add(entry));
+        sample.forEach(entry -> counts.merge(entry.key(), 1, Integer::sum));
+        return Collections.max(sample, Comparator.comparingInt(entry -> counts.getOrDefault(entry.key(), 0)));
+    }
+
+    private static void put(Map<Integer, byte[]> keys, int bucket, MessageKeys names, QueueEntry entry) {
+        byte[] key = names.bytesOf(entry.message());
+        if (key.length <= StuckKey.MAX_KEY_BYTES) {
+            keys.put(bucket, key);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.jumpmq.broker.queue.elastic.index;
+
+import java.util.Arrays;
+
+/** One number for each bucket or id, at first 0. It allocates a page of numbers when one of them is first set. */
+public final class BucketInts {
+    public static final int PAGE_BITS = 6;
+    public static final int PAGE_SIZE = 1 << PAGE_BITS;
+
+    /** Stands for every page that has not been allocated, so that a read needs no test. */
+    private static final int[] ZEROS = new int[PAGE_SIZE];
+
+    private int[][] pages;
+    private final int size;
+
+    public BucketInts(int buckets) {
+        this.pages = new int[pageCount(buckets)][];
+        this.size = buckets;
+        clear();
+    }
+
+    public static int pageCount(int buckets) {
+        return (buckets + PAGE_SIZE - 1) >> PAGE_BITS;
+    }
+
+    public int get(int bucket) {
+        int page = bucket >> PAGE_BITS;
+        return page < pages.length ? pages[page][bucket & (PAGE_SIZE - 1)] : 0;
+    }
+
+    /** Sets a number. An id may exceed the number of buckets. */
+    public void set(int bucket, int value) {
+        if (bucket >> PAGE_BITS >= pages.length) {
+            int before = pages.length;
+            pages = Arrays.copyOf(pages, 2 * pageCount(bucket + 1));
+            Arrays.fill(pages, before, pages.length, ZEROS);
+        }
+        int[] page = pages[bucket >> PAGE_BITS];
+        if (page == ZEROS) {
+            page = new int[PAGE_SIZE];
+            pages[bucket >> PAGE_BITS] = page;
+        }
+        page[bucket & (PAGE_SIZE - 1)] = value;
+    }
+
+    /** Sets all numbers to 0, and frees their pages. */
+    public void clear() {
+        Arrays.fill(pages, ZEROS);
+    }
+
+    public int[] toArray() {
+        int[] all = new int[size];
+        Arrays.setAll(all, this::get);
+        return all;
+    }
+}

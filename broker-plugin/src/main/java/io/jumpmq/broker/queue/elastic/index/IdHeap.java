@@ -1,0 +1,143 @@
+package io.jumpmq.broker.queue.elastic.index;
+
+import java.util.Arrays;
+import java.util.function.IntPredicate;
+
+/**
+ * A min-heap of ids, each with a key. Adding, moving and removing any id cost O(log n). It holds ids and not objects, so
+ * that moving them costs the garbage collector nothing.
+ */
+public final class IdHeap {
+    /** Stands for no id. */
+    public static final int NONE = -1;
+
+    /** The first key of an empty heap. */
+    public static final long NO_KEY = PositionLine.NONE;
+
+    private static final int[] NO_IDS = {};
+    private static final long[] NO_KEYS = {};
+
+    private final BucketInts slots;
+    private int[] ids = NO_IDS;
+    private long[] keys = NO_KEYS;
+    private int size;
+
+    /** @param slots stores each id's index in the heap. Heaps that never hold the same id at once may share it */
+    public IdHeap(BucketInts slots) {
+        this.slots = slots;
+    }
+
+    public int size() {
+        return size;
+    }
+
+    public boolean isEmpty() {
+        return size == 0;
+    }
+
+    public boolean contains(int id) {
+        return slotOf(id) != NONE;
+    }
+
+    public long firstKey() {
+        return size == 0 ? NO_KEY : keys[0];
+    }
+
+    
+
+    /** The id with the lowest key; the heap must not be empty. */
+    public int first() {
+        return ids[0];
+    }
+
+    /** The id with the lowest key among those that pass a test, or {@link #NONE}. Costs O(1) for each that fails. */
+    public int first(IntPredicate test) {
+        int slot = search(0, test);
+        return slot == NONE ? NONE : ids[slot];
+    }
+
+    private int search(int slot, IntPredicate test) {
+        if (slot >= size) {
+            return NONE;
+        } else if (test.test(ids[slot])) {
+            return slot;
+        }
+        int left = search(2 * slot + 1, test);
+        int right = search(2 * slot + 2, test);
+        return left == NONE || (right != NONE && keys[right] < keys[left]) ? right : left;
+    }
+
+    /** Shows the ids to a visitor by ascending key, until it returns false. The visitor must not change the heap. */
+    public void visit(IntPredicate visitor) {
+        int all = size;
+        while (size > 0 && visitor.test(ids[0])) {
+            int id = ids[0];
+            long key = keys[0];
+            remove(id);
+            ids[size] = id;
+            keys[size] = key;
+        }
+        while (size < all) {
+            int slot = size++;
+            sift(slot, ids[slot], keys[slot]);
+        }
+    }
+
+    /** Adds an id, or gives it another key. With {@link #NO_KEY}, it removes the id. */
+    public void put(int id, long key) {
+        int slot = slotOf(id);
+        if (key == NO_KEY) {
+            if (slot != NONE && slot < --size) {
+                sift(slot, ids[size], keys[size]);
+            }
+        } else if (slot == NONE) {
+            if (size == ids.length) {
+                ids = Arrays.copyOf(ids, Math.max(2, 2 * size));
+                keys = Arrays.copyOf(keys, ids.length);
+            }
+            sift(size++, id, key);
+        } else if (keys[slot] != key) {
+            sift(slot, id, key);
+        }
+    }
+
+    /** Does nothing if the id is not here. */
+    public void remove(int id) {
+        put(id, NO_KEY);
+    }
+
+    /** Frees the memory of an empty heap. */
+    public void trim() {
+        ids = NO_IDS;
+        keys = NO_KEYS;
+    }
+
+    private int slotOf(int id) {
+        int slot = size == 0 ? 0 : slots.get(id);
+        return slot < size && ids[slot] == id ? slot : NONE;
+    }
+
+    /** Writes an id to a free slot, and moves it up or down to its place. */
+    private void sift(int free, int id, long key) {
+        int slot = free;
+        for (int parent = (slot - 1) / 2; slot > 0 && keys[parent] > key; parent = (slot - 1) / 2) {
+            write(slot, ids[parent], keys[parent]);
+            slot = parent;
+        }
+        for (int child = 2 * slot + 1; child < size; child = 2 * slot + 1) {
+            int lower = child + 1 < size && keys[child + 1] < keys[child] ? child + 1 : child;
+            if (keys[lower] >= key) {
+                break;
+            }
+            write(slot, ids[lower], keys[lower]);
+            slot = lower;
+        }
+        write(slot, id, key);
+    }
+
+    private void write(int slot, int id, long key) {
+        ids[slot] = id;
+        keys[slot] = key;
+        slots.set(id, slot);
+    }
+}

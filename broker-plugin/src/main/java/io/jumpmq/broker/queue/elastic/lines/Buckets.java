@@ -1,0 +1,397 @@
+package io.jumpmq.broker.queue.elastic.lines;
+
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.elastic.index.BucketInts;
+import io.jumpmq.broker.queue.elastic.index.IdHeap;
+import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.RankedLine;
+import io.jumpmq.broker.queue.elastic.turns.TenantRestraints;
+import io.jumpmq.broker.queue.elastic.turns.Turns;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.ring.hash.ElasticHash;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The buckets of an elastic queue, with their owners and lines. Every change of a line ends with a call of {@link #place},
+ * which keeps this invariant: a line competes in the {@link Turns} if its owner's consumer may get one of its messages.
+ *
+ * <p>With {@link Balance#FREE}, a bucket's owner is the member whose consumer has its unsettled deliveries, or else the pool.
+ */
+public final class Buckets {
+    private final Turns turns = new Turns();
+    private final TenantRestraints restraints = new TenantRestraints();
+    private final LineTable table = new LineTable();
+    private final FetchTurns fetches = new FetchTurns(table);
+    private final ResidentLines resident = new ResidentLines();
+    private final UnsortedLines unsorted;
+    private final ParkedKeys parked;
+    private final OrderRule order;
+    private final int size;
+
+    /** The buckets by number, in a two-level array. A bucket and its inner array are created with their first message. */
+    private final @Nullable BucketLine[] @Nullable [] pages;
+
+    /** Gives the owner of a bucket that has not been created yet. */
+    private IntFunction<@Nullable LineOwner> assigned = bucket -> null;
+
+    private int unsettled;
+
+    /** @param mover adds a message to its key's line, after it was removed from the shared line */
+    public Buckets(ElasticSettings settings, Capacities capacities, BiConsumer<KeyLine, BucketEntry> mover) {
+        this.size = settings.buckets();
+        this.pages = new BucketLine[BucketInts.pageCount(size)][];
+        this.unsorted = new UnsortedLines(table, capacities.lines());
+        this.parked = new ParkedKeys(capacities.parkedKeys(), mover);
+        this.order = new OrderRule(turns.pool(), parked, capacities.keysInFlight());
+        adopt(settings);
+    }
+
+    /** Applies new settings. A call of {@link #reassign} must follow before the next delivery. */
+    public void adopt(ElasticSettings settings) {
+        order.adopt(settings);
+        boolean isFree = settings.balance() == Balance.FREE;
+        if (isFree != isFree()) {
+            forEach(bucket -> transfer(bucket, null));
+            turns.setFree(isFree);
+        }
+    }
+
+    /** See {@link Backlog#setGate}. */
+    public void setGate(long position) {
+        order.setGate(position);
+        forEach(this::place);
+    }
+
+    public boolean isFree() {
+        return turns.isFree();
+    }
+
+    public int size() {
+        return size;
+    }
+
+    /** The number of unsettled deliveries. */
+    public int unsettled() {
+        return unsettled;
+    }
+
+    public Turns turns() {
+        return turns;
+    }
+
+    public TenantRestraints restraints() {
+        return restraints;
+    }
+
+    public LineTable table() {
+        return table;
+    }
+
+    public FetchTurns fetches() {
+        return fetches;
+    }
+
+    public ResidentLines resident() {
+        return resident;
+    }
+
+    public UnsortedLines unsorted() {
+        return unsorted;
+    }
+
+    public ParkedKeys parked() {
+        return parked;
+    }
+
+    public OrderRule order() {
+        return order;
+    }
+
+    // Tenants.
+
+    /** @param isImplicit see {@link TenantBacklog#isImplicit} */
+    public TenantBacklog newTenant(String name, boolean isImplicit) {
+        return new TenantBacklog(name, isImplicit, this, table.newHeap());
+    }
+
+    void restraintChanged(TenantBacklog tenant) {
+        restraints.changed(tenant);
+        if (tenant.id() != IdHeap.NONE) {
+            table.index(tenant);
+            fetches.changed(tenant);
+        }
+    }
+
+    // Finding lines.
+
+    /**
+     * Returns a bucket, and creates it if necessary. An invalid bucket number, which can come from a damaged log, is
+     * treated as 0.
+     */
+    public BucketLine line(int bucket) {
+        int number = bucket >= 0 && bucket < size ? bucket : 0;
+        @Nullable BucketLine[] page = pages[number >> BucketInts.PAGE_BITS];
+        if (page == null) {
+            page = new BucketLine[BucketInts.PAGE_SIZE];
+            pages[number >> BucketInts.PAGE_BITS] = page;
+        }
+        int index = number & (BucketInts.PAGE_SIZE - 1);
+        BucketLine line = page[index];
+        if (line == null) {
+            line = new BucketLine(number, assigned.apply(number));
+            page[index] = line;
+        }
+        return line;
+    }
+
+    public BucketLine lineOfKey(long hash) {
+        return line(ElasticHash.bucket(hash, size));
+    }
+
+    /**
+     * The line in which a published, requeued or sorted message keeps its key's order.
+     *
+     * @param mayStayUnsorted whether it is the newest message, and can wait on disk if there are too many shared lines
+     */
+    public MessageLine lineFor(BucketEntry entry, boolean mayStayUnsorted) {
+        BucketLine bucket = line(entry.bucket());
+        SharedLine shared = entry.tenant().lineIn(bucket);
+        if (unsorted.takes(entry, shared == null && mayStayUnsorted)) {
+            return entry.tenant().unsorted();
+        }
+        shared = shared == null ? table.open(entry.tenant(), bucket) : shared;
+        KeyLine own = shared.lineOf(entry.key());
+        if (own != null && own.covers(entry.position())) {
+            return own;
+        }
+        shared.entering(entry);
+        return shared;
+    }
+
+    /** Whether a new message would overtake no ready one of its shared line, and none that waits for its tenant. */
+    public boolean isFirst(BucketEntry entry) {
+        TenantBacklog tenant = entry.tenant();
+        SharedLine shared = tenant.lineIn(line(entry.bucket()));
+        return (shared == null || shared.unparkedCount() == 0)
+                && !tenant.isWaiting()
+                && tenant.unsorted().count() == 0;
+    }
+
+    /** The line with the oldest ready message. */
+    public @Nullable MessageLine oldest() {
+        long first = firstPosition();
+        if (first == PositionLine.NONE) {
+            return null;
+        } else if (first == table.firstPosition()) {
+            return table.oldest().front();
+        }
+        MessageLine own = parked.byAge().get(first);
+        return own != null ? own : unsorted.byAge().get(first);
+    }
+
+    /** The position of the oldest ready message, or {@link PositionLine#NONE}. */
+    public long firstPosition() {
+        return Math.min(firstUnparkedPosition(), firstKey(parked.byAge()));
+    }
+
+    /** The same, without the messages that are known to belong to parked keys. */
+    public long firstUnparkedPosition() {
+        return Math.min(table.firstPosition(), firstKey(unsorted.byAge()));
+    }
+
+    private static long firstKey(TreeMap<Long, ?> lines) {
+        return lines.isEmpty() ? PositionLine.NONE : lines.firstKey();
+    }
+
+    /** Visits the buckets that exist. Another thread may call this for statistics. */
+    public void forEach(Consumer<BucketLine> visitor) {
+        for (@Nullable BucketLine[] page : pages) {
+            for (int index = 0; page != null && index < page.length; index++) {
+                BucketLine line = page[index];
+                if (line != null) {
+                    visitor.accept(line);
+                }
+            }
+        }
+    }
+
+    /** Visits all lines. The visitor may change them. */
+    public void forEachLine(Consumer<MessageLine> visitor) {
+        forEach(bucket -> bucket.lines().forEach(visitor));
+        List.copyOf(unsorted.byAge().values()).forEach(visitor);
+    }
+
+    // Changing lines.
+
+    /** Updates the indexes after a line has gained or lost messages, or its messages were paged in or out. */
+    public void changed(MessageLine line) {
+        if (line instanceof UnsortedLine own) {
+            unsorted.changed(own);
+            return;
+        } else if (line instanceof KeyLine key) {
+            parked.changed(key);
+            if (key.count() == 0) {
+                resident.forget(key);
+            }
+        }
+        place(line.shared());
+    }
+
+    public void park(long hash) {
+        BucketLine line = lineOfKey(hash);
+        parked.park(line, hash);
+        place(line);
+    }
+
+    /** Resumes a key. Its next message has waited, and so is preferred. */
+    public void unpark(long hash) {
+        BucketLine bucket = lineOfKey(hash);
+        BucketLine unblocked = parked.unpark(bucket, hash);
+        KeyLine own = ParkedKeys.lineOf(bucket, hash);
+        if (own != null) {
+            setDue(own, false);
+        }
+        place(bucket);
+        if (unblocked != null) {
+            place(unblocked);
+        }
+    }
+
+    /** See {@link Backlog#putFirst}. */
+    public boolean putFirst(long hash, long position) {
+        KeyLine own = ParkedKeys.lineOf(lineOfKey(hash), hash);
+        if (own == null || own.isParked() || own.headPosition() != position) {
+            return false;
+        }
+        setDue(own, true);
+        place(own.shared());
+        return true;
+    }
+
+    private void setDue(KeyLine line, boolean isUrgent) {
+        Objects.requireNonNull(line.shared().keys()).setDue(line, turns.dueRank(isUrgent));
+    }
+
+    /** Moves the line of a requeued message behind the other lines of its tenant. */
+    public void sendBehind(BucketEntry entry) {
+        SharedLine line = entry.tenant().lineIn(line(entry.bucket()));
+        if (line != null && line.bucket().owner() != null) {
+            turns.sendBehind(line.ranked());
+            place(line);
+        }
+    }
+
+    /** Counts a message as an unsettled delivery. The consumer is null for a get. */
+    public void hold(BucketEntry entry, @Nullable QueueConsumer consumer, long nowMillis) {
+        BucketLine bucket = line(entry.bucket());
+        boolean wasOpen = order.isOpen(bucket, entry.position());
+        unsettled++;
+        entry.tenant().held();
+        entry.delivered(consumer, bucket.hold(consumer, entry.position()), nowMillis);
+        if (order.isPerKey() && entry.isWithHolder()) {
+            bucket.track(entry);
+        }
+        placeAfterDelivery(bucket, entry, wasOpen);
+    }
+
+    public void release(BucketEntry entry) {
+        BucketLine bucket = line(entry.bucket());
+        boolean wasOpen = order.isOpen(bucket, entry.position());
+        unsettled--;
+        bucket.untrack(entry);
+        bucket.release(entry.isWithHolder());
+        placeAfterDelivery(bucket, entry, wasOpen);
+        entry.tenant().settled();
+    }
+
+    /** Places the lines that a delivery affects. That is mostly not those of other tenants, which may be many. */
+    private void placeAfterDelivery(BucketLine bucket, BucketEntry entry, boolean wasOpen) {
+        if (bucket.hasOpenedToGet()
+                || !order.isPerKey()
+                || isFree()
+                || wasOpen != order.isOpen(bucket, entry.position())) {
+            place(bucket);
+        } else {
+            SharedLine own = entry.tenant().lineIn(bucket);
+            if (own != null) {
+                place(own);
+            }
+        }
+    }
+
+    /** Places all lines of a bucket. */
+    public void place(BucketLine bucket) {
+        if (isFree()) {
+            QueueConsumer holder = bucket.holder();
+            transfer(bucket, holder == null ? turns.pool() : (LineOwner) holder.member());
+        } else {
+            transfer(bucket, bucket.owner());
+        }
+    }
+
+    /**
+     * Indexes a line by its age, and lets it compete at its owner if it is deliverable. An empty line is discarded, unless
+     * the bucket can have no other.
+     */
+    public void place(SharedLine line) {
+        if (line.isDiscarded()) {
+            return;
+        }
+        parked.clearHead(line, order.isPerKey());
+        MessageLine front = line.front();
+        index(line, front.headPosition());
+        RankedLine ranked = line.ranked();
+        turns.assign(ranked, line.tenant(), line.bucket().owner(), line.unparkedCount());
+        turns.rank(ranked, front.headPosition(), order.isPerKey(), unsettled);
+        MessageLine next = order.deliverable(line, front);
+        line.setNext(next);
+        if (next != null) {
+            long newest = Math.max(line.lastPositionInMemory(), next.headPosition());
+ ranked.offer(next.head() != null, next.dueRank(), newest);
+        } else {
+            ranked.withdraw();
+            if (line.totalCount() == 0 && !line.tenant().isImplicit()) {
+                table.discard(line);
+                resident.forget(line);
+            }
+        }
+    }
+
+    private void index(SharedLine line, long head) {
+        TenantBacklog tenant = line.tenant();
+        tenant.addSorted(line.recount());
+        unsorted.addBusyLines(tenant.unsorted(), table.index(line, head));
+        fetches.changed(tenant);
+    }
+
+    private void transfer(BucketLine bucket, @Nullable LineOwner owner) {
+        bucket.setOwner(owner);
+        for (SharedLine line = bucket.first(); line != null; line = line.nextInBucket()) {
+            place(line);
+        }
+    }
+
+    /**
+     * Gives each bucket its owner. Costs O(shared lines), however many messages wait.
+     *
+     * @param ownerOf must give the same answers until the next call
+     */
+    public void reassign(IntFunction<@Nullable LineOwner> ownerOf, long nowMillis) {
+        assigned = isFree() ? bucket -> turns.pool() : ownerOf;
+        forEach(bucket -> {
+            bucket.setOwner(assigned.apply(bucket.number()));
+            bucket.noteHandOver(nowMillis);
+            place(bucket);
+        });
+    }
+}

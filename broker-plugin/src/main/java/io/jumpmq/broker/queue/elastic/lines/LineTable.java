@@ -1,0 +1,147 @@
+package io.jumpmq.broker.queue.elastic.lines;
+
+import io.jumpmq.broker.queue.elastic.index.BucketInts;
+import io.jumpmq.broker.queue.elastic.index.IdHeap;
+import io.jumpmq.broker.queue.elastic.index.IdTable;
+import java.util.function.ObjIntConsumer;
+
+/** The shared lines of an elastic queue and the tenants that have any, by id and by the age of their messages. */
+public final class LineTable {
+    /** The measured memory of a shared line. */
+    private static final int LINE_BYTES = 400;
+
+    private final IdTable<SharedLine> lines = new IdTable<>();
+    private final IdTable<TenantBacklog> tenants = new IdTable<>();
+    private final BucketInts lineSlots = new BucketInts(0);
+
+    // The tenants whose messages are lag, and the restrained ones, by their oldest message of a key that is not parked.
+    private final IdHeap lagging;
+    private final IdHeap restrained;
+
+    private int busyLines;
+
+    LineTable() {
+        BucketInts tenantSlots = new BucketInts(0);
+        this.lagging = new IdHeap(tenantSlots);
+        this.restrained = new IdHeap(tenantSlots);
+    }
+
+    /** A heap for {@link TenantBacklog#byAge}. */
+    IdHeap newHeap() {
+        return new IdHeap(lineSlots);
+    }
+
+    public SharedLine line(int id) {
+        return lines.get(id);
+    }
+
+    TenantBacklog tenant(int id) {
+        return tenants.get(id);
+    }
+
+    int lineCount() {
+        return lines.size();
+    }
+
+    int tenantCount() {
+        return tenants.size();
+    }
+
+    public long footprint() {
+        return (long) lines.size() * LINE_BYTES;
+    }
+
+    /** Finds or creates a tenant's line in a bucket. */
+    public SharedLine open(TenantBacklog tenant, BucketLine bucket) {
+        SharedLine line = tenant.lineIn(bucket);
+        if (line == null) {
+            line = new SharedLine(bucket, tenant, lines.nextId());
+            lines.add(line);
+            if (tenant.add(line, tenants.nextId())) {
+                tenants.add(tenant);
+            }
+        }
+        return line;
+    }
+
+    void discard(SharedLine line) {
+        int tenantId = line.tenant().id();
+        lines.remove(line.ranked().id());
+        line.discard();
+        if (line.tenant().remove(line)) {
+            tenants.remove(tenantId);
+        }
+    }
+
+    // By age.
+
+    /** Indexes a line by the position of its oldest message. Returns by how much that changes {@link #busyLines}. */
+    int index(SharedLine line, long position) {
+        IdHeap byAge = line.tenant().byAge();
+        int before = byAge.size();
+        byAge.put(line.ranked().id(), position);
+        index(line.tenant());
+        busyLines += byAge.size() - before;
+        return byAge.size() - before;
+    }
+
+    /** The number of lines with messages of keys that are not parked. */
+    public int busyLines() {
+        return busyLines;
+    }
+
+    /** Reindexes a tenant that has shared lines, after its oldest message or its restraint has changed. */
+    void index(TenantBacklog tenant) {
+        (tenant.isRestrained() ? lagging : restrained).remove(tenant.id());
+        (tenant.isRestrained() ? restrained : lagging)
+                .put(tenant.id(), tenant.byAge().firstKey());
+    }
+
+    /** Whether messages wait that are lag: those of keys that are not parked, and of tenants that are not restrained. */
+    public boolean hasLag() {
+        return !lagging.isEmpty();
+    }
+
+    /** The position of the oldest of those, or {@code PositionLine.NONE}. */
+    public long firstLagPosition() {
+        return lagging.firstKey();
+    }
+
+    /** The same with the messages of restrained tenants. */
+    long firstPosition() {
+        return Math.min(lagging.firstKey(), restrained.firstKey());
+    }
+
+    /** The line with that message, which must exist. */
+    SharedLine oldest() {
+        IdHeap first = lagging.firstKey() < restrained.firstKey() ? lagging : restrained;
+        return line(tenant(first.first()).byAge().first());
+    }
+
+    /** As {@link #visitOldest(IdHeap, int, ObjIntConsumer)}, beginning with the tenants that have the oldest messages. */
+    public void visitOldest(int messages, ObjIntConsumer<SharedLine> visitor) {
+        int ofRestrained = restrained.isEmpty() ? 0 : lagging.isEmpty() ? messages : messages / 2;
+        visitOldest(lagging, messages - ofRestrained, visitor);
+        visitOldest(restrained, ofRestrained, visitor);
+    }
+
+    /** Divides a number of messages equally among a heap's first tenants and their oldest lines, and visits those lines. */
+    void visitOldest(IdHeap order, int messages, ObjIntConsumer<SharedLine> visitor) {
+        int share = Math.max(1, messages / Math.max(1, order.size()));
+        int[] left = {messages};
+        order.visit(id -> {
+            if (left[0] <= 0) {
+                return false;
+            }
+            IdHeap byAge = tenant(id).byAge();
+            int depth = Math.max(1, share / byAge.size());
+            int end = left[0] - share;
+            byAge.visit(line -> {
+                visitor.accept(line(line), depth);
+                left[0] -= depth;
+                return left[0] > end;
+            });
+            return true;
+        });
+    }
+}

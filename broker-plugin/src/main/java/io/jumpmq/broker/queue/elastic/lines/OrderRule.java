@@ -1,0 +1,81 @@
+package io.jumpmq.broker.queue.elastic.lines;
+
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which messages of a bucket may leave without harming a key's order: those before the gate that the bucket's
+ * unsettled deliveries allow. Each key has one delivery at a time, unless the queue sets a bucket prefetch.
+ */
+public final class OrderRule {
+    /**
+     * A consumer without a delivery window gets a second key of a bucket only while it holds fewer deliveries than this. It
+     * could otherwise take the whole backlog, and leave none for those that join.
+     */
+    public static final int MAX_DELIVERIES_FOR_SECOND_KEY = 256;
+
+    private final LineOwner pool;
+    private final ParkedKeys parked;
+    private final int maxKeysInFlight;
+    private long gate = Backlog.NO_GATE;
+    private int bucketPrefetch;
+
+    OrderRule(LineOwner pool, ParkedKeys parked, int maxKeysInFlight) {
+        this.pool = pool;
+        this.parked = parked;
+        this.maxKeysInFlight = maxKeysInFlight;
+    }
+
+    void adopt(ElasticSettings settings) {
+        bucketPrefetch = settings.bucketPrefetch() == 0 ? Integer.MAX_VALUE : settings.bucketPrefetch();
+    }
+
+    boolean isPerKey() {
+        return bucketPrefetch == ElasticSettings.PER_KEY;
+    }
+
+    void setGate(long position) {
+        gate = position;
+    }
+
+    public boolean isGated(long position) {
+        return position >= gate;
+    }
+
+    /**
+     * Whether a bucket lets its owner or a get take the message at this position, regardless of the gate.
+     *
+     * @param entry null if the message is paged out, so that its key is not known yet
+     */
+    public boolean allows(BucketLine bucket, long position, @Nullable BucketEntry entry, boolean isGet) {
+        return (isGet ? bucket.isOpenToGet() : isOpen(bucket, position))
+                && (entry == null
+                        || !(parked.holdsBack(bucket, entry.key()) || (isPerKey() && bucket.isInFlight(entry.key()))));
+    }
+
+    /** Whether the bucket's unsettled deliveries let its owner get the message at this position, whatever its key. */
+    boolean isOpen(BucketLine bucket, long position) {
+        LineOwner owner = bucket.owner();
+        QueueConsumer consumer = owner == null ? null : owner.active();
+        if (consumer == null) {
+            return owner == pool && bucket.unsettled() == 0;
+        } else if (!isPerKey()) {
+            return bucket.isOpenTo(consumer, position, bucketPrefetch);
+        }
+        boolean hasMany = !consumer.hasDeliveryWindow() && consumer.unacknowledged() >= MAX_DELIVERIES_FOR_SECOND_KEY;
+        return bucket.isOpenForOtherKeys(consumer, hasMany ? 1 : maxKeysInFlight);
+    }
+
+    /** The part of a shared line whose first message the bucket's owner may get; null if there is none. */
+    @Nullable
+    MessageLine deliverable(SharedLine line, MessageLine front) {
+        long head = front.headPosition();
+        if (isGated(head) || line.blockedBy() != null || !isOpen(line.bucket(), head)) {
+            return null;
+        }
+        return isPerKey() ? line.nextInTurn(gate) : front.isAtUnreadable() ? null : front;
+    }
+}

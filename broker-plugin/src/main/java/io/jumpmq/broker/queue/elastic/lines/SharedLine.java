@@ -1,0 +1,230 @@
+package io.jumpmq.broker.queue.elastic.lines;
+
+import io.jumpmq.broker.queue.elastic.turns.RankedLine;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The line that the keys of one tenant share in one bucket. Every message enters it. A message that would block other keys
+ * at its head moves to a {@link KeyLine}, which stays part of this line: members choose among shared lines, and the shared
+ * line chooses among its parts.
+ */
+public final class SharedLine extends MessageLine {
+    private final BucketLine bucket;
+    private final TenantBacklog tenant;
+    private final RankedLine ranked;
+
+    // The other tenants' lines of the bucket.
+    private @Nullable SharedLine previousInBucket;
+    private @Nullable SharedLine nextInBucket;
+
+    /** Null unless one of its keys has a line of its own. */
+    private @Nullable KeyLines keys;
+
+    private @Nullable MessageLine next;
+
+    /** The key that stops it because it was parked beyond the limit on parked keys; null if there is none. */
+    private @Nullable Long blockedBy;
+
+    /** The number of its messages when its tenant last counted them. */
+    private int counted;
+
+    private boolean isDiscarded;
+
+    /**
+     * All its messages from this position on have {@link #lastKey}. No other key waits behind them, so they need not be
+     * read or moved while that key is busy.
+     */
+    private long oneKeyFrom;
+
+    private long lastKey;
+    private long lastPosition = -1;
+
+    /** Creates a line, and links it before the others of its bucket. */
+    SharedLine(BucketLine bucket, TenantBacklog tenant, int id) {
+        this.bucket = bucket;
+        this.tenant = tenant;
+        this.ranked = new RankedLine(id);
+        this.nextInBucket = bucket.first();
+        if (nextInBucket != null) {
+            nextInBucket.previousInBucket = this;
+        }
+        bucket.setFirst(this);
+    }
+
+    /** Removes it from its bucket. It keeps its successor, because a loop over the bucket's lines may be at this one. */
+    void discard() {
+        isDiscarded = true;
+        if (previousInBucket == null) {
+            bucket.setFirst(nextInBucket);
+        } else {
+            previousInBucket.nextInBucket = nextInBucket;
+        }
+        if (nextInBucket != null) {
+            nextInBucket.previousInBucket = previousInBucket;
+        }
+    }
+
+    boolean isDiscarded() {
+        return isDiscarded;
+    }
+
+    @Override
+    public SharedLine shared() {
+        return this;
+    }
+
+    public BucketLine bucket() {
+        return bucket;
+    }
+
+    public TenantBacklog tenant() {
+        return tenant;
+    }
+
+    public RankedLine ranked() {
+        return ranked;
+    }
+
+    @Nullable
+    SharedLine nextInBucket() {
+        return nextInBucket;
+    }
+
+    // Its messages.
+
+    /** Notes the key of a message that enters it. */
+    void entering(BucketEntry entry) {
+        if (entry.key() != lastKey && entry.position() >= oneKeyFrom) {
+            oneKeyFrom = Math.max(entry.position(), lastPosition + 1);
+            lastKey = entry.key();
+        }
+        lastPosition = Math.max(lastPosition, entry.position());
+    }
+
+    /** Notes that the keys of its messages up to this position are unknown. */
+    public void recovered(long last) {
+        lastPosition = last;
+        oneKeyFrom = last + 1;
+    }
+
+    /** The number of its ready messages, with those in the lines of keys that are not parked. */
+    int unparkedCount() {
+        return count() + (keys == null ? 0 : keys.unparkedMessages());
+    }
+
+    /** The same, but 0 if they wait because of their tenant's pause or limit, and so are not lag. */
+    int lagCount() {
+        return tenant.isRestrained() ? 0 : unparkedCount();
+    }
+
+    int totalCount() {
+        return unparkedCount() + (keys == null ? 0 : keys.parkedMessages());
+    }
+
+    /** Returns by how much {@link #totalCount} has grown since the last call. */
+    int recount() {
+        int before = counted;
+        counted = totalCount();
+        return counted - before;
+    }
+
+    // Its parts.
+
+    @Nullable
+    KeyLines keys() {
+        return keys;
+    }
+
+    public @Nullable KeyLine lineOf(long key) {
+        return keys == null ? null : keys.byHash().get(key);
+    }
+
+    /** Finds or adds a key's own line. */
+    KeyLine openLineOf(long key, boolean isParked) {
+        keys = keys == null ? new KeyLines(this) : keys;
+        return keys.byHash().computeIfAbsent(key, hash -> new KeyLine(this, hash, isParked));
+    }
+
+    void closeLineOf(long key) {
+        Objects.requireNonNull(keys).byHash().remove(key);
+        keys = keys.byHash().isEmpty() ? null : keys;
+    }
+
+    /** A copy of the list of its parts. */
+    List<MessageLine> parts() {
+        return keys == null
+                ? List.of(this)
+                : Stream.<MessageLine>concat(Stream.of(this), keys.byHash().values().stream())
+                        .toList();
+    }
+
+    /** Its parts that are not parked, in the order of their turns. */
+    public Collection<MessageLine> unparkedParts() {
+        return keys == null ? List.of(this) : keys.turns();
+    }
+
+    /** The part with the oldest message of a key that is not parked. */
+    public MessageLine front() {
+        return keys == null ? this : keys.front(this);
+    }
+
+    /** The part whose first message may be delivered now. There must be one; {@link Buckets#place} sets it. */
+    public MessageLine next() {
+        return Objects.requireNonNull(next);
+    }
+
+    void setNext(@Nullable MessageLine part) {
+        next = part;
+    }
+
+    @Nullable
+    Long blockedBy() {
+        return blockedBy;
+    }
+
+    void setBlockedBy(@Nullable Long key) {
+        blockedBy = key;
+    }
+
+    /** Whether its oldest message cannot be read, or a key blocks it. */
+    public boolean isStopped() {
+        return blockedBy != null || front().isAtUnreadable();
+    }
+
+    // The remaining methods apply where each key has one delivery at a time.
+
+    /** Whether this message, which is at its head, must wait for an earlier one of its key and so blocks other keys. */
+    boolean isBlockedBy(BucketEntry head) {
+        return head.position() < oneKeyFrom && mustWait(head.key());
+    }
+
+    private boolean mustWait(long key) {
+        return bucket.isInFlight(key) || lineOf(key) != null;
+    }
+
+    /** The part whose turn it is, among those whose first message may be delivered; null if there is none. */
+    @Nullable
+    MessageLine nextInTurn(long gate) {
+        return keys != null ? keys.nextInTurn(this, gate) : mayDeliver(this, gate) ? this : null;
+    }
+
+    boolean mayDeliver(MessageLine part, long gate) {
+        long head = part.headPosition();
+        return head < gate
+                && !part.isAtUnreadable()
+                && (part instanceof KeyLine own
+                        ? !bucket.isInFlight(own.hash())
+                        : head < oneKeyFrom || !mustWait(lastKey));
+    }
+
+    /** Ends the turn of a part from which a message has been removed. */
+    public void endTurn(MessageLine part) {
+        if (keys != null) {
+            keys.endTurn(part);
+        }
+    }
+}

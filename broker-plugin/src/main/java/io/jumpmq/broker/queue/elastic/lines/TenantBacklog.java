@@ -1,0 +1,108 @@
+package io.jumpmq.broker.queue.elastic.lines;
+
+import io.jumpmq.broker.queue.elastic.index.IdHeap;
+import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.elastic.turns.TenantShare;
+import io.jumpmq.broker.queue.tenant.Tenants;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A tenant with its ready messages: a shared line in each bucket that has any, and the newer ones that are unsorted. */
+public final class TenantBacklog extends TenantShare {
+    private final Buckets buckets;
+    private final boolean isImplicit;
+    private final UnsortedLine own = new UnsortedLine();
+
+    /** Its shared lines with messages of keys that are not parked, by the position of the oldest such message. */
+    private final IdHeap byAge;
+
+    private Map<BucketLine, SharedLine> lines = Map.of();
+
+    /** Identifies it in the heaps of tenants, while it has shared lines. */
+    private int id = IdHeap.NONE;
+
+    /** The number of messages in those lines. */
+    private int sorted;
+
+    TenantBacklog(String name, boolean isImplicit, Buckets buckets, IdHeap byAge) {
+        super(name);
+        this.isImplicit = isImplicit;
+        this.buckets = buckets;
+        this.byAge = byAge;
+    }
+
+    /** Whether it is the one tenant of a queue that is declared without tenants. The log then stores the buckets. */
+    public boolean isImplicit() {
+        return isImplicit;
+    }
+
+    public UnsortedLine unsorted() {
+        return number() == Tenants.NO_NUMBER ? buckets.unsorted().common() : own;
+    }
+
+    IdHeap byAge() {
+        return byAge;
+    }
+
+    int id() {
+        return id;
+    }
+
+    /** Its shared line in a bucket; null if it has none. */
+    public @Nullable SharedLine lineIn(BucketLine bucket) {
+        SharedLine first = bucket.first();
+        return first == null || first.tenant() == this ? first : lines.get(bucket);
+    }
+
+    /** Adds a shared line. The id applies if it is the first; the result tells whether it is. */
+    boolean add(SharedLine line, int freeId) {
+        boolean isFirst = lines.isEmpty();
+        if (isFirst) {
+            lines = new LinkedHashMap<>(2);
+            id = freeId;
+        }
+        lines.put(line.bucket(), line);
+        return isFirst;
+    }
+
+    /** Removes a shared line, and returns whether it was the last. An idle tenant keeps no memory from its backlog. */
+    boolean remove(SharedLine line) {
+        lines.remove(line.bucket());
+        if (lines.isEmpty()) {
+            lines = Map.of();
+            id = IdHeap.NONE;
+            byAge.trim();
+        }
+        return lines.isEmpty();
+    }
+
+    void addSorted(int count) {
+        sorted += count;
+    }
+
+    /** All lines that may have its messages. */
+    public Stream<MessageLine> allLines() {
+        return Stream.concat(lines.values().stream().flatMap(line -> line.parts().stream()), Stream.of(unsorted()));
+    }
+
+    @Override
+    public int ready() {
+        return sorted + own.count();
+    }
+
+    @Override
+    public long oldestPosition() {
+        return allLines()
+                .filter(line -> line != buckets.unsorted().common())
+                .mapToLong(MessageLine::headPosition)
+                .min()
+                .orElse(PositionLine.NONE);
+    }
+
+    @Override
+    protected void restraintChanged() {
+        buckets.restraintChanged(this);
+    }
+}

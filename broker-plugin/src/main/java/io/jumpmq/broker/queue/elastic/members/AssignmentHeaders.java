@@ -1,0 +1,72 @@
+package io.jumpmq.broker.queue.elastic.members;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds the headers {@code x-bucket} and {@code x-assignment} to the deliveries of consumers that ask for them. The
+ * value of {@code x-assignment}, the <i>assignment number</i>, rises whenever a bucket's messages go to a different
+ * consumer.
+ */
+public final class AssignmentHeaders {
+    private static final String BUCKET = "x-bucket";
+    private static final String ASSIGNMENT = "x-assignment";
+
+    private final AssignmentNumbers numbers;
+
+    /**
+     * For each bucket, the consumer that received its current assignment number; null if the bucket's next delivery
+     * needs a new number.
+     */
+    private final @Nullable QueueConsumer[] receivers;
+
+    private final long[] current;
+
+    AssignmentHeaders(int buckets, AssignmentNumbers numbers) {
+        this.numbers = numbers;
+        this.receivers = new QueueConsumer[buckets];
+        this.current = new long[buckets];
+    }
+
+    /** Records which consumer got a message of the bucket. The consumer is null for a {@code basic.get}. */
+    public void wentTo(int bucket, @Nullable QueueConsumer consumer) {
+        if (receivers[bucket] != consumer) {
+            receivers[bucket] = null;
+        }
+    }
+
+    /**
+     * Returns the delivery with the headers added, if its consumer asked for them. The queue's own message is not
+     * changed.
+     */
+    public Delivery addTo(Delivery delivery, @Nullable QueueConsumer consumer) {
+        int bucket = delivery.bucket();
+        wentTo(bucket, consumer);
+        if (consumer == null || !consumer.options().assignmentHeaders()) {
+            return delivery;
+        } else if (receivers[bucket] == null) {
+            receivers[bucket] = consumer;
+            current[bucket] = numbers.next();
+        }
+        Message message = delivery.message();
+        MessageHeader header = message.header().with(BUCKET, bucket).with(ASSIGNMENT, current[bucket]);
+        return delivery.with(new Message(message.exchange(), message.routingKey(), header, message.body()));
+    }
+
+    public static MessageHeader removeFrom(MessageHeader header) {
+        return header.without(BUCKET).without(ASSIGNMENT);
+    }
+
+    /** Drops the references to consumers, which would keep their connections in memory. */
+    void forget(List<QueueConsumer> leaving) {
+        for (int bucket = 0; bucket < receivers.length; bucket++) {
+            if (receivers[bucket] != null && leaving.contains(receivers[bucket])) {
+                receivers[bucket] = null;
+            }
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package io.jumpmq.broker.queue.elastic.members;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.elastic.lines.BucketDemand;
+import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
+import io.jumpmq.broker.queue.elastic.lines.Buckets;
+import io.jumpmq.broker.queue.elastic.lines.OrderRule;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps each active consumer's {@link ConsumerProfile} and {@link DeliveryWindow} up to date, and charges tenants for its time. */
+public final class ConsumerWindows {
+    private final Buckets buckets;
+    private ElasticSettings settings;
+
+    /** The concurrency of the consumer that acknowledged last. */
+    private double usualConcurrency;
+
+    private long reviewMillis = QueueEntry.NEVER;
+
+    ConsumerWindows(Buckets buckets, ElasticSettings settings) {
+        this.buckets = buckets;
+        this.settings = settings;
+    }
+
+    /** A call of {@link #apply} for each member must follow. */
+    void adopt(ElasticSettings next) {
+        settings = next;
+    }
+
+    void apply(ElasticMember member) {
+        DeliveryWindow window = member.window();
+        if (window != null) {
+            window.apply(settings);
+        }
+    }
+
+    /** Notes a delivery that already counts among its consumer's unsettled ones. */
+    public void delivered(QueueEntry entry, long nowMillis) {
+        ElasticMember member = ElasticMember.holding(entry);
+        if (member != null && member.unsettled() == 1) {
+            member.profile().wokeUp(nowMillis);
+        }
+        planReview(entry.consumer(), nowMillis);
+    }
+
+    /** Notes that a client has finished a message, which still counts among its unsettled deliveries. */
+    public void finished(BucketEntry entry, long nowMillis) {
+        ElasticMember member = ElasticMember.holding(entry);
+        long latencyMillis = entry.unsettledMillis(nowMillis);
+        if (member != null) {
+            ConsumerProfile profile = member.profile();
+            BucketDemand demand = buckets.line(entry.bucket()).demand();
+            profile.acknowledged(
+                    Objects.requireNonNull(member.active()), entry.deliveryNumber(), demand, latencyMillis, nowMillis);
+            Objects.requireNonNull(member.window()).acknowledged(entry.depth(), latencyMillis);
+            usualConcurrency = profile.concurrency();
+            charge(entry, profile, profile.costMillis(latencyMillis));
+        } else if (entry.fetched()) {
+            buckets.turns().took(entry.tenant(), latencyMillis);
+        }
+    }
+
+    /** Charges a tenant for the time of a failed attempt, so that its retries use only its own share. */
+    public void failed(BucketEntry entry, long nowMillis) {
+        ElasticMember member = ElasticMember.holding(entry);
+        if (member != null) {
+            charge(entry, member.profile(), member.profile().failed(entry.unsettledMillis(nowMillis), nowMillis));
+        }
+    }
+
+    private void charge(BucketEntry entry, ConsumerProfile profile, long millis) {
+        if (profile.isKnown()) { // Until then, a thread pool would seem to need next to no time.
+            buckets.turns().took(entry.tenant(), millis);
+        }
+    }
+
+    // Silent consumers.
+
+    void planReview(@Nullable QueueConsumer consumer, long nowMillis) {
+        if (consumer != null && consumer.hasDeliveryWindow() && consumer.unacknowledged() > 0) {
+            reviewMillis = Math.min(reviewMillis, nowMillis + ConsumerProfile.SILENT_MILLIS);
+        }
+    }
+
+    long nextDeadline() {
+        return reviewMillis;
+    }
+
+    /** Widens the windows of silent consumers, and passes on each consumer that may take more. */
+    void review(List<ElasticMember> members, Consumer<QueueConsumer> resume, long nowMillis) {
+        reviewMillis = QueueEntry.NEVER;
+        for (ElasticMember member : members) {
+            DeliveryWindow window = member.window();
+            if (window != null && window.widenIfSilent(firstDeliveries(member), nowMillis)) {
+                resume.accept(Objects.requireNonNull(member.active()));
+            }
+            planReview(member.active(), nowMillis);
+        }
+    }
+
+    /**
+     * How many deliveries a silent consumer may have before its first acknowledgement. It probably runs the same program
+     * as the others. Without tenants, whose turns a full buffer would delay, the number also doubles each time. A first
+     * batch is then complete before the balancer takes its consumer for stalled.
+     */
+    private int firstDeliveries(ElasticMember member) {
+        int doubled = Math.min(2 * member.unsettled(), OrderRule.MAX_DELIVERIES_FOR_SECOND_KEY);
+        return Math.max((int) Math.ceil(usualConcurrency), settings.tenants() == null ? doubled : 0);
+    }
+}

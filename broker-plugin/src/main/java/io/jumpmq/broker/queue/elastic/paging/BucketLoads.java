@@ -1,0 +1,260 @@
+package io.jumpmq.broker.queue.elastic.paging;
+
+import io.jumpmq.broker.queue.backlog.Pager;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.elastic.lines.Buckets;
+import io.jumpmq.broker.queue.elastic.lines.MessageLine;
+import io.jumpmq.broker.queue.elastic.lines.SharedLine;
+import io.jumpmq.broker.queue.elastic.lines.UnsortedLine;
+import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the paged-out messages of an elastic queue that are loaded next. At most one load is in flight. It serves all
+ * requests since the previous load: from members with capacity, from a get, and for dropping the oldest messages. While the queue has unsorted messages, each load also reads some of those, and the
+ * next follows at once, because any key may wait behind them.
+ */
+public final class BucketLoads {
+    /** The most that a load reads for all members. */
+    private static final int MAX_LOAD_BYTES = 4 << 20;
+
+    /** The positions that one load reads from the log. Those of the same line are in ascending order. */
+    private static final class Load {
+        private final long number;
+        private final List<MessageLine> lines = new ArrayList<>();
+
+        /** The line of each element of {@link #positions}. */
+        private final List<MessageLine> lineAt = new ArrayList<>();
+
+        /** The members whose messages it reads, each with the index of its first one in {@link #positions}. */
+        private final Map<LineOwner, Integer> starts = new LinkedHashMap<>();
+
+        private long[] positions = new long[64];
+
+        Load(long number) {
+            this.number = number;
+        }
+
+        int size() {
+            return lineAt.size();
+        }
+
+        /**
+         * Adds about {@code depth} of a shared line's next messages to this load, beginning with its part {@code first}.
+         * They come in equal numbers from the line itself and from the lines of its keys that are not parked. Returns
+         * their number.
+         */
+        int addParts(MessageLine first, int depth) {
+            int before = size();
+            Collection<MessageLine> parts = first.shared().unparkedParts();
+            int part = Math.max(1, depth / parts.size());
+            add(first, part);
+            if (parts.size() > 1 && depth > 1) {
+                parts.stream().limit(depth).forEach(line -> add(line, part));
+            }
+            return size() - before;
+        }
+
+        /** Adds the first messages of a line, unless its head is in memory or already asked for. */
+        void add(MessageLine line, int depth) {
+            if (line.needsLoad() && line.joinLoad(number)) {
+                lines.add(line);
+                if (size() + depth > positions.length) {
+                    positions = Arrays.copyOf(positions, 2 * (size() + depth));
+                }
+                for (int end = line.pagedOut().copy(positions, size(), size() + depth); size() < end; ) {
+                    lineAt.add(line);
+                }
+            }
+        }
+    }
+
+    private final Buckets buckets;
+    private final BucketPaging paging;
+    private final Pager pager;
+    private final QueueOutput output;
+
+    /** The members that wait for the next load, in the order in which they asked. */
+    private final Set<LineOwner> waiting = new LinkedHashSet<>();
+
+    /** The line whose first message a {@code basic.get} waits for. */
+    private @Nullable MessageLine fetched;
+
+    private boolean wantsOldest;
+
+    /**
+     * Whether the messages loaded for a get or for dropping may pile up in memory. If so, the load must wait for a
+     * memory reservation.
+     */
+    private boolean accumulates = true;
+
+    /**
+     * How many messages were fetched or dropped since the last load for a get or a drop. The next such load reads twice
+     * as many.
+     */
+    private int oldestTaken;
+
+    private @Nullable Load load;
+    private long loadCount;
+
+    public BucketLoads(Buckets buckets, BucketPaging paging, Pager pager, QueueOutput output) {
+        this.buckets = buckets;
+        this.paging = paging;
+        this.pager = pager;
+        this.output = output;
+    }
+
+    public boolean isInFlight() {
+        return load != null;
+    }
+
+    /** Whether a load could start now. */
+    public boolean isIdle() {
+        return pager.isIdle();
+    }
+
+    // Requests for loads. Nothing is loaded before start().
+
+    /**
+     * Requests a load for a member if its oldest messages are paged out, or few are in memory. It is called when the
+     * member has capacity, or has just taken a message.
+     */
+    public void supply(LineOwner member) {
+        if (member.hasPagedOut() && member.wantsLoad(shareMessages())) {
+            waiting.add(member);
+        }
+    }
+
+    public void supplyOldest(boolean mayAccumulate) {
+        accumulates &= mayAccumulate;
+        wantsOldest = true;
+    }
+
+    public void supplyGet(MessageLine line, boolean mayAccumulate) {
+        accumulates &= mayAccumulate;
+        fetched = line;
+    }
+
+    /** Counts a message that was fetched or dropped. */
+    public void tookOldest() {
+        oldestTaken = Math.min(oldestTaken + 1, Pager.MAX_LOAD_MESSAGES);
+    }
+
+    public boolean isAsked() {
+        return wantsOldest
+                || fetched != null
+                || !waiting.isEmpty()
+                || buckets.unsorted().maySort();
+    }
+
+    // Loading.
+
+    /** How many messages one member may load: the members with a backlog share the memory equally. */
+    private int shareMessages() {
+        return messagesForOneOf(Math.max(1, buckets.turns().busyOwners()));
+    }
+
+    private int messagesForOneOf(int sharers) {
+        int fitting = pager.messagesIn(paging.keepBytes(output.keepBytes()) / 2 / sharers);
+        return Math.min(fitting, output.capacities().loadMessages());
+    }
+
+    /**
+     * Loads the requested messages, as far as memory can be reserved. No load may be in flight.
+     *
+     * @param heldBytes the memory that the queue cannot page out
+     */
+    public void start(long heldBytes) {
+        Load next = new Load(loadCount++);
+        long outstandingBytes = heldBytes + pager.messageBytes();
+        int share = shareMessages();
+        pager.resume();
+        if (wantsOldest || fetched != null) {
+            int count = Math.min(share, 1 + 2 * oldestTaken);
+            if (pager.reserve(count, accumulates ? outstandingBytes : 0)) {
+                addOldest(next, count);
+            }
+            wantsOldest = false;
+            fetched = null;
+            accumulates = true;
+        }
+        long most = Math.min((long) share * waiting.size(), Math.max(1, MAX_LOAD_BYTES / pager.messageBytes()));
+        if (most > 0 && pager.reserve(most, outstandingBytes)) {
+            addMembers(next, share, next.size() + most);
+        }
+        if (buckets.unsorted().maySort() && pager.reserve(messagesForOneOf(1), outstandingBytes)) {
+            buckets.unsorted().chooseForSorting(messagesForOneOf(1), next::add);
+        }
+        if (next.size() == 0) {
+            pager.endLoad();
+        } else {
+            load = next;
+            pager.load(Arrays.copyOf(next.positions, next.size()));
+        }
+    }
+
+    private void addOldest(Load next, int count) {
+        ObjIntConsumer<SharedLine> addFront = (line, depth) -> next.addParts(line.front(), depth);
+        MessageLine oldest = wantsOldest ? buckets.oldest() : null;
+        int depth = Math.max(
+                1,
+                count
+                        / Math.max(
+                                1,
+                                buckets.table().busyLines()
+                                        + buckets.parked().byAge().size()));
+        if (fetched != null) {
+            next.addParts(fetched, depth);
+            buckets.fetches().visitNext(count, addFront);
+        }
+        if (oldest != null) {
+            next.add(oldest, oldest instanceof UnsortedLine ? count : depth);
+            buckets.parked().byAge().headMap(buckets.table().firstLagPosition()).values().stream()
+                    .limit(count)
+                    .forEach(line -> next.add(line, depth));
+            buckets.table().visitOldest(count - next.size(), addFront);
+        }
+        oldestTaken = 0;
+    }
+
+    /** Adds the waiting members' messages to a load, at most about {@code share} for each member. */
+    private void addMembers(Load next, int share, long end) {
+        for (Iterator<LineOwner> members = waiting.iterator(); members.hasNext() && next.size() < end; ) {
+            LineOwner member = members.next();
+            members.remove();
+            next.starts.put(member, next.size());
+            member.chooseLoad(
+                    share,
+                    (line, depth) -> next.addParts(buckets.table().line(line).next(), depth));
+        }
+    }
+
+    /** Receives loaded messages from the log, and wakes the members that waited for them. */
+    public void loaded(LogListener.Loaded loaded) {
+        Load asked = Objects.requireNonNull(load, "no load is in flight");
+        load = null;
+        int reached = 0;
+        for (Pager.Page page : pager.pages(loaded)) {
+            paging.loaded(asked.lineAt.get(reached++), page);
+        }
+        asked.lines.forEach(buckets::changed);
+        for (Map.Entry<LineOwner, Integer> start : asked.starts.entrySet()) {
+            buckets.turns().awake().wake(start.getKey());
+            if (start.getValue() >= reached) {
+                waiting.add(start.getKey()); // The load ended before this member's messages, so it asks again.
+            }
+        }
+    }
+}

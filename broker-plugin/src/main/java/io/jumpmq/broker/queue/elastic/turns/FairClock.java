@@ -1,0 +1,30 @@
+package io.jumpmq.broker.queue.elastic.turns;
+
+/**
+ * The virtual time of start-time fair queueing (Goyal, Vin and Cheng, 1996). Each competing tenant has a <i>start</i>, and
+ * the lowest goes next. A delivery postpones its tenant's start by the tenant's cost divided by its weight.
+ */
+public final class FairClock {
+    /** The length of a turn for a tenant with the weight 1 and messages of average cost. */
+    private static final int TURN = 1 << 16;
+
+    private long now;
+
+    /**
+     * The start of a tenant that begins to compete, and had this start before. It has saved up no turns, but goes ahead
+     * of any backlog. Such tenants follow each other at a short distance, and so cannot starve a backlog.
+     */
+    public long enter(long start) {
+        if (start > now) {
+            return start;
+        }
+        now += TURN / 256;
+        return now;
+    }
+
+    /** Counts a delivery of the tenant with this start, and returns its next one. */
+    public long serve(long start, TenantShare tenant) {
+        now = Math.max(now, start);
+        return now + 1 + (long) (TURN * tenant.cost() / tenant.rules().weight());
+    }
+}

@@ -1,0 +1,166 @@
+package io.jumpmq.broker.queue.elastic.turns;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.elastic.index.IdHeap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A member of an elastic queue as the owner of lines, or the {@linkplain Turns#pool pool}. It has a {@link Lane} for each tenant. */
+public class LineOwner implements QueueConsumer.Member {
+    /** Collects the messages for a load. */
+    public interface Loader {
+        /** Adds about {@code depth} of a line's next messages, and returns their number. */
+        int add(int lineId, int depth);
+    }
+
+    private static final int MAX_STREAK = 16;
+
+ private final Turns turns;
+    private final FairClock clock = new FairClock();
+    private final MissedTurns missed = new MissedTurns();
+
+    // Its lanes that have a deliverable line in memory, and those that have one on disk, by their starts.
+    private final IdHeap inMemory;
+    private final IdHeap pagedOut;
+
+ /** The first kind again, by the negated position of their newest message. */
+ private final IdHeap newest;
+
+    private @Nullable QueueConsumer active;
+    private int ready;
+    private boolean isAwake;
+
+ // With free buckets: the line that was last offered to it, and how many times in a row.
+ private int offered;
+ private int streak;
+
+    protected LineOwner(Turns turns) {
+        this.turns = turns;
+        this.inMemory = new IdHeap(turns.laneSlots().inMemory());
+ this.pagedOut = new IdHeap(turns.laneSlots().pagedOut());
+ this.newest = new IdHeap(turns.laneSlots().newest());
+    }
+
+    /** The consumer that gets its messages; null for the pool, and for a member in its grace period. */
+    public final @Nullable QueueConsumer active() {
+        return active;
+    }
+
+    protected final void setActive(@Nullable QueueConsumer consumer) {
+        active = consumer;
+    }
+
+    /** The number of its consumer's deliveries that may still wait for a handler. */
+    protected int buffered() {
+        return 0;
+    }
+
+    /** Its ready messages as far as they are lag: without those of parked keys and restrained tenants. */
+    public final int ready() {
+        return ready;
+    }
+
+    final void addReady(int count) {
+        turns.addBusyOwners(Integer.signum(ready + count) - Integer.signum(ready));
+        ready += count;
+    }
+
+    final FairClock clock() {
+        return clock;
+    }
+
+    /** Whether it is among the {@link AwakeOwners}. */
+    final boolean isAwake() {
+        return isAwake;
+    }
+
+    final void setAwake(boolean on) {
+        isAwake = on;
+    }
+
+    // Its lanes.
+
+    /** Gives a lane its keys in the three heaps; see {@link IdHeap#put}. */
+    final void index(int lane, long inMemoryKey, long pagedOutKey, long newestKey) {
+        if (!hasDeliverable()) {
+            restartMissedTurns();
+        }
+        inMemory.put(lane, inMemoryKey);
+        pagedOut.put(lane, pagedOutKey);
+ newest.put(lane, newestKey);
+        if (inMemoryKey != IdHeap.NO_KEY || pagedOutKey != IdHeap.NO_KEY) {
+            turns.awake().wake(this);
+        }
+    }
+
+    public final boolean hasInMemory() {
+        return !inMemory.isEmpty();
+    }
+
+    public final boolean hasPagedOut() {
+        return !pagedOut.isEmpty();
+    }
+
+    public final boolean hasDeliverable() {
+        return hasInMemory() || hasPagedOut();
+    }
+
+    /** The start of its first lane with a line in memory, or {@link Turns#URGENT}. */
+    final long firstKey() {
+        return inMemory.firstKey();
+    }
+
+    /** Its lanes that have a line in memory, in the order of their turns or of their newest messages. */
+    final IdHeap lanes(boolean byNewest) {
+        return byNewest ? newest : inMemory;
+    }
+
+    /** Counts that a line is offered to it. Returns true at every {@link #MAX_STREAK}th offer of one line in a row. */
+    final boolean repeats(int lineId) {
+        streak = lineId == offered ? streak + 1 : 1;
+        offered = lineId;
+        return streak % MAX_STREAK == 0;
+    }
+
+    final void restartMissedTurns() {
+        missed.restart(turns.deliveries());
+    }
+
+    /** See {@link MissedTurns#sample}. */
+    final long sampleMissedTurns(int owners) {
+        return hasDeliverable() ? missed.sample(turns.deliveries(), owners) : 0;
+    }
+
+    /** Adds the ids of its first deliverable lines to a list, until that has this many. */
+    final void addFirstLines(List<Integer> ids, long most) {
+        for (IdHeap lanes : List.of(inMemory, pagedOut)) {
+            lanes.visit(lane -> {
+                turns.lane(lane).addFirstLines(ids, most);
+                return ids.size() < most;
+            });
+        }
+    }
+
+    // Loading. The lanes with lines on disk divide the owner's share of the messages in memory equally.
+
+    /** Whether the lane on disk that goes first lacks messages, and its turn has come or few other lanes have any. */
+    public final boolean wantsLoad(int share) {
+        return hasPagedOut()
+                && (pagedOut.firstKey() <= inMemory.firstKey() || inMemory.size() <= share / 2)
+                && turns.lane(pagedOut.first()).wantsLoad(laneShare(share));
+    }
+
+    /** Chooses about {@code share} messages for a load, in the order of their turns. */
+    public final void chooseLoad(int share, Loader loader) {
+        int laneShare = laneShare(share);
+        int[] left = {share};
+        pagedOut.visit(lane -> {
+            left[0] -= Math.max(1, turns.lane(lane).chooseLoad(laneShare, loader));
+            return left[0] > 0;
+        });
+    }
+
+    private int laneShare(int share) {
+        return Math.max(1, share / Math.max(1, pagedOut.size()));
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package io.jumpmq.broker.queue.elastic;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.broker.queue.elastic.turns;
+
+import org.jspecify.annotations.NullMarked;
