@@ -8,6 +8,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.leader.LeaderConsumers;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +56,7 @@ class ElasticRouterTest extends RouterScenario {
         acknowledge(0, leaving, staying);
         await().until(() -> received.size() == 2 * KEYS);
         assertThat(members(1)).isEqualTo(owners);
+        assertThat(LeaderConsumers.concurrencies(next, type)).containsExactly(KEYS, KEYS);
 
         leaving.basicCancel("member");
         acknowledge(1, staying);
@@ -103,7 +105,7 @@ class ElasticRouterTest extends RouterScenario {
                 "member",
                 false,
                 false,
-                Map.of("x-assignment-headers", true),
+                Map.of("x-assignment-headers", true, "x-concurrency", KEYS),
                 (tag, delivery) -> received.add(new Received(
                         channel,
                         delivery.getProperties().getHeaders().get("key").toString(),

@@ -131,6 +131,20 @@ class IgnoredSettingsTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, x-concurrency, only to elastic queues", "true, concurrency, use the name x-concurrency"})
+    void aMisplacedOrMisspeltConcurrencyIsReported(boolean isElastic, String key, String reason) throws Exception {
+        try (Connection connection = connect()) {
+            Channel channel = connection.createChannel();
+            channel.queueDeclare(name, true, false, false, isElastic ? Map.of("x-elastic", true) : Map.of());
+            channel.basicConsume(name, false, Map.of(key, 8), new DefaultConsumer(channel));
+
+            JsonNode consumer = get("queues").at("/consumer_details/0");
+            assertReported(consumer, key, reason);
+            assertThat(consumer.path("arguments").path(key).asInt()).isEqualTo(8);
+        }
+    }
+
     @Test
     void warningsAboutOneArgumentDoNotSuppressThoseAboutAnother() {
         for (int i = 0; i < 12; i++) {
@@ -150,7 +164,8 @@ class IgnoredSettingsTest {
             for (Map<String, Object> arguments : List.of(text, typed, text)) {
                 channel.queueDeclare(name, true, false, false, arguments);
             }
-            channel.basicConsume(name, false, Map.of("x-weight", "2"), new DefaultConsumer(channel));
+            channel.basicConsume(
+                    name, false, Map.of("x-weight", "2", "x-concurrency", "8"), new DefaultConsumer(channel));
             assertThat(get("queues").has("ignored_settings")).isFalse();
             assertThat(lines()).isEmpty();
 

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.catalog;
 
 import static io.jumpmq.broker.queue.settings.MemberOptions.ANONYMOUS_PREFIX;
+import static io.jumpmq.broker.queue.settings.MemberOptions.MAX_CONCURRENCY;
 import static io.jumpmq.broker.queue.settings.MemberOptions.MAX_ID_BYTES;
 import static io.jumpmq.broker.queue.settings.MemberOptions.MAX_WEIGHT;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -19,7 +20,8 @@ public final class ConsumerMember {
     private static final String ID = "x-member-id";
     private static final String WEIGHT = "x-weight";
     private static final String HEADERS = "x-assignment-headers";
-    static final Set<String> NAMES = Set.of(ID, WEIGHT, HEADERS);
+    private static final String CONCURRENCY = "x-concurrency";
+    static final Set<String> NAMES = Set.of(ID, WEIGHT, HEADERS, CONCURRENCY);
 
     private ConsumerMember() {}
 
@@ -35,11 +37,13 @@ public final class ConsumerMember {
         }
         Object id = arguments.apply(ID);
         Object weight = arguments.apply(WEIGHT);
+        Object concurrency = arguments.apply(CONCURRENCY);
         return new MemberOptions(
                 id == null ? null : id(id, queue),
-                weight == null ? MemberOptions.DEFAULT.weight() : weight(TextValues.parse(weight), queue),
+                weight == null ? MemberOptions.DEFAULT.weight() : positiveInteger(WEIGHT, weight, MAX_WEIGHT, queue),
                 0,
-                wantsHeaders(arguments.apply(HEADERS), queue));
+                wantsHeaders(arguments.apply(HEADERS), queue),
+                concurrency == null ? 0 : positiveInteger(CONCURRENCY, concurrency, MAX_CONCURRENCY, queue));
     }
 
     private static boolean wantsHeaders(@Nullable Object value, QueueRecord queue) {
@@ -52,12 +56,13 @@ public final class ConsumerMember {
         return wants;
     }
 
-    private static int weight(Object value, QueueRecord queue) {
-        String range = "expected an integer from 1 to " + MAX_WEIGHT;
+    private static int positiveInteger(String name, Object argument, int max, QueueRecord queue) {
+        Object value = TextValues.parse(argument);
+        String range = "expected an integer from 1 to " + max;
         if (!(value instanceof Number number) || !Inequivalence.isInteger(value)) {
-            throw invalid(WEIGHT, queue, range + ", got a value of another type");
-        } else if (number.longValue() < 1 || number.longValue() > MAX_WEIGHT) {
-            throw invalid(WEIGHT, queue, range + ", got " + number);
+            throw invalid(name, queue, range + ", got a value of another type");
+        } else if (number.longValue() < 1 || number.longValue() > max) {
+            throw invalid(name, queue, range + ", got " + number);
         }
         return number.intValue();
     }

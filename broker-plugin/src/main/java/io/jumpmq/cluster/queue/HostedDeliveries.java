@@ -53,6 +53,9 @@ final class HostedDeliveries {
     /** The consumers, by their numbers at the origin. */
     private final LongObjectMap<HostedConsumer> consumers = new LongObjectHashMap<>();
 
+    /** The {@link Numbers#CONCURRENCY} of each consumer that is not registered yet, by its number at the origin. */
+    private final Map<Long, Integer> concurrencies = new HashMap<>();
+
     /** The origin's attachments, by the id under which this node's store keeps each queue. */
     private final LongObjectMap<HostedAttachment> attachments = new LongObjectHashMap<>();
 
@@ -105,9 +108,30 @@ final class HostedDeliveries {
 
     // Consumers.
 
+    /** Keeps a consumer's concurrency for the subscription or resumption that follows. */
+    void expectConsumer(long number, int concurrency) {
+        concurrencies.put(number, concurrency);
+    }
+
+    /** Adds the concurrency that the origin has sent ahead of a consumer's other terms, and forgets it. */
+    private Subscription completeTerms(long number, Subscription terms) {
+        Integer concurrency = concurrencies.remove(number);
+        if (concurrency == null) {
+            return terms;
+        }
+        return new Subscription(
+                terms.tag(),
+                terms.noAck(),
+                terms.exclusive(),
+                terms.prefetch(),
+                terms.needsCredit(),
+                terms.priority(),
+                terms.member().withConcurrency(concurrency));
+    }
+
     void subscribe(long id, LeaderPort queue, ByteBuf in) {
         long number = in.readLong();
-        Subscription terms = ResumptionCodec.readTerms(in);
+        Subscription terms = completeTerms(number, ResumptionCodec.readTerms(in));
         HostedConsumer consumer = new HostedConsumer(this, outbox, queue, attachments.get(id), number, terms);
         consumer.register(queue.subscribe(loop, terms, consumer));
         host(consumer);
@@ -158,13 +182,13 @@ final class HostedDeliveries {
         List<HostedConsumer> hosted = new ArrayList<>();
         List<Resumption.Consumer> resumed = new ArrayList<>();
         for (ResumptionCodec.ReceivedConsumer one : received.consumers()) {
-            HostedConsumer consumer = new HostedConsumer(this, outbox, leader, attachment, one.number(), one.terms());
-            consumer.identity = new Parting.Identity(one.terms(), one.subscribedMillis());
+            Subscription terms = completeTerms(one.number(), one.terms());
+            HostedConsumer consumer = new HostedConsumer(this, outbox, leader, attachment, one.number(), terms);
+            consumer.identity = new Parting.Identity(terms, one.subscribedMillis());
             long replaces = suspended.consumers.getOrDefault(
                     one.replaces(), suspended.resumed.getOrDefault(consumer.identity, 0L));
             hosted.add(consumer);
-            resumed.add(new Resumption.Consumer(
-                    one.terms(), consumer, one.servedEpoch(), one.subscribedMillis(), replaces));
+            resumed.add(new Resumption.Consumer(terms, consumer, one.servedEpoch(), one.subscribedMillis(), replaces));
         }
         Resumption.Replaced replaced = new Resumption.Replaced(
                 List.copyOf(suspended.consumers.values()), suspended.deliveries, suspended.holder);

@@ -31,6 +31,14 @@ record Numbers<E extends Enum<E>>(List<E> values) {
      */
     static final int RESUMPTION_REQUEST = 3;
 
+    /**
+     * The id of a lane extension from the origin. It contains a consumer's number (8 bytes) and its {@code
+     * x-concurrency} (2 bytes, unsigned), and precedes the {@link Order#SUBSCRIBE} or {@link Order#RESUME} with that
+     * consumer. Releases up to 0.4.0 skip it. The value cannot be a field that depends on {@link #PROTOCOL}, because an
+     * origin resumes over a new lane before it knows the leader's version.
+     */
+    static final int CONCURRENCY = 4;
+
     /** The protocol version of release 0.2.0, the oldest that can connect. */
     static final int OLDEST_PROTOCOL = 4;
 

@@ -39,6 +39,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The origin's end of a lane to a node that leads queues; {@link QueueHost} is the other end. When the lane closes, its
@@ -48,12 +49,14 @@ final class OriginLane implements LaneHandler {
     private static final class Consumer {
         final Subscriber subscriber;
         final boolean noAck;
+        final int concurrency;
         boolean accepted;
 
-        Consumer(Subscriber subscriber, boolean noAck, boolean accepted) {
+        Consumer(Subscriber subscriber, Subscription terms, boolean accepted) {
             this.accepted = accepted;
             this.subscriber = subscriber;
-            this.noAck = noAck;
+            this.noAck = terms.noAck();
+            this.concurrency = terms.member().concurrency();
         }
     }
 
@@ -78,7 +81,9 @@ final class OriginLane implements LaneHandler {
     /** Whether there may be unanswered publishes; if not, {@link #lags} need not look for them. */
     private boolean mayLag;
 
-    private boolean isOpen;
+    /** Null until the lane has opened. */
+    private @Nullable Lane lane;
+
     private boolean isGivenUp;
     private int peerVersion = Numbers.OLDEST_PROTOCOL;
 
@@ -94,7 +99,7 @@ final class OriginLane implements LaneHandler {
     }
 
     boolean isOpen() {
-        return isOpen;
+        return lane != null;
     }
 
     boolean isGivenUp() {
@@ -148,8 +153,7 @@ final class OriginLane implements LaneHandler {
         for (Resumption.Consumer resumed : resumption.consumers()) {
             long consumer = peer.newConsumer(resumed.terms().tag());
             numbers.add(consumer);
-            consumers.put(
-                    consumer, new Consumer(resumed.subscriber(), resumed.terms().noAck(), true));
+            add(consumer, new Consumer(resumed.subscriber(), resumed.terms(), true));
         }
         ByteBuf out = begin(Order.RESUME, queue);
         ResumptionCodec.write(out, resumption, number, outlivesLane, numbers);
@@ -238,7 +242,7 @@ final class OriginLane implements LaneHandler {
     }
 
     void subscribe(long queue, long number, Subscription terms, Subscriber subscriber) {
-        consumers.put(number, new Consumer(subscriber, terms.noAck(), false));
+        add(number, new Consumer(subscriber, terms, false));
         ByteBuf out = begin(Order.SUBSCRIBE, queue);
         out.writeLong(number);
         ResumptionCodec.write(out, terms);
@@ -348,6 +352,19 @@ final class OriginLane implements LaneHandler {
                 in -> 0);
     }
 
+    /** Registers a consumer. Call it before writing the request that names the consumer. */
+    private void add(long number, Consumer consumer) {
+        consumers.put(number, consumer);
+        sendConcurrency(number, consumer);
+    }
+
+    /** Does nothing while the lane is opening; {@link #opened} then sends the values of all consumers. */
+    private void sendConcurrency(long number, Consumer consumer) {
+        if (lane != null && consumer.concurrency > 0) {
+            lane.extend(Numbers.CONCURRENCY, Unpooled.buffer().writeLong(number).writeShort(consumer.concurrency));
+        }
+    }
+
     private void forget(long consumer) {
         consumers.remove(consumer);
         peer.forget(consumer);
@@ -385,14 +402,15 @@ final class OriginLane implements LaneHandler {
     }
 
     @Override
-    public void opened(Lane lane) {
+    public void opened(Lane opened) {
         if (link.opened(this)) {
-            isOpen = true;
+            lane = opened;
             // The version must precede all requests, because a leader of release 0.2.0 uses it to choose its encodings.
-            lane.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
-            outbox.open(lane);
+            opened.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
+            consumers.forEach(this::sendConcurrency);
+            outbox.open(opened);
         } else {
-            lane.close("the lane opened after its timeout");
+            opened.close("the lane opened after its timeout");
         }
     }
 

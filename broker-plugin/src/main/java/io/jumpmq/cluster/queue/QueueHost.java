@@ -133,13 +133,18 @@ final class QueueHost implements LaneHandler {
         outbox.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
     }
 
-    /**
-     * Accepts an origin's protocol version and ignores it, because a leader sends nothing that release 0.2.0 cannot
-     * read.
-     */
     @Override
     public boolean extended(int extension, ByteBuf content) {
-        return extension == Numbers.HELLO;
+        switch (extension) {
+            case Numbers.HELLO -> {
+                // The origin's version does not matter, because a leader sends nothing that release 0.2.0 cannot read.
+            }
+            case Numbers.CONCURRENCY -> deliveries.expectConsumer(content.readLong(), content.readUnsignedShort());
+            default -> {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Sends a {@link Numbers#RESUMPTION_REQUEST}. Any thread may call it. */

@@ -85,6 +85,7 @@ final class ResumptionCodec {
         return new Received(origin, sent.lane, sent.outlivesLane, sent.resendFrom, sent.consumers, sent.claims);
     }
 
+    /** Writes all terms but the concurrency, which is sent as {@link Numbers#CONCURRENCY}. */
     static void write(ByteBuf out, Subscription terms) {
         Wire.writeString(out, terms.tag());
         boolean hasMember = !terms.member().equals(MemberOptions.DEFAULT);

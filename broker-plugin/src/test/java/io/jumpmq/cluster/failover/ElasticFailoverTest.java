@@ -279,6 +279,12 @@ class ElasticFailoverTest extends FailoverScenario {
         expectRefusal("x-weight", (1L << 32) + 1, "got 4294967297");
         expectRefusal("x-weight", 1.5, "another type");
         expectRefusal("x-weight", "two", "another type");
+        expectRefusal("x-concurrency", 0, "from 1 to 65535, got 0");
+        expectRefusal("x-concurrency", "-1", "got -1");
+        expectRefusal("x-concurrency", 65_536, "got 65536");
+        expectRefusal("x-concurrency", (1L << 32) + 1, "got 4294967297");
+        expectRefusal("x-concurrency", 1.5, "another type");
+        expectRefusal("x-concurrency", "two", "another type");
         expectRefusal("x-member-id", 7, "expected a string");
         expectRefusal("x-member-id", "", "1 to 255 bytes, got 0");
         expectRefusal("x-member-id", "é".repeat(128), "got 256");

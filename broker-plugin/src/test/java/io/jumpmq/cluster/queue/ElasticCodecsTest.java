@@ -52,6 +52,17 @@ class ElasticCodecsTest {
         }
     }
 
+    @Test
+    void aConcurrencyDoesNotChangeTheEncodingOfASubscription() {
+        MemberOptions member = new MemberOptions("pod-0", 2, 5);
+        ByteBuf released = Unpooled.buffer();
+        ResumptionCodec.write(released, new Subscription("t", false, false, 7, true, 3, member));
+
+        ResumptionCodec.write(wire, new Subscription("t", false, false, 7, true, 3, member.withConcurrency(8)));
+
+        assertThat(ByteBufUtil.hexDump(wire)).isEqualTo(ByteBufUtil.hexDump(released));
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {Delivery.NO_BUCKET, 0, 65_535})
     void aDeliveryKeepsItsBucket(int bucket) {

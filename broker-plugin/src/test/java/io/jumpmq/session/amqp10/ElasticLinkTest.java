@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.leader.LeaderConsumers;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
@@ -79,11 +80,22 @@ class ElasticLinkTest {
                 .containsExactly("pod-0", "pod-1", "200", "3", "4", "5", "6");
     }
 
+    @Test
+    void anAttachPropertySetsTheConcurrency() {
+        attach(0, "x-concurrency", "2");
+        attach(1, "x-concurrency", UnsignedInteger.valueOf(30));
+        attach(2, "x-concurrency", UnsignedShort.MAX_VALUE);
+
+        assertThat(LeaderConsumers.concurrencies(talk.node.broker(), ELASTIC)).containsExactly(2, 30, 65_535);
+    }
+
     static Stream<Arguments> anInvalidPropertyEndsOnlyItsLink() {
         return Stream.of(
                 Arguments.of("x-weight", UnsignedLong.valueOf(-1)),
                 Arguments.of("x-weight", UnsignedInteger.ZERO),
                 Arguments.of("x-weight", List.of(1)),
+                Arguments.of("x-concurrency", UnsignedInteger.ZERO),
+                Arguments.of("x-concurrency", UnsignedInteger.valueOf(65_536)),
                 Arguments.of("x-member-id", new Binary(new byte[1])),
                 Arguments.of("x-member-id", "x".repeat(256)));
     }

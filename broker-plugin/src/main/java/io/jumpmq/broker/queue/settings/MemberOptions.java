@@ -17,6 +17,7 @@ public record MemberOptions(@Nullable String id, int weight, long token, boolean
     public static final MemberOptions DEFAULT = new MemberOptions(null, 1, 0);
 
     public static final int MAX_WEIGHT = Ring.MAX_WEIGHT;
+    public static final int MAX_CONCURRENCY = 65_535;
     public static final int MAX_ID_BYTES = 255;
 
     /** The ids of anonymous members start with this, so an {@code x-member-id} must not. */
@@ -34,5 +35,9 @@ public record MemberOptions(@Nullable String id, int weight, long token, boolean
 
     public MemberOptions withToken(long newToken) {
         return new MemberOptions(id, weight, newToken, assignmentHeaders, concurrency);
+    }
+
+    public MemberOptions withConcurrency(int newConcurrency) {
+        return new MemberOptions(id, weight, token, assignmentHeaders, newConcurrency);
     }
 }
