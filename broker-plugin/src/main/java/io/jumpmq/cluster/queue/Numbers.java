@@ -35,7 +35,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
      * The id of a lane extension from the origin. It contains a consumer's number (8 bytes) and its {@code
      * x-concurrency} (2 bytes, unsigned), and precedes the {@link Order#SUBSCRIBE} or {@link Order#RESUME} with that
      * consumer. Releases up to 0.4.0 skip it. The value cannot be a field that depends on {@link #PROTOCOL}, because an
-     * origin resumes over a new lane before it knows the leader's version.
+     * origin may resume over a new lane before it knows the leader's version.
      */
     static final int CONCURRENCY = 4;
 

@@ -55,9 +55,8 @@ class ConsumerConcurrencyTest extends FailoverScenario {
         assertThat(concurrenciesAt(LEADER)).containsExactly(0, 8, 50);
     }
 
-    /** The consumer's node has no lane to the queue's new node yet, so it writes the resumption while one opens. */
     @Test
-    void theValueFollowsAQueueThatMovesToAnUnusedNode() {
+    void theValueFollowsAQueueThatMovesToAnotherNode() {
         cluster.declare(LEADER, Q, false, ELASTIC);
         join(STABLE, 8);
 

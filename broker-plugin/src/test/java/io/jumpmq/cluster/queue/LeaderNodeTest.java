@@ -4,8 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.broker.queue.port.ConsumeOutcome;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Subscriber;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.Links;
@@ -15,6 +22,7 @@ import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -69,6 +77,58 @@ class LeaderNodeTest {
         public void open(String host, int port, Loop loop, LaneHandler handler) {}
     }
 
+    /** Records each batch, and each extension but the protocol version. */
+    private static final class RecordingLane implements Lane {
+        final List<String> sent = new ArrayList<>();
+
+        @Override
+        public Incarnation peer() {
+            return TestIds.NODE;
+        }
+
+        @Override
+        public void send(ByteBuf message) {
+            sent.add("batch");
+            message.release();
+        }
+
+        @Override
+        public void extend(int extension, ByteBuf content) {
+            if (extension != Numbers.HELLO) {
+                sent.add("extension " + extension + ": " + ByteBufUtil.hexDump(content));
+            }
+            content.release();
+        }
+
+        @Override
+        public long unsentBytes() {
+            return 0;
+        }
+
+        @Override
+        public void close(String reason) {}
+    }
+
+    private static final class IdleSubscriber implements Subscriber {
+        @Override
+        public void subscribed(ConsumeOutcome outcome) {}
+
+        @Override
+        public void delivered(Delivery delivery) {}
+
+        @Override
+        public void wantsCredit() {}
+
+        @Override
+        public void creditReturned(int count) {}
+
+        @Override
+        public void creditRequired(boolean required) {}
+
+        @Override
+        public void cancelled(Cancellation why) {}
+    }
+
     /**
      * Builds the first batch of a lane, with a single report about the queue. The caller appends the report's content.
      */
@@ -96,6 +156,22 @@ class LeaderNodeTest {
         assertThat(peer.lane(loop)).isNotNull();
         node.advance(Links.SILENCE_MILLIS);
         assertThat(peer.lane(loop)).isNull();
+    }
+
+    @Test
+    void aStatedConcurrencyPrecedesASubscriptionThatWaitedForTheLane() {
+        node.settle();
+        Loop loop = node.loops().get(0);
+        for (int concurrency : List.of(0, 65_535)) {
+            MemberOptions member = MemberOptions.DEFAULT.withConcurrency(concurrency);
+            Subscription terms = new Subscription("t", false, false, 0, false, 0, member);
+            loop.run(() -> queue.subscribe(loop, terms, new IdleSubscriber()));
+        }
+        RecordingLane lane = new RecordingLane();
+
+        loop.run(() -> lanes.get(0).opened(lane));
+
+        assertThat(lane.sent).startsWith("extension 4: " + "0000000000000002" + "ffff", "batch");
     }
 
     @Test
