@@ -107,8 +107,12 @@ public interface Backlog {
         return message.routingKey();
     }
 
-    /** Delivers no message of a key until {@link #unpark}. The two calls must alternate. */
-    default void park(long keyId) {}
+    /**
+     * Delivers no message of a key until {@link #unpark}. The two calls must alternate.
+     *
+     * @param isByOperator false if the key waits because of a message that the queue is about to restore, or has just offered
+     */
+    default void park(long keyId, boolean isByOperator) {}
 
     default void unpark(long keyId) {}
 

@@ -7,6 +7,8 @@ import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
+import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether a message may leave an elastic queue now. Every delivery, get, retry and relay asks here. */
@@ -32,15 +34,17 @@ final class DeliveryRule {
         this.control = control;
     }
 
-    /** For a line's first message, which may be paged out. */
-    Obstacle obstacleTo(MessageLine line, boolean isGet, long nowMillis) {
+    /** For a line's first message, which may be paged out. The taker is null for a get. */
+    Obstacle obstacleTo(MessageLine line, @Nullable LineOwner taker, long nowMillis) {
         SharedLine shared = line.shared();
-        return obstacle(shared.tenant(), shared.bucket(), line.headPosition(), line.head(), isGet, nowMillis);
+        return obstacle(shared.tenant(), shared.bucket(), line.headPosition(), line.head(), taker, nowMillis);
     }
 
-    /** For a new or relayed message, which is in no line and is meant for a consumer. */
+    /** For a new or relayed message, which is in no line and is meant for its bucket's owner. */
     Obstacle obstacleTo(BucketEntry entry, long nowMillis) {
-        return obstacle(entry.tenant(), buckets.line(entry.bucket()), entry.position(), entry, false, nowMillis);
+        BucketLine bucket = buckets.line(entry.bucket());
+ LineOwner owner = Objects.requireNonNullElse(bucket.owner(), buckets.turns().pool());
+ return obstacle(entry.tenant(), bucket, entry.position(), entry, owner, nowMillis);
     }
 
     /** If only time must pass for a consumer's message, this sets the queue's timer. */
@@ -49,15 +53,16 @@ final class DeliveryRule {
             BucketLine bucket,
             long position,
             @Nullable BucketEntry entry,
-            boolean isGet,
-            long nowMillis) {
-        if (isGet
+            @Nullable LineOwner taker,
+ long nowMillis) {
+ boolean isGet = taker == null;
+ if (isGet
                 ? fetchableAtMillis(tenant) > nowMillis
                 : !buckets.restraints().allows(tenant, nowMillis)) {
             return Obstacle.TENANT;
         } else if (buckets.order().isGated(position) && (entry == null || !entry.relayed())) {
             return Obstacle.GATE;
-        } else if (!buckets.order().allows(bucket, position, entry, isGet)) {
+        } else if (!buckets.order().allows(bucket, position, entry, taker)) {
             return Obstacle.ORDER;
         }
         return (isGet ? control.mayFetch(nowMillis) : control.mayDeliver(nowMillis)) ? Obstacle.NONE : Obstacle.QUEUE;

@@ -212,10 +212,10 @@ public final class ElasticFeed implements Feed {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
                 continue;
             }
-            switch (rule.obstacleTo(line, false, nowMillis)) {
+            switch (rule.obstacleTo(line, taker, nowMillis)) {
                 case TENANT -> buckets.restraints().setAside(shared.ranked());
                 case GATE, ORDER ->
-                    buckets.place(shared); // Its consumer has taken many deliveries since it was placed.
+                    buckets.place(shared); // Deliveries have closed its bucket since it was placed.
                 case QUEUE -> {
                     turns.awake().keepTurn(owner);
                     return false;
@@ -234,9 +234,10 @@ public final class ElasticFeed implements Feed {
     /** Delivers a line's first message, unless the consumer lacks credit or the message needs a trial. */
     private boolean offer(QueueConsumer consumer, MessageLine line, Deliveries deliveries, long nowMillis) {
         if (!consumer.takesTurn() || !deliveries.admit(consumer, Objects.requireNonNull(line.head()), nowMillis)) {
-            return false;
-        }
-        turns.served(line.shared().ranked());
+ buckets.place(line.shared()); // Its key may have been parked.
+ return false;
+ }
+ turns.served(line.shared().ranked());
         deliveries.deliver(consumer, ready.take(line), nowMillis);
         return true;
     }
@@ -275,7 +276,7 @@ public final class ElasticFeed implements Feed {
     public @Nullable QueueEntry fetch(long nowMillis) {
         ready.setTime(nowMillis);
         MessageLine line = nextToFetch(nowMillis);
-        if (line == null || line.head() == null || rule.obstacleTo(line, true, nowMillis) != Obstacle.NONE) {
+        if (line == null || line.head() == null || rule.obstacleTo(line, null, nowMillis) != Obstacle.NONE) {
             return null;
         }
         loads.tookOldest();
@@ -303,9 +304,9 @@ public final class ElasticFeed implements Feed {
                 tenant != null;
                 tenant = fetches.next(rule.isRetiring(), nowMillis)) {
             SharedLine shared = fetches.oldestOf(
-                    tenant, one -> !one.isStopped() && rule.obstacleTo(one.front(), true, nowMillis) != Obstacle.ORDER);
+                    tenant, one -> !one.isStopped() && rule.obstacleTo(one.front(), null, nowMillis) != Obstacle.ORDER);
             MessageLine line = shared == null ? null : shared.front();
-            Obstacle obstacle = line == null ? Obstacle.ORDER : rule.obstacleTo(line, true, nowMillis);
+            Obstacle obstacle = line == null ? Obstacle.ORDER : rule.obstacleTo(line, null, nowMillis);
             if (line == null || obstacle == Obstacle.GATE) {
                 fetches.postpone(tenant, QueueEntry.NEVER);
             } else if (obstacle == Obstacle.TENANT) {

@@ -76,7 +76,7 @@ public final class ElasticStatistics {
         Map<String, Integer> unsettled = new HashMap<>();
         Map<String, Integer> backlogs = new HashMap<>();
         Map<String, Long> oldest = new HashMap<>();
-        Set<ElasticMember> behind = new HashSet<>();
+        
         parts.buckets().forEach(line -> {
             String owner = ownerOf.apply(line.number());
             QueueConsumer consumer = line.holder();
@@ -86,21 +86,19 @@ public final class ElasticStatistics {
             buckets.set(
                     line.number(),
                     new ElasticSnapshot.Bucket(
-                            line.number(), owner, holder, line.count() + line.parkedCount(), line.unsettled(), waited));
+                            line.number(), owner, holder, line.readyCount(), line.unsettled(), waited));
             if (holder != null) {
                 unsettled.merge(holder, line.unsettled(), Integer::sum);
             }
             if (line.owner() instanceof ElasticMember awaited) {
-                backlogs.merge(awaited.id(), line.parkedCount(), Integer::sum);
+                backlogs.merge(awaited.id(), line.readyCount(), Integer::sum);
                 line.lines().stream()
                         .filter(part -> part.count() > 0)
                         .forEach(part -> oldest.merge(awaited.id(), part.headPosition(), Math::min));
-                if (line.count() > 0) {
-                    behind.add(awaited);
-                }
+                
             }
         });
-        behind.forEach(member -> backlogs.merge(member.id(), member.ready(), Integer::sum));
+        
         List<ElasticSnapshot.Member> members = new ArrayList<>();
         for (Assignment.Member member : assignment.members()) {
             Long position = oldest.get(member.id());

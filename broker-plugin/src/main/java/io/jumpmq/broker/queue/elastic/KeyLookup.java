@@ -3,7 +3,6 @@ package io.jumpmq.broker.queue.elastic;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.KeyLine;
-import io.jumpmq.broker.queue.elastic.lines.ParkedKeys;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -74,7 +73,7 @@ public final class KeyLookup {
         Set<SharedLine> lines = new HashSet<>();
         for (long hash : hashes) {
             BucketLine bucket = parts.buckets().lineOfKey(hash);
-            KeyLine own = ParkedKeys.lineOf(bucket, hash);
+            KeyLine own = parts.buckets().parked().lineOf(hash);
             counts.put(hash, own == null ? 0 : own.count());
             lines.addAll(bucket.sharedLines());
         }

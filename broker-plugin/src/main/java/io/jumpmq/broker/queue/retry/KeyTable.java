@@ -248,7 +248,7 @@ final class KeyTable implements Suspects.Turns {
         nextDueMillis = scheduled.isEmpty() ? QueueEntry.NEVER : scheduled.first().dueMillis;
         pausedKeys += Boolean.compare(state.isPaused(), wasPaused);
         if (state.isParked() && !wasParked) {
-            ready.park(state.id);
+            ready.park(state.id, isPausedByOperator);
         } else if (wasParked && !state.isParked()) {
             ready.unpark(state.id);
         }

@@ -343,7 +343,7 @@ public final class LagBalancer {
                 if (home != null
                         && home != owner
                         && home.reclaimed < most
-                        && line.parkedCount() == 0
+                        && line.readyCount() == line.count()
                         && moves.size() < budget
                         && !moves.containsKey(line.number())
                         && mayReclaim(home, owner, line.demand().load())) {

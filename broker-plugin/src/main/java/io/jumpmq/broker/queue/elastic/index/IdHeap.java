@@ -14,16 +14,31 @@ public final class IdHeap {
     /** The first key of an empty heap. */
     public static final long NO_KEY = PositionLine.NONE;
 
+    /** Stores the index of each id in its heap. Heaps that never hold the same id at once may share it. */
+    public static final class Slots {
+        private int[] byId = NO_IDS;
+
+        private int get(int id) {
+            return id < byId.length ? byId[id] : 0;
+        }
+
+        private void reserve(int id) {
+            if (id >= byId.length) {
+                byId = Arrays.copyOf(byId, 2 * id + 1);
+            }
+        }
+    }
+
     private static final int[] NO_IDS = {};
     private static final long[] NO_KEYS = {};
 
-    private final BucketInts slots;
+    private final Slots slots;
     private int[] ids = NO_IDS;
     private long[] keys = NO_KEYS;
     private int size;
 
-    /** @param slots stores each id's index in the heap. Heaps that never hold the same id at once may share it */
-    public IdHeap(BucketInts slots) {
+    
+    public IdHeap(Slots slots) {
         this.slots = slots;
     }
 
@@ -95,7 +110,8 @@ public final class IdHeap {
                 ids = Arrays.copyOf(ids, Math.max(2, 2 * size));
                 keys = Arrays.copyOf(keys, ids.length);
             }
-            sift(size++, id, key);
+            slots.reserve(id);
+ sift(size++, id, key);
         } else if (keys[slot] != key) {
             sift(slot, id, key);
         }
@@ -138,6 +154,6 @@ public final class IdHeap {
     private void write(int slot, int id, long key) {
         ids[slot] = id;
         keys[slot] = key;
-        slots.set(id, slot);
+        slots.byId[id] = slot;
     }
 }

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue.elastic.keys;
 
-import io.jumpmq.broker.queue.elastic.index.BucketInts;
 import io.jumpmq.ring.Traffic;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

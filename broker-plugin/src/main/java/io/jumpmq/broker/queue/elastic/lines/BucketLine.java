@@ -150,9 +150,9 @@ public final class BucketLine {
         return count;
     }
 
-    /** The number of the other ready messages. */
-    public int parkedCount() {
-        return sharedLines().stream().mapToInt(SharedLine::totalCount).sum() - count();
+    /** The number of all its ready messages. */
+    public int readyCount() {
+        return sharedLines().stream().mapToInt(SharedLine::totalCount).sum();
     }
 
     /** The line with the oldest message that {@link #count} includes; null if there is none. */

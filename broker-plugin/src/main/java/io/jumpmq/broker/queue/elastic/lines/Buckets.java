@@ -3,9 +3,9 @@ package io.jumpmq.broker.queue.elastic.lines;
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.index.BucketInts;
 import io.jumpmq.broker.queue.elastic.index.IdHeap;
 import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.elastic.keys.BucketInts;
 import io.jumpmq.broker.queue.elastic.turns.LineOwner;
 import io.jumpmq.broker.queue.elastic.turns.RankedLine;
 import io.jumpmq.broker.queue.elastic.turns.TenantRestraints;
@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The buckets of an elastic queue, with their owners and lines. Every change of a line ends with a call of {@link #place},
- * which keeps this invariant: a line competes in the {@link Turns} if its owner's consumer may get one of its messages.
+ * which keeps this invariant: a line competes in the {@link Turns} if its owner's consumer may get one of its messages. It may
+ * still compete when a delivery has since closed its bucket, so the queue checks each message before it leaves.
  *
  * <p>With {@link Balance#FREE}, a bucket's owner is the member whose consumer has its unsettled deliveries, or else the pool.
  */
@@ -247,29 +248,32 @@ public final class Buckets {
         place(line.shared());
     }
 
-    public void park(long hash) {
-        BucketLine line = lineOfKey(hash);
-        parked.park(line, hash);
-        place(line);
+    /** See {@link Backlog#park}. Only a search of the bucket finds a key that has no line of its own. */
+    public void park(long hash, boolean searches) {
+        BucketLine bucket = lineOfKey(hash);
+        KeyLine own = parked.lineOf(hash);
+        parked.park(bucket, hash);
+        if (own != null) {
+            place(own.shared());
+        } else if (searches) {
+            place(bucket);
+        }
     }
 
     /** Resumes a key. Its next message has waited, and so is preferred. */
     public void unpark(long hash) {
         BucketLine bucket = lineOfKey(hash);
-        BucketLine unblocked = parked.unpark(bucket, hash);
-        KeyLine own = ParkedKeys.lineOf(bucket, hash);
+        parked.unpark(bucket, hash).forEach(this::place);
+        KeyLine own = parked.lineOf(hash);
         if (own != null) {
             setDue(own, false);
-        }
-        place(bucket);
-        if (unblocked != null) {
-            place(unblocked);
+            place(own.shared());
         }
     }
 
     /** See {@link Backlog#putFirst}. */
     public boolean putFirst(long hash, long position) {
-        KeyLine own = ParkedKeys.lineOf(lineOfKey(hash), hash);
+        KeyLine own = parked.lineOf(hash);
         if (own == null || own.isParked() || own.headPosition() != position) {
             return false;
         }
@@ -294,49 +298,56 @@ public final class Buckets {
     /** Counts a message as an unsettled delivery. The consumer is null for a get. */
     public void hold(BucketEntry entry, @Nullable QueueConsumer consumer, long nowMillis) {
         BucketLine bucket = line(entry.bucket());
-        boolean wasOpen = order.isOpen(bucket, entry.position());
-        unsettled++;
+ unsettled++;
         entry.tenant().held();
         entry.delivered(consumer, bucket.hold(consumer, entry.position()), nowMillis);
         if (order.isPerKey() && entry.isWithHolder()) {
             bucket.track(entry);
         }
-        placeAfterDelivery(bucket, entry, wasOpen);
+        followHolder(bucket);
+        placeLineOf(entry, bucket);
     }
 
+    /** Ends {@link #hold}. That mostly does not affect the lines of other tenants, which may be many. */
     public void release(BucketEntry entry) {
         BucketLine bucket = line(entry.bucket());
-        boolean wasOpen = order.isOpen(bucket, entry.position());
+        LineOwner owner = bucket.owner();
+        boolean wasOpen = order.isPerKey() && order.isOpen(bucket, entry.position());
         unsettled--;
         bucket.untrack(entry);
         bucket.release(entry.isWithHolder());
-        placeAfterDelivery(bucket, entry, wasOpen);
+        followHolder(bucket);
+        placeLineOf(entry, bucket);
+        if (bucket.hasOpenedToGet()) {
+            place(bucket);
+        } else if (!wasOpen || owner != bucket.owner()) {
+            for (SharedLine line = bucket.first(); line != null; line = line.nextInBucket()) {
+                if (!line.ranked().competesAt(bucket.owner())) {
+                    place(line);
+                }
+            }
+        }
         entry.tenant().settled();
     }
 
-    /** Places the lines that a delivery affects. That is mostly not those of other tenants, which may be many. */
-    private void placeAfterDelivery(BucketLine bucket, BucketEntry entry, boolean wasOpen) {
-        if (bucket.hasOpenedToGet()
-                || !order.isPerKey()
-                || isFree()
-                || wasOpen != order.isOpen(bucket, entry.position())) {
-            place(bucket);
-        } else {
-            SharedLine own = entry.tenant().lineIn(bucket);
-            if (own != null) {
-                place(own);
-            }
+    private void placeLineOf(BucketEntry entry, BucketLine bucket) {
+        SharedLine own = entry.tenant().lineIn(bucket);
+        if (own != null) {
+            place(own);
+        }
+    }
+
+    private void followHolder(BucketLine bucket) {
+        if (isFree()) {
+            QueueConsumer holder = bucket.holder();
+            bucket.setOwner(holder == null ? turns.pool() : (LineOwner) holder.member());
         }
     }
 
     /** Places all lines of a bucket. */
     public void place(BucketLine bucket) {
-        if (isFree()) {
-            QueueConsumer holder = bucket.holder();
-            transfer(bucket, holder == null ? turns.pool() : (LineOwner) holder.member());
-        } else {
-            transfer(bucket, bucket.owner());
-        }
+        followHolder(bucket);
+        transfer(bucket, bucket.owner());
     }
 
     /**
@@ -349,10 +360,16 @@ public final class Buckets {
         }
         parked.clearHead(line, order.isPerKey());
         MessageLine front = line.front();
-        index(line, front.headPosition());
+        TenantBacklog tenant = line.tenant();
         RankedLine ranked = line.ranked();
-        turns.assign(ranked, line.tenant(), line.bucket().owner(), line.unparkedCount());
-        turns.rank(ranked, front.headPosition(), order.isPerKey(), unsettled);
+        tenant.addSorted(line.recount());
+        turns.assign(ranked, tenant, line.bucket().owner(), line.unparkedCount());
+        long head = front.headPosition();
+        if (ranked.advance(head)) {
+            unsorted.addBusyLines(tenant.unsorted(), table.index(line, head));
+            turns.rank(ranked, order.isPerKey(), unsettled);
+        }
+        fetches.changed(tenant);
         MessageLine next = order.deliverable(line, front);
         line.setNext(next);
         if (next != null) {
@@ -360,19 +377,14 @@ public final class Buckets {
  ranked.offer(next.head() != null, next.dueRank(), newest);
         } else {
             ranked.withdraw();
-            if (line.totalCount() == 0 && !line.tenant().isImplicit()) {
+            if (line.totalCount() == 0 && !tenant.isImplicit()) {
                 table.discard(line);
                 resident.forget(line);
             }
         }
     }
 
-    private void index(SharedLine line, long head) {
-        TenantBacklog tenant = line.tenant();
-        tenant.addSorted(line.recount());
-        unsorted.addBusyLines(tenant.unsorted(), table.index(line, head));
-        fetches.changed(tenant);
-    }
+    
 
     private void transfer(BucketLine bucket, @Nullable LineOwner owner) {
         bucket.setOwner(owner);

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
-import io.jumpmq.broker.queue.elastic.index.BucketInts;
 import io.jumpmq.broker.queue.elastic.index.IdHeap;
 import io.jumpmq.broker.queue.elastic.turns.FairClock;
 import java.util.function.ObjIntConsumer;
@@ -24,7 +23,7 @@ public final class FetchTurns {
     private boolean wasRetiring;
 
     FetchTurns(LineTable table) {
-        BucketInts slots = new BucketInts(0);
+        IdHeap.Slots slots = new IdHeap.Slots();
         this.table = table;
         this.turns = new IdHeap(slots);
         this.postponed = new IdHeap(slots);
@@ -32,10 +31,11 @@ public final class FetchTurns {
 
     /** Notes a change of the lines or the restraint of a tenant that has shared lines. */
     void changed(TenantBacklog tenant) {
-        postponed.remove(tenant.id());
         if (tenant.byAge().isEmpty()) {
-            turns.remove(tenant.id());
-        } else if (!turns.contains(tenant.id())) {
+ turns.remove(tenant.id());
+ postponed.remove(tenant.id());
+ } else if (!turns.contains(tenant.id())) {
+ postponed.remove(tenant.id());
             turns.put(tenant.id(), clock.enter(0));
         }
     }

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
-import io.jumpmq.broker.queue.elastic.index.BucketInts;
 import io.jumpmq.broker.queue.elastic.index.IdHeap;
 import io.jumpmq.broker.queue.elastic.index.IdTable;
 import java.util.function.ObjIntConsumer;
@@ -12,7 +11,7 @@ public final class LineTable {
 
     private final IdTable<SharedLine> lines = new IdTable<>();
     private final IdTable<TenantBacklog> tenants = new IdTable<>();
-    private final BucketInts lineSlots = new BucketInts(0);
+    private final IdHeap.Slots lineSlots = new IdHeap.Slots();
 
     // The tenants whose messages are lag, and the restrained ones, by their oldest message of a key that is not parked.
     private final IdHeap lagging;
@@ -21,7 +20,7 @@ public final class LineTable {
     private int busyLines;
 
     LineTable() {
-        BucketInts tenantSlots = new BucketInts(0);
+        IdHeap.Slots tenantSlots = new IdHeap.Slots();
         this.lagging = new IdHeap(tenantSlots);
         this.restrained = new IdHeap(tenantSlots);
     }

@@ -1,8 +1,10 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
 import io.jumpmq.broker.queue.backlog.Backlog;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * message's key is examined only when the message is in memory at the head of its shared line. If it cannot be delivered
  * because of its key, it moves to a separate {@link KeyLine}, and never moves back.
  *
- * <p>After each call that changes a bucket, the caller must call {@link Buckets#place} for it.
+ * <p>After each call that changes a bucket, the caller must call {@link Buckets#place} for the lines that it affects.
  */
 public final class ParkedKeys {
     /** The measured memory of a key's line. A parked key's is counted with the key's other state. */
@@ -24,7 +26,8 @@ public final class ParkedKeys {
     /** The parked lines, by the position of their oldest message. */
     private final TreeMap<Long, KeyLine> byAge = new TreeMap<>();
 
-    private final BiConsumer<KeyLine, BucketEntry> mover;
+    private final Map<Long, KeyLine> byHash = new HashMap<>(0);
+ private final BiConsumer<KeyLine, BucketEntry> mover;
     private final Set<Long> parked = new HashSet<>(0);
 
     /**
@@ -69,29 +72,27 @@ public final class ParkedKeys {
         }
         parked.add(hash);
         bucket.countParked(hash, 1);
-        setParked(bucket, hash, true);
+        setParked(hash, true);
     }
 
     /**
      * Resumes a parked key. Another key that was parked beyond the limit, and so stopped its shared line, may then take
-     * its place. Returns that key's bucket, or null if there is none.
+     * its place. Returns the buckets in which a line is no longer stopped.
      */
-    @Nullable
-    BucketLine unpark(BucketLine bucket, long hash) {
+    List<BucketLine> unpark(BucketLine bucket, long hash) {
         if (blocking.containsKey(hash)) {
-            unblock(hash);
-            return null;
+            return List.of(unblock(hash));
         }
         parked.remove(hash);
         bucket.countParked(hash, -1);
-        setParked(bucket, hash, false);
+        setParked(hash, false);
         if (blocking.isEmpty()) {
-            return null;
+            return List.of();
         }
         long next = blocking.keySet().iterator().next();
         BucketLine unblocked = unblock(next);
         park(unblocked, next);
-        return unblocked;
+        return List.of(unblocked);
     }
 
     private BucketLine unblock(long hash) {
@@ -100,21 +101,17 @@ public final class ParkedKeys {
         return bucket;
     }
 
-    private void setParked(BucketLine bucket, long hash, boolean isParked) {
-        KeyLine line = lineOf(bucket, hash);
+    private void setParked(long hash, boolean isParked) {
+        KeyLine line = lineOf(hash);
         if (line != null) {
             index(line, isParked);
         }
     }
 
     /** A key's own line, whichever tenant has the key. */
-    public static @Nullable KeyLine lineOf(BucketLine bucket, long hash) {
-        KeyLine line = null;
-        for (SharedLine shared = bucket.first(); shared != null && line == null; shared = shared.nextInBucket()) {
-            line = shared.lineOf(hash);
-        }
-        return line;
-    }
+    public @Nullable KeyLine lineOf(long hash) {
+ return byHash.get(hash);
+ }
 
     /** Whether a key is parked, within the limit or beyond it. */
     boolean holdsBack(BucketLine bucket, long hash) {
@@ -159,7 +156,8 @@ public final class ParkedKeys {
                 return;
             }
             KeyLine line = shared.openLineOf(head.key(), isParked);
-            shared.remove(head.position());
+            byHash.put(line.hash(), line);
+ shared.remove(head.position());
             line.entering(head.position());
             mover.accept(line, head);
             index(line, isParked);
@@ -189,6 +187,7 @@ public final class ParkedKeys {
         count(lines, line, 1);
         if (line.count() == 0) {
             line.shared().closeLineOf(line.hash());
+ byHash.remove(line.hash());
         } else if (moves && isParked) {
             byAge.put(line.indexedHead(), line);
         } else if (moves) {

@@ -241,6 +241,14 @@ public final class BucketLoads {
         }
     }
 
+    /** Asks again for a line whose loaded messages have all stepped aside, because another key waits somewhere behind them. */
+    private void readOn(MessageLine line) {
+        LineOwner owner = line instanceof SharedLine shared && line.needsLoad() ? shared.bucket().owner() : null;
+        if (owner != null) {
+            waiting.add(owner);
+        }
+    }
+
     /** Receives loaded messages from the log, and wakes the members that waited for them. */
     public void loaded(LogListener.Loaded loaded) {
         Load asked = Objects.requireNonNull(load, "no load is in flight");
@@ -250,6 +258,7 @@ public final class BucketLoads {
             paging.loaded(asked.lineAt.get(reached++), page);
         }
         asked.lines.forEach(buckets::changed);
+ asked.lineAt.subList(0, reached).forEach(this::readOn);
         for (Map.Entry<LineOwner, Integer> start : asked.starts.entrySet()) {
             buckets.turns().awake().wake(start.getKey());
             if (start.getValue() >= reached) {

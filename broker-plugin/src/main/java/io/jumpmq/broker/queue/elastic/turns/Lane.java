@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
-import io.jumpmq.broker.queue.elastic.index.BucketInts;
 import io.jumpmq.broker.queue.elastic.index.IdHeap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +54,7 @@ final class Lane {
     private @Nullable RankedLine longest;
 
     /** The slots are those of its heaps by rank and by newest message; see {@link IdHeap}. */
-    Lane(int id, LineOwner owner, TenantShare tenant, @Nullable Lane account, BucketInts slots, BucketInts newestSlots) {
+    Lane(int id, LineOwner owner, TenantShare tenant, @Nullable Lane account, IdHeap.Slots slots, IdHeap.Slots newestSlots) {
  this.newest = new IdHeap(newestSlots);
         this.id = id;
         this.owner = owner;
@@ -128,7 +127,7 @@ final class Lane {
                 enterWaiting();
             }
         }
-        long key = state != State.OFFERED ? IdHeap.NO_KEY : isUrgent() ? Turns.URGENT : start;
+        long key = !isOffered() ? IdHeap.NO_KEY : isUrgent() ? Turns.URGENT : start;
         owner.index(id, hasInMemory ? key : IdHeap.NO_KEY, hasPagedOut ? key : IdHeap.NO_KEY, isOffered() ? newest.firstKey() : IdHeap.NO_KEY);
     }
 
@@ -195,7 +194,7 @@ final class Lane {
         return other.firstKey() < one.firstKey() ? other : one;
     }
 
-    /** Ends its turn, before the message is removed from this line. */
+    /** Ends its turn, before the message is removed from this line. That will {@link #update} it. */
     void served(RankedLine line) {
         account.hadPreferredTurn = preferred.inMemory.contains(line.id());
         start = account.owner.clock().serve(Math.max(account.start, start), tenant);
@@ -205,15 +204,13 @@ final class Lane {
             account.update();
         }
         if (tenant.isWaiting()) {
-            enterWaiting();
-        }
-    }
+ enterWaiting();
+ }
+ }
 
-    /** See {@link MissedTurns#sample}. */
+ /** See {@link MissedTurns#sample}. */
     long sampleMissedTurns() {
-        return state == State.OFFERED
-                ? missed.sample(tenant.deliveries(), tenant.lanes().size())
-                : 0;
+        return state == State.IDLE ? 0 : missed.sample(tenant.deliveries(), tenant.lanes().size());
     }
 
     /** Adds the ids of its first deliverable lines to a list, until that has this many. */

@@ -28,8 +28,9 @@ final class LineRanks {
      * @param takesTurns false if even a long line keeps the order of publishing
      * @param others the number of unsettled deliveries of the consumers that the line is for
      */
-    void rank(RankedLine line, long head, boolean takesTurns, int others) {
+    void rank(RankedLine line, boolean takesTurns, int others) {
         Lane lane = line.lane();
+ long head = line.head();
         newest = Math.max(newest, head);
         if (lane == null || !takesTurns || line.ready() <= MAX_SHORT_LINE) {
             line.setRank(head + offset, false);

@@ -18,7 +18,11 @@ public final class RankedLine {
     /** The number of its ready messages, without those of parked keys. */
     private int ready;
 
-    private long rank;
+    // Its keys in that heap and in the lane's heap by newest message.
+ private long key;
+ private long newestKey;
+
+ private long rank;
     private boolean isPreferred;
 
     /** The position of its oldest message when it got that rank. */
@@ -56,10 +60,18 @@ public final class RankedLine {
     }
 
     /** Notes the position of its oldest message. Returns whether that has changed, so that it needs a new rank. */
-    boolean advance(long head) {
+ public boolean advance(long head) {
         boolean hasChanged = head != rankedHead;
         rankedHead = head;
-        return hasChanged && head != PositionLine.NONE;
+        return hasChanged;
+    }
+
+    long head() {
+        return rankedHead;
+    }
+
+    public boolean competesAt(@Nullable LineOwner owner) {
+        return heap != null && Objects.requireNonNull(lane).owner() == owner;
     }
 
     void setRank(long next, boolean prefers) {
@@ -77,12 +89,18 @@ public final class RankedLine {
         Lane own = Objects.requireNonNull(lane);
         boolean isDue = dueRank != Turns.NOT_DUE;
         IdHeap next = own.heapFor(isDue || isPreferred, isInMemory);
-        if (heap != null && heap != next) {
+        long nextKey = isDue ? dueRank : rank;
+        long nextNewestKey = isInMemory ? -newest : IdHeap.NO_KEY;
+        if (heap == next && key == nextKey && newestKey == nextNewestKey) {
+            return;
+        } else if (heap != null && heap != next) {
             heap.remove(id);
         }
         heap = next;
-        next.put(id, isDue ? dueRank : rank);
-        own.newest().put(id, isInMemory ? -newest : IdHeap.NO_KEY);
+        key = nextKey;
+        newestKey = nextNewestKey;
+        next.put(id, key);
+        own.newest().put(id, newestKey);
         own.update();
         if (Turns.isUrgent(dueRank)) {
             own.release();

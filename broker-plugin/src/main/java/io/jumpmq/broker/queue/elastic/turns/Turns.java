@@ -1,8 +1,9 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.index.BucketInts;
+import io.jumpmq.broker.queue.elastic.index.IdHeap;
 import io.jumpmq.broker.queue.elastic.index.IdTable;
+import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -31,16 +32,16 @@ public final class Turns {
     /** The measured memory of a lane. */
     private static final int LANE_BYTES = 400;
 
-    record LaneSlots(BucketInts inMemory, BucketInts pagedOut, BucketInts newest) {}
+    record LaneSlots(IdHeap.Slots inMemory, IdHeap.Slots pagedOut, IdHeap.Slots newest) {}
 
  private final LineRanks ranks = new LineRanks();
     private final AwakeOwners awake = new AwakeOwners();
     private final IdTable<Lane> lanes = new IdTable<>();
 
     // The places of the lines in their lanes' heaps, and of the lanes in their owners'; see IdHeap.
-    private final BucketInts rankSlots = new BucketInts(0);
-    private final BucketInts newestSlots = new BucketInts(0);
-    private final LaneSlots laneSlots = new LaneSlots(new BucketInts(0), new BucketInts(0), new BucketInts(0));
+    private final IdHeap.Slots rankSlots = new IdHeap.Slots();
+    private final IdHeap.Slots newestSlots = new IdHeap.Slots();
+    private final LaneSlots laneSlots = new LaneSlots(new IdHeap.Slots(), new IdHeap.Slots(), new IdHeap.Slots());
 
     private final LineOwner pool = new LineOwner(this);
     private boolean isFree;
@@ -129,15 +130,15 @@ public final class Turns {
     // Ranks. They take effect with the line's next offer.
 
     /**
-     * Ranks a line anew if its oldest message has changed; see {@link LineRanks#rank}.
+     * Ranks a line that has {@linkplain RankedLine#advance advanced}; see {@link LineRanks#rank}.
      *
      * @param unsettled the number of the queue's unsettled deliveries
      */
-    public void rank(RankedLine line, long head, boolean takesTurns, int unsettled) {
-        if (line.advance(head)) {
+    public void rank(RankedLine line, boolean takesTurns, int unsettled) {
+        if (line.head() != PositionLine.NONE) {
             Lane lane = line.lane();
             QueueConsumer consumer = lane == null ? null : lane.owner().active();
-            ranks.rank(line, head, takesTurns, consumer == null ? unsettled : consumer.unacknowledged());
+            ranks.rank(line, takesTurns, consumer == null ? unsettled : consumer.unacknowledged());
         }
     }
 

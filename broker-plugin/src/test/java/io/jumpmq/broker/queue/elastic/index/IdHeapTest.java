@@ -14,7 +14,7 @@ class IdHeapTest {
     @Test
     void behavesLikeASortedMap() {
         SplittableRandom random = new SplittableRandom(1);
-        IdHeap heap = new IdHeap(new BucketInts(BUCKETS));
+        IdHeap heap = new IdHeap(new IdHeap.Slots());
         TreeMap<Long, Integer> model = new TreeMap<>();
         for (int step = 0; step < 3_000; step++) {
             int bucket = random.nextInt(BUCKETS);

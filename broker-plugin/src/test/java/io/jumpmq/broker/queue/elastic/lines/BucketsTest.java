@@ -44,7 +44,7 @@ class BucketsTest {
     }
 
     private KeyLine parkWithMessage(long key) {
-        buckets.park(key);
+        buckets.park(key, true);
         BucketLine bucket = buckets.lineOfKey(key);
         SharedLine line = buckets.table().open(tenant, bucket);
         insert(line, new BucketEntry(MESSAGE, key, Long.MAX_VALUE, null, bucket.number(), key, tenant));

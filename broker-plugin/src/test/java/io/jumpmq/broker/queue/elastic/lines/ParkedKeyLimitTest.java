@@ -59,7 +59,7 @@ class ParkedKeyLimitTest {
     void reachTheLimit() {
 
         buckets.reassign(bucket -> member, 0);
-        LongStream.range(0, KeyOperations.MAX_PARKED_KEYS).forEach(buckets::park);
+        LongStream.range(0, KeyOperations.MAX_PARKED_KEYS).forEach(key -> buckets.park(key, true));
     }
 
     private BucketEntry entry(long key) {
@@ -89,7 +89,7 @@ class ParkedKeyLimitTest {
         publish(failing);
         publish(healthy);
 
-        buckets.park(failing);
+        buckets.park(failing, true);
         assertThat(next()).isNull();
         assertThat(tenant.lineIn(buckets.line(0)).isStopped()).isTrue();
         assertThat(buckets.parked().figures().heldBuckets()).isOne();
@@ -104,18 +104,18 @@ class ParkedKeyLimitTest {
         publish(healthy);
         publish(failing);
 
-        buckets.park(failing);
+        buckets.park(failing, true);
 
         assertThat(next()).isEqualTo(healthy);
     }
 
     @Test
     void aNewMessageOfTheKeyDoesNotPassThrough() {
-        buckets.park(failing);
+        buckets.park(failing, true);
 
-        assertThat(buckets.order().allows(buckets.line(0), 0, entry(failing), false))
+        assertThat(buckets.order().allows(buckets.line(0), 0, entry(failing), member))
                 .isFalse();
-        assertThat(buckets.order().allows(buckets.line(0), 1, entry(healthy), false))
+        assertThat(buckets.order().allows(buckets.line(0), 1, entry(healthy), member))
                 .isTrue();
     }
 
@@ -126,7 +126,7 @@ class ParkedKeyLimitTest {
         publish(failing);
         publish(healthy);
 
-        buckets.park(failing);
+        buckets.park(failing, true);
         buckets.release(delivered);
 
         assertThat(next()).isNull();
@@ -135,7 +135,7 @@ class ParkedKeyLimitTest {
     @Test
     void theLineStaysStoppedWhenTheKeysMessageIsPagedOut() {
         publish(failing);
-        buckets.park(failing);
+        buckets.park(failing, true);
         SharedLine line = tenant.lineIn(buckets.line(0));
 
         line.takeFromMemory(entry -> line.pagedOut().add(entry.position()));
@@ -149,8 +149,8 @@ class ParkedKeyLimitTest {
     void theEarliestSuchKeyTakesThePlaceOfOneThatIsResumedAndItsLineContinues() {
         publish(failing);
         publish(healthy);
-        buckets.park(failing);
-        buckets.park(alsoFailing);
+        buckets.park(failing, true);
+        buckets.park(alsoFailing, true);
         assertThat(buckets.parked().figures()).isEqualTo(new Backlog.Parked(KeyOperations.MAX_PARKED_KEYS, 0, 1));
 
         buckets.unpark(parked);

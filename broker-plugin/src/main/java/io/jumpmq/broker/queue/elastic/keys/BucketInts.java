@@ -1,8 +1,8 @@
-package io.jumpmq.broker.queue.elastic.index;
+package io.jumpmq.broker.queue.elastic.keys;
 
 import java.util.Arrays;
 
-/** One number for each bucket or id, at first 0. It allocates a page of numbers when one of them is first set. */
+/** One number for each bucket, at first 0. It allocates a page of numbers when one of them is first set. */
 public final class BucketInts {
     public static final int PAGE_BITS = 6;
     public static final int PAGE_SIZE = 1 << PAGE_BITS;
@@ -10,7 +10,7 @@ public final class BucketInts {
     /** Stands for every page that has not been allocated, so that a read needs no test. */
     private static final int[] ZEROS = new int[PAGE_SIZE];
 
-    private int[][] pages;
+    private final int[][] pages;
     private final int size;
 
     public BucketInts(int buckets) {
@@ -24,17 +24,12 @@ public final class BucketInts {
     }
 
     public int get(int bucket) {
-        int page = bucket >> PAGE_BITS;
-        return page < pages.length ? pages[page][bucket & (PAGE_SIZE - 1)] : 0;
+        return pages[bucket >> PAGE_BITS][bucket & (PAGE_SIZE - 1)];
     }
 
-    /** Sets a number. An id may exceed the number of buckets. */
+    
     public void set(int bucket, int value) {
-        if (bucket >> PAGE_BITS >= pages.length) {
-            int before = pages.length;
-            pages = Arrays.copyOf(pages, 2 * pageCount(bucket + 1));
-            Arrays.fill(pages, before, pages.length, ZEROS);
-        }
+        
         int[] page = pages[bucket >> PAGE_BITS];
         if (page == ZEROS) {
             page = new int[PAGE_SIZE];
