@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
@@ -12,6 +13,7 @@ import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.hash.ElasticHash;
+import io.jumpmq.simulation.EventCounts;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -27,10 +29,12 @@ import java.util.stream.Stream;
  * invariants:
  *
  * <ol>
- * <li>A bucket's unsettled deliveries have one holder, and never exceed the bucket prefetch.
+ * <li>A bucket's unsettled deliveries have one holder, and never exceed the bucket prefetch or the limit on
+ *     keys in flight.
  * <li>Each delivery is the oldest ready message of its bucket whose key is not parked.
  * <li>With a bucket prefetch of 1 and no crash, a key's messages are acknowledged in order.
- * <li>No member with capacity has a deliverable bucket, unless a load is in flight or memory is exhausted.
+ * <li>No member with capacity has a deliverable bucket, unless a load is in flight, memory is exhausted, or the
+ *     {@link CapacityModel} or the {@link HeadStartModel} allows the wait.
  * <li>Each member owns its exact share, to within one bucket.
  * <li>Without remembered members, a change moves as few buckets as possible. Named members that only leave and return
  *     get their buckets back.
@@ -39,6 +43,7 @@ import java.util.stream.Stream;
  * <li>A key is parked exactly while it is delayed or paused, or waits for a trial, and pauses outlast a leader.
  * <li>A resent message is discarded, unless a crash has lost the original.
  * <li>Departures and trials keep the promises of {@link TrialModel}.
+ * <li>A get returns the oldest message that it may take; with tenants, the oldest of any one tenant.
  * </ol>
  *
  * <p>With {@link Balance#LOAD} and {@link Balance#AUTO}, 5 and 6 hold apart from the balancer's moves. With {@link
@@ -76,13 +81,16 @@ final class ElasticModel {
         }
     }
 
-    private static final int TENANTS = 3;
+    /** The smallest delivery window of a consumer that does not state its concurrency. */
+    private static final int MIN_WINDOW = 2;
 
     final List<Unsettled> unsettled = new ArrayList<>();
 
     /** The consumers, in the order in which they subscribed. */
     final List<QueueConsumer> consumers = new ArrayList<>();
 
+    private final NumberedKeys keys;
+    private final EventCounts counts;
     private final List<TreeMap<Long, Item>> readyByKey = new ArrayList<>();
     private final int[] bucketOfKey;
     private final long[] lastAcknowledged;
@@ -98,34 +106,50 @@ final class ElasticModel {
 
     final RetryModel retries;
     final TrialModel trials;
+    final CapacityModel capacities;
+    final HeadStartModel headStarts = new HeadStartModel();
     ElasticSettings settings;
     boolean promisesOrder;
 
     /** Whether a new leader may have marked messages as redelivered that never were. */
     boolean hasRestarted;
 
-    ElasticModel(ElasticSettings settings, RetryModel retries, TrialModel trials, int keys) {
-        this.trials = trials;
+    ElasticModel(
+            ElasticSettings settings, Capacities limits, RetryModel retries, NumberedKeys keys, EventCounts counts) {
+        this.keys = keys;
+        this.counts = counts;
+        this.capacities = new CapacityModel(limits, this, keys);
+        this.trials = new TrialModel(keys, counts);
         trials.hasTenants = settings.tenants() != null;
         this.retries = retries;
         this.settings = settings;
         this.promisesOrder = settings.hasOneDeliveryPerKey();
-        this.bucketOfKey = new int[keys];
-        this.lastAcknowledged = new long[keys];
+        this.bucketOfKey = new int[keys.count()];
+        this.lastAcknowledged = new long[keys.count()];
         this.highestOut = new long[settings.buckets()];
         Arrays.fill(lastAcknowledged, -1);
-        for (int key = 0; key < keys; key++) {
+        for (int key = 0; key < keys.count(); key++) {
             readyByKey.add(new TreeMap<>());
-            bucketOfKey[key] = ElasticHash.bucket(keyName(key).getBytes(UTF_8), settings.buckets());
+            bucketOfKey[key] = ElasticHash.bucket(keys.nameOf(key).getBytes(UTF_8), settings.buckets());
         }
     }
 
-    static String keyName(int key) {
-        return tenantName(key) + ".k" + key;
+    boolean hasTenants() {
+        return settings.tenants() != null;
     }
 
-    static String tenantName(int key) {
-        return "t" + key % TENANTS;
+    /** Without tenants, all keys count as one tenant's. */
+    boolean shareTenant(int key, int other) {
+        return !hasTenants() || keys.tenantOf(key) == keys.tenantOf(other);
+    }
+
+    boolean shareBucket(int key, int other) {
+        return bucketOfKey[key] == bucketOfKey[other];
+    }
+
+    /** After a change of leader, the queue finds the buckets of the tenants' messages only as it reads them. */
+    boolean knowsAllBuckets() {
+        return !hasTenants() || !hasRestarted;
     }
 
     private boolean isPerKey() {
@@ -134,29 +158,34 @@ final class ElasticModel {
 
     /** Whether two keys' messages wait in one line, in the order of their positions. */
     private boolean shareLine(int key, int other) {
-        return isPerKey()
-                ? key == other
-                : bucketOfKey[key] == bucketOfKey[other]
-                        && (settings.tenants() == null || key % TENANTS == other % TENANTS);
+        return isPerKey() ? key == other : shareBucket(key, other) && shareTenant(key, other);
     }
 
     /** The position of the message that must be delivered next among those in a key's line. */
     private long nextInLineOf(int key) {
-        return IntStream.range(0, bucketOfKey.length)
-                .filter(other -> shareLine(key, other)
-                        && !retries.isParked(other)
-                        && !readyByKey.get(other).isEmpty())
-                .mapToLong(other -> readyByKey.get(other).firstKey())
-                .min()
-                .orElse(Long.MAX_VALUE);
+        long next = Long.MAX_VALUE;
+        for (int other = 0; other < keys.count(); other++) {
+            if (shareLine(key, other) && hasReady(other) && !retries.isParked(other)) {
+                next = Math.min(next, readyByKey.get(other).firstKey());
+            }
+        }
+        return next;
+    }
+
+    /** Whether a key has the message that must be delivered next in its line. */
+    private boolean isNextInLine(int key) {
+        return hasReady(key) && readyByKey.get(key).firstKey() == nextInLineOf(key);
     }
 
     private boolean isAtTenantLimit(int key) {
-        return settings.tenants() != null
+        return hasTenants()
                 && unsettled.stream()
-                                .filter(one -> !one.holdsBucketOnly() && one.item.key % TENANTS == key % TENANTS)
+                                .filter(one -> !one.holdsBucketOnly() && shareTenant(key, one.item.key))
                                 .count()
-                        >= settings.tenants().rulesOf(tenantName(key)).limits().maxUnacked();
+                        >= settings.tenants()
+                                .rulesOf(NumberedKeys.tenantName(keys.tenantOf(key)))
+                                .limits()
+                                .maxUnacked();
     }
 
     /** Whether the unsettled deliveries allow a consumer to get a key's message at this position. */
@@ -172,8 +201,12 @@ final class ElasticModel {
                         : isOpen(bucketOfKey[key], consumer, position));
     }
 
-    static int keyOf(String name) {
-        return Integer.parseInt(name.substring(name.indexOf('k') + 1));
+    private boolean hasMostKeysInFlight(int key) {
+        return isPerKey()
+                && unsettled.stream()
+                                .filter(one -> shareBucket(key, one.item.key))
+                                .count()
+                        >= capacities.limits.keysInFlight();
     }
 
     static void require(boolean holds, String rule, Object about) {
@@ -186,7 +219,15 @@ final class ElasticModel {
         return bucketOfKey[item.key];
     }
 
+    int bucketOf(int key) {
+        return bucketOfKey[key];
+    }
+
     // Messages.
+
+    boolean hasReady(int key) {
+        return !readyByKey.get(key).isEmpty();
+    }
 
     void addReady(Item item) {
         readyByKey.get(item.key).put(item.position, item);
@@ -252,21 +293,44 @@ final class ElasticModel {
         return count == 0 || ((limit == 0 || count < limit) && position > highestOut[bucket]);
     }
 
-    /** The position that a get must return; {@link Long#MAX_VALUE} if there is none. */
-    long nextToFetch() {
-        long next = Long.MAX_VALUE;
-        for (int key = 0; key < bucketOfKey.length; key++) {
-            next = isOpen(bucketOfKey[key], null, 0) && !isAtTenantLimit(key)
-                    ? Math.min(next, nextInLineOf(key))
-                    : next;
-        }
-        return next;
+    private boolean mayFetch(int key) {
+        return isNextInLine(key) && isOpen(bucketOfKey[key], null, 0) && !isAtTenantLimit(key);
+    }
+
+    /** The keys whose first messages a get may take, and that no limit of the queue hides from it. */
+    private IntStream surelyFetchable() {
+        return IntStream.range(0, keys.count()).filter(key -> mayFetch(key) && !capacities.mayHoldBack(key));
+    }
+
+    void fetchedNothing() {
+        surelyFetchable().forEach(key -> require(false, "12: a get has found nothing", first(key).position));
+    }
+
+    void fetched(Delivery delivery) {
+        int key = keyOf(delivery);
+        require(delivery.position() == nextInLineOf(key), "2: not the oldest of its line", delivery);
+        require(mayFetch(key), "1: the key or its bucket is held", delivery);
+        require(
+                !knowsAllBuckets()
+                        || surelyFetchable()
+                                .noneMatch(
+                                        other -> shareTenant(key, other) && nextInLineOf(other) < delivery.position()),
+                "12: fetched another than the oldest",
+                delivery);
+        Item item = takeReady(delivery.position());
+        item.wasDelivered = true;
+        hold(new Unsettled(item, delivery, null));
+    }
+
+    private static int keyOf(Delivery delivery) {
+        return NumberedKeys.numberOf(new String(delivery.message().routingKey(), UTF_8));
     }
 
     void delivered(QueueConsumer consumer, Delivery delivery, long nowMillis) {
-        int key = keyOf(new String(delivery.message().routingKey(), UTF_8));
+        int key = keyOf(delivery);
         require(delivery.position() == nextInLineOf(key), "2: not the oldest of its line", delivery);
         require(mayGet(consumer, key, delivery.position()), "1: the key or its bucket is held", delivery);
+        require(!hasMostKeysInFlight(key), "1: too many keys in flight", delivery);
         Item item = takeReady(delivery.position());
         require(item.expiresAtMillis > nowMillis, "delivered although expired", delivery);
         require(
@@ -283,6 +347,7 @@ final class ElasticModel {
             acknowledged(item);
         } else {
             hold(new Unsettled(item, delivery, consumer));
+            counts.add("buckets at the limit on keys in flight", hasMostKeysInFlight(key) ? 1 : 0);
         }
     }
 
@@ -395,29 +460,53 @@ final class ElasticModel {
     }
 
     /** Checks that no consumer is idle while it could get a message. */
-    void checkBusy(Assignment assignment, long knownParked) {
+    void checkBusy(Assignment assignment, long knownParked, long nowMillis) {
         Map<String, QueueConsumer> active = activeConsumers();
         for (QueueConsumer consumer : consumers) {
             boolean isFull = consumer.wantsCredit()
                     || consumer.windowBytes() <= 0
-                    || (settings.tenants() != null && consumer.unacknowledged() >= 2)
+                    || consumer.unacknowledged() >= smallestWindow(consumer)
                     || (consumer.prefetch() > 0 && consumer.unacknowledged() >= consumer.prefetch());
             require(consumer.hasRoom() || isFull || consumer.isHeldBack(), "4: has no capacity", consumer);
         }
-        for (int key = 0; key < bucketOfKey.length; key++) {
-            int bucket = bucketOfKey[key];
-            long oldest = nextInLineOf(key);
-            for (QueueConsumer consumer : active.values()) {
-                if (oldest != Long.MAX_VALUE && consumer.hasRoom() && owns(assignment, consumer, bucket)) {
-                    require(
-                            !mayGet(consumer, key, oldest)
-                                    || trials.maySuspectTenantOf(key)
-                                    || mayAwaitUnread(bucket, consumer, knownParked),
-                            "4: not delivered",
-                            oldest);
+        for (int key = 0; key < keys.count(); key++) {
+            if (isNextInLine(key)) {
+                for (QueueConsumer consumer : active.values()) {
+                    if (consumer.hasRoom() && owns(assignment, consumer, bucketOfKey[key])) {
+                        checkWait(key, consumer, knownParked, nowMillis);
+                    }
                 }
             }
         }
+    }
+
+    /** The number of unsettled deliveries from which the queue may give a consumer no more, whatever its prefetch limit. */
+    private int smallestWindow(QueueConsumer consumer) {
+        if (consumer.options().concurrency() > 0) {
+            return consumer.options().concurrency();
+        }
+        boolean isUnlimited = consumer.prefetch() == 0 && !consumer.needsCredit();
+        boolean movesByLag = settings.balance() == Balance.AUTO || settings.balance() == Balance.FREE;
+        return hasTenants() || (isUnlimited && movesByLag) ? MIN_WINDOW : Integer.MAX_VALUE;
+    }
+
+    /** Checks that there is a reason why a consumer with capacity has not got the first message of its key. */
+    private void checkWait(int key, QueueConsumer consumer, long knownParked, long nowMillis) {
+        long oldest = nextInLineOf(key);
+        if (!mayGet(consumer, key, oldest) || hasMostKeysInFlight(key)) {
+            return;
+        }
+        require(
+                trials.maySuspectTenantOf(key)
+                        || mayAwaitUnread(bucketOfKey[key], consumer, knownParked)
+                        || capacities.mayHoldBack(key)
+                        || (headStarts.mayWait(keys.tenantOf(key), nowMillis) && hasOtherTenantMessages(key)),
+                "4: not delivered",
+                oldest);
+    }
+
+    private boolean hasOtherTenantMessages(int key) {
+        return IntStream.range(0, keys.count()).anyMatch(other -> !shareTenant(key, other) && first(other) != null);
     }
 
     /**
@@ -439,13 +528,10 @@ final class ElasticModel {
 
     void checkParked(StuckFigures figures, long nowMillis) {
         require(!retries.release(nowMillis), "9: a delay has outlasted its time", nowMillis);
-        require(
-                figures.parkedKeys()
-                        == IntStream.range(0, bucketOfKey.length)
-                                .filter(retries::isParked)
-                                .count(),
-                "9: wrong parked keys",
-                figures);
+        int limit = capacities.limits.parkedKeys();
+        require(figures.parkedKeys() == Math.min(retries.parkedKeys(), limit), "9: wrong parked keys", figures);
+        require((figures.heldBuckets() > 0) == (retries.parkedKeys() > limit), "9: wrong held buckets", figures);
+        counts.add("buckets held beyond the limit on parked keys", figures.heldBuckets());
         require(
                 figures.pausedKeys()
                         == IntStream.range(0, bucketOfKey.length)

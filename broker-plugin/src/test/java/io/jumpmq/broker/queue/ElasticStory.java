@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.queue.ElasticModel.Item;
 import io.jumpmq.broker.queue.ElasticModel.Unsettled;
+import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.UnusedReason;
@@ -36,6 +37,7 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.simulation.Story;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -43,6 +45,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -64,7 +67,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private static final int MAX_DELAY_MILLIS = 700;
     private static final long NEVER = Long.MAX_VALUE;
 
-    private final int keys = 1 + random.nextInt(40);
+    private final NumberedKeys keys = new NumberedKeys(1 + random.nextInt(60), oneOf(2, 3, 3, 6, 15));
+    private final Capacities capacities = DrawnCapacities.from(random);
     private final int namedPercent = oneOf(0, 50, 100);
     private final boolean isQuorum = random.nextBoolean();
     private final long maxLength = oneOf(5, 40, 1_000_000, 1_000_000);
@@ -96,10 +100,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                     oneOf(0, 500, 3_600_000),
                     Map.of(),
                     oneOf(List.of(Balance.values())),
-                    percent(40) ? tenants() : null),
+                    percent(50) ? tenants() : null),
+            capacities,
             new RetryModel(retry, deliveryLimit),
-            new TrialModel(counts),
-            keys);
+            keys,
+            counts);
     private final BucketLog log = new BucketLog();
     private final RecordingTarget target = new RecordingTarget(this::deadLetter);
     private final List<QueueEntry> deadLetters = new ArrayList<>();
@@ -120,6 +125,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private LogListener.Stored lastAcknowledged;
 
     private Item lastAcknowledgedItem;
+
+    /** The log's newest record of tenants before that acknowledgement. A crash that keeps a later one keeps both. */
+    private long tenantRecordBeforeAcknowledgement;
+
     private MessageQueue queue;
     private Assignment assignment = Assignment.empty(model.settings.buckets());
     private long now = QueueUnderTest.START;
@@ -133,6 +142,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
      * take a position first, so the message's position is not known in advance.
      */
     private Runnable arriving = () -> {};
+
+    /**
+     * The deliveries that the queue has made during a get, before it has returned the fetched message; null outside a get.
+     */
+    private List<Runnable> duringGet;
 
     ElasticStory(long seed) {
         super(seed);
@@ -158,12 +172,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         DeliveryLimits limits = new DeliveryLimits(null, oneOf(1, 3, DeliveryLimits.UNLIMITED));
         TenantRules own = new TenantRules(oneOf(1, 5), limits, DeliveryLimits.UNLIMITED, TenantRules.NOT_PAUSED);
         return new TenantSettings(
-                null, 1, TenantRules.DEFAULT, Map.of(ElasticModel.tenantName(random.nextInt(2)), own));
-    }
-
-    /** After a change of leader, the queue finds the buckets of the tenants' messages only as it reads them. */
-    private boolean knowsAllBuckets() {
-        return model.settings.tenants() == null || !model.hasRestarted;
+                null, 1, TenantRules.DEFAULT, Map.of(NumberedKeys.tenantName(random.nextInt(2)), own));
     }
 
     private boolean percent(int chance) {
@@ -172,7 +181,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     @Override
     protected String describe() {
-        return queue.settings() + ", keeps " + keepBytes + " bytes";
+        return queue.settings() + ", " + capacities + ", " + keys + ", keeps " + keepBytes + " bytes";
     }
 
     @Override
@@ -185,6 +194,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             if (percent(1)) {
                 crashLoop();
             }
+            if (step % 200 == 100) {
+                burstAndRelease();
+            }
             if (step == STEPS / 2 && movesBuckets()) {
                 surge();
             }
@@ -196,19 +208,51 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         return model.settings.balance() == Balance.LOAD || model.settings.balance() == Balance.AUTO;
     }
 
-    /** Generates enough traffic, and lets enough time pass, for the balancer to act. */
+    /** Gives one member much of the traffic, and lets enough time pass, for the balancer to act. */
     private void surge() {
+        if (model.settings.balance() == Balance.LOAD) {
+            List.copyOf(model.consumers).forEach(this::leave);
+            IntStream.range(0, 3).forEach(member -> joinAnonymous(1));
+        }
+        Assignment owners = assignment;
+        String busiest = owners.ownerOf(model.bucketOf(0));
         for (int message = 1; message <= 300; message++) {
-            publish();
+            publish(
+                    percent(50)
+                            ? anyKey()
+                            : anyKey(key -> Objects.equals(busiest, owners.ownerOf(model.bucketOf(key)))));
             settle();
             answerLoad();
             passTime(50);
         }
     }
 
+    /** Returns many deliveries at once into a backlog of many keys. Some may be those of a new consumer that takes many. */
+    private void burstAndRelease() {
+        if (random.nextBoolean() && model.consumers.size() < MAX_CONSUMERS) {
+            joinAnonymous(100);
+        }
+        burst();
+        settle(Settlement.RELEASE, heldBy(one -> true));
+    }
+
+    /** Publishes to many keys, several of them in one bucket, while no consumer settles anything. */
+    private void burst() {
+        int crowded = IntStream.range(0, keys.count())
+                .boxed()
+                .max(Comparator.comparingLong(key -> IntStream.range(0, keys.count())
+                        .filter(other -> model.shareBucket(key, other))
+                        .count()))
+                .orElseThrow();
+        for (int message = 0; message < 20; message++) {
+            publish(percent(30) ? anyKey(key -> model.shareBucket(crowded, key)) : random.nextInt(keys.count()));
+        }
+        IntStream.range(0, 5).forEach(load -> answerLoad());
+    }
+
     private void step(int choice) {
         if (choice < 26) {
-            publish();
+            publish(anyKey());
         } else if (choice < 48) {
             settle();
         } else if (choice < 60) {
@@ -240,13 +284,17 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     @Override
     public void deliver(QueueConsumer consumer, Delivery delivery) {
+        if (duringGet != null) {
+            duringGet.add(() -> deliver(consumer, delivery));
+            return;
+        }
         noteWaitingDeaths();
         arrive();
         trace("  " + consumer.tag() + " gets " + delivery.position() + " of bucket " + delivery.bucket());
         observeKeys();
         model.delivered(consumer, delivery, now);
         receivers.put(delivery.bucket(), consumer);
-        counts.add("deliveries of tenants after a change of leader", knowsAllBuckets() ? 0 : 1);
+        counts.add("deliveries of tenants after a change of leader", model.knowsAllBuckets() ? 0 : 1);
         counts.add("deliveries by " + model.settings.balance().text());
     }
 
@@ -298,6 +346,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     @Override
     public boolean reserve(long bytes, long outstandingBytes) {
         return hasMemory || outstandingBytes == 0;
+    }
+
+    @Override
+    public Capacities capacities() {
+        return capacities;
     }
 
     @Override
@@ -357,10 +410,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         model.checkParked(queue.keys().figures(), now);
         require(queue.nextDeadline() > now, "a deadline has passed", queue.nextDeadline());
         if (log.answers.isEmpty() && hasMemory) {
-            model.checkBusy(assignment, queue.keys().figures().parkedMessages());
+            model.checkBusy(assignment, queue.keys().figures().parkedMessages(), now);
             require(queue.ready() <= maxLength, "over the length limit", queue.ready());
         }
-        if (!assignment.equals(before) && knowsAllBuckets()) {
+        if (!assignment.equals(before) && model.knowsAllBuckets() && !model.capacities.mayHaveUnsorted()) {
             model.checkSnapshot(snapshot);
             counts.add("hand-overs that wait", snapshot.figures().bucketsWaiting());
         }
@@ -368,7 +421,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     private void observeKeys() {
         List<StuckKey> parked = Stream.of(KeyOperations.Action.RETRY, KeyOperations.Action.RESUME)
-                .flatMap(action -> queue.keys().affected(action, 0, keys, now).oldestFirst().stream())
+                .flatMap(action -> queue.keys().affected(action, 0, keys.count(), now).oldestFirst().stream())
                 .toList();
         model.retries.observe(parked, model::isReadySuspect, now);
     }
@@ -409,13 +462,17 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     // Messages.
 
     private int anyKey() {
-        return random.nextInt(percent(30) ? 1 : keys);
+        return random.nextInt(percent(30) ? 1 : keys.count());
     }
 
-    private void publish() {
-        int key = anyKey();
+    /** One of the keys that pass a test. At least one must. */
+    private int anyKey(IntPredicate isWanted) {
+        return oneOf(IntStream.range(0, keys.count()).filter(isWanted).toArray());
+    }
+
+    private void publish(int key) {
         Letter letter = Letter.of("x".repeat(1 + random.nextInt(20) * 20))
-                .key(ElasticModel.keyName(key))
+                .key(keys.nameOf(key))
                 .priority(random.nextInt(10));
         long expiry = percent(expiringPercent) ? now + 1 + random.nextInt(400) : NEVER;
         letter = expiry == NEVER ? letter : letter.expiration(Long.toString(expiry - now));
@@ -428,6 +485,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 Item item = new Item(
                         key, Math.max(Math.max(next, log.highestTenantRecord + 1), log.highestMessage), expiry);
                 model.addReady(item);
+                model.capacities.published(item, counts);
                 resends.accepted(id, item.position, isPersistent);
                 trace("  " + item.position + " enters bucket " + model.bucketOf(item));
             };
@@ -477,6 +535,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         if (how == Settlement.ACK && !some.get(0).holdsBucketOnly()) {
             lastAcknowledgedItem = some.get(0).item();
             lastAcknowledged = log.kept.get(lastAcknowledgedItem.position);
+            tenantRecordBeforeAcknowledgement = log.highestTenantRecord;
         }
         some.stream().filter(one -> !one.holdsBucketOnly()).forEach(one -> countFailures(one.consumer(), how));
         queue.settle(how, settleInModel(how, some), now);
@@ -492,39 +551,37 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private List<Delivery> settleInModel(Settlement how, List<Unsettled> settled) {
+        if (how == Settlement.DEPARTURE) {
+            model.headStarts.departed(settled.stream()
+                    .filter(one -> !one.holdsBucketOnly())
+                    .map(one -> keys.tenantOf(one.item().key))
+                    .toList());
+        }
         settled.forEach(one -> model.settled(one, how, settled.size() == 1, now));
         return settled.stream().map(Unsettled::delivery).toList();
     }
 
     private void get() {
-        if (!queue.awaitsLoad(true, now) && knowsAllBuckets()) {
-            long expected = model.nextToFetch();
-            Delivery fetched = fetch(expected);
-            require(
-                    expected == (fetched == null ? NEVER : fetched.position()),
-                    "fetched another than the oldest",
-                    fetched);
+        if (!queue.awaitsLoad(true, now)) {
+            fetch();
         }
         afterCall("get");
     }
 
-    /**
-     * Fetches a message. The model is updated first, because the queue may deliver the bucket's next message before it
-     * returns the fetched one.
-     */
-    private Delivery fetch(long expected) {
-        Item item = model.takeReady(expected);
-        Unsettled standIn = new Unsettled(item, null, null);
-        if (item != null) {
-            model.hold(standIn);
-        }
+    /** The model learns of the fetched message first, and then of the deliveries that it has made possible. */
+    private void fetch() {
+        List<Runnable> deliveries = new ArrayList<>();
+        duringGet = deliveries;
         Delivery fetched = queue.get(false, now);
-        if (item != null && fetched != null) {
-            item.wasDelivered = true;
-            model.unsettled.set(model.unsettled.indexOf(standIn), new Unsettled(item, fetched, null));
-            counts.add("gets");
+        duringGet = null;
+        if (fetched != null) {
+            trace("  a get returns " + fetched.position());
+            model.fetched(fetched);
+            counts.add(model.hasTenants() ? "gets with tenants" : "gets");
+        } else if (hasMemory && log.answers.isEmpty()) {
+            model.fetchedNothing();
         }
-        return fetched;
+        deliveries.forEach(Runnable::run);
     }
 
     private void purge() {
@@ -536,7 +593,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     private void answerLoad() {
         if (!log.answers.isEmpty()) {
-            queue.loaded(log.answers.remove(), now);
+            LogListener.Loaded answer = log.answers.remove();
+            queue.loaded(answer, now);
+            counts.add("loads at the limit", answer.messages().size() >= capacities.loadMessages() ? 1 : 0);
             counts.add("loads");
             afterCall("loaded");
         }
@@ -571,11 +630,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     // Operators. The model is updated first, because the queue delivers during the call.
 
     private void operate(KeyOperations.Action action, int key) {
-        byte[] name = ElasticModel.keyName(key).getBytes(UTF_8);
+        byte[] name = keys.nameOf(key).getBytes(UTF_8);
         KeyControl control = queue.keys();
         List<Outcome> both = switch (action) {
             case RETRY -> List.of(model.retries.retry(key), control.retry(name, now));
-            case PAUSE -> List.of(model.retries.pause(key), control.pause(name, now));
+            case PAUSE -> List.of(model.retries.pause(key, capacities.parkedKeys()), control.pause(name, now));
             case RESUME -> List.of(model.retries.resume(key), control.resume(name, now));
             case SKIP ->
                 List.of(model.first(key) == null ? Outcome.NO_MESSAGE : Outcome.DONE, skip(name, model.first(key)));
@@ -595,7 +654,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     // Members.
 
     private QueueConsumer consumer(String id, int weight, int priority) {
-        MemberOptions options = new MemberOptions(id, weight, ++lastToken);
+        MemberOptions options = new MemberOptions(id, weight, ++lastToken, false, percent(20) ? oneOf(1, 2, 4) : 0);
         return new QueueConsumer(
                 this,
                 new Subscription(
@@ -616,10 +675,18 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private void join(QueueConsumer consumer) {
+        if (model.consumers.isEmpty()) {
+            model.headStarts.firstConsumerAdded(now);
+        }
         model.consumers.add(consumer);
         queue.add(consumer, now);
         counts.add(MEMBERSHIP);
         afterCall(consumer.tag() + " joined as " + consumer.options());
+    }
+
+    private void joinAnonymous(int weight) {
+        MemberOptions options = new MemberOptions(null, weight, ++lastToken);
+        join(new QueueConsumer(this, new Subscription("c" + lastToken, false, false, 10, false, 0, options)));
     }
 
     private void leave() {
@@ -781,7 +848,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         model.restartGracePeriods();
         model.retries.restart();
         model.trials.restart();
-        counts.add("pauses across leaders", IntStream.range(0, keys).anyMatch(model.retries::isPaused) ? 1 : 0);
+        counts.add("pauses across leaders", IntStream.range(0, keys.count()).anyMatch(model.retries::isPaused) ? 1 : 0);
         assignment = log.table == null ? Assignment.empty(before.bucketCount()) : Assignment.decode(log.table);
         queue = new MessageQueue("q", queue.settings(), this, log, now);
         queue.update(queue.settings(), now);
@@ -807,7 +874,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         model.ready().stream()
                 .filter(item -> !log.kept.containsKey(item.position))
                 .forEach(item -> model.removeReady(item.position));
-        if (lastAcknowledged != null) {
+        if (lastAcknowledged != null && log.highestTenantRecord == tenantRecordBeforeAcknowledgement) {
             log.kept.put(lastAcknowledged.position(), lastAcknowledged);
             model.addReady(lastAcknowledgedItem);
         }
@@ -857,10 +924,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         tick();
         afterCall("memory is back");
         List.copyOf(model.consumers).forEach(this::leave);
+        burst();
         join(new QueueConsumer(
                 this,
                 new Subscription("last", false, false, 10, false, 0, MemberOptions.DEFAULT.withToken(++lastToken))));
-        IntStream.range(0, keys).forEach(key -> operate(KeyOperations.Action.RESUME, key));
+        IntStream.range(0, keys.count()).forEach(key -> operate(KeyOperations.Action.RESUME, key));
         passTime(model.settings.graceMillis() + MAX_DELAY_MILLIS);
         for (int left = 10 * STEPS;
                 model.readyCount() > 0 || !model.unsettled.isEmpty() || !log.answers.isEmpty();
@@ -870,7 +938,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             giveCapacity();
             if (!model.unsettled.isEmpty()) {
                 settle(Settlement.ACK, List.of(model.unsettled.get(0)));
-            } else if (log.answers.isEmpty() && (model.retries.keysSetAside() > 0 || model.trials.mayTryTenant())) {
+            } else if (log.answers.isEmpty() && mayAwaitTimer()) {
                 passTime(RetryModel.SET_ASIDE_MILLIS);
             }
         }
@@ -879,10 +947,15 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 "keys are still stuck",
                 queue.keys().figures());
         require(log.kept.isEmpty(), "the log keeps messages", log.kept.keySet());
+        queue.pageOut(0); // Idle tenants count until memory is short.
         require(
                 queue.statistics().footprint() == 0,
                 "memory is still counted",
                 queue.statistics().footprint());
         require(queue.figures().persistent() == 0, "persistent messages are still counted", queue.figures());
+    }
+
+    private boolean mayAwaitTimer() {
+        return model.retries.keysSetAside() > 0 || model.trials.mayTryTenant() || model.headStarts.mayAnyWait(now);
     }
 }

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.UnusedReason;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -25,6 +26,14 @@ final class RecordingOutput implements QueueOutput {
     int wakes;
     long idBytes;
     long maxIdBytes = Long.MAX_VALUE;
+
+    /** A queue reads them when it is created. */
+    Capacities capacities = Capacities.DEFAULT;
+
+    @Override
+    public Capacities capacities() {
+        return capacities;
+    }
 
     @Override
     public long holdIds(long bytes) {

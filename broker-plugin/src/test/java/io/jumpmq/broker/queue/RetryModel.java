@@ -45,6 +45,13 @@ final class RetryModel {
         return waits.containsKey(key) || paused.contains(key) || setAside.containsKey(key);
     }
 
+    int parkedKeys() {
+        Set<Integer> parked = new HashSet<>(paused);
+        parked.addAll(waits.keySet());
+        parked.addAll(setAside.keySet());
+        return parked.size();
+    }
+
     int keysSetAside() {
         return setAside.size();
     }
@@ -66,7 +73,7 @@ final class RetryModel {
         Map<Integer, Wait> before = Map.copyOf(setAside);
         setAside.clear();
         for (StuckKey listed : parked) {
-            int key = ElasticModel.keyOf(new String(listed.key(), UTF_8));
+            int key = NumberedKeys.numberOf(new String(listed.key(), UTF_8));
             if (isParked(key)) {
                 continue;
             }
@@ -90,7 +97,7 @@ final class RetryModel {
         boolean isNack = how == Settlement.NACK || how == Settlement.TIMEOUT;
         boolean failed = how == Settlement.REQUEUE || (isNack && settings.type() == RetrySettings.Type.DISABLED);
         item.failures += failed ? 1 : 0;
-        if (how != Settlement.RELEASE && mustDie(item) && !isBehind(item, waits)) {
+        if (how != Settlement.RELEASE && !isBehind(item, waits)) {
             // It takes over the wait of a later message of its key, which then ends with it.
             waits.computeIfPresent(item.key, (key, later) -> new Wait(item.position, later.dueMillis));
         }
@@ -146,7 +153,10 @@ final class RetryModel {
     }
 
     /** Pauses a key. Its delay no longer matters, because resuming ends that too. */
-    Outcome pause(int key) {
+    Outcome pause(int key, int maxParkedKeys) {
+        if (!isParked(key) && parkedKeys() >= maxParkedKeys) {
+            return Outcome.TOO_MANY_KEYS;
+        }
         paused.add(key);
         waits.remove(key);
         return Outcome.DONE;

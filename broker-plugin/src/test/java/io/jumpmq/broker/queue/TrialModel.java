@@ -69,6 +69,7 @@ final class TrialModel {
     private record Trial(Item item, QueueConsumer consumer, long untilMillis) {}
 
     private final Map<Item, History> histories = new HashMap<>();
+    private final NumberedKeys keys;
     private final EventCounts counts;
 
     /** The trial that is running; null if there is none. */
@@ -77,9 +78,10 @@ final class TrialModel {
     private boolean maySearchHaveEnded;
 
     boolean hasTenants;
-    private final Set<String> suspectedTenants = new HashSet<>();
+    private final Set<Integer> suspectedTenants = new HashSet<>();
 
-    TrialModel(EventCounts counts) {
+    TrialModel(NumberedKeys keys, EventCounts counts) {
+        this.keys = keys;
         this.counts = counts;
     }
 
@@ -89,7 +91,7 @@ final class TrialModel {
 
     /** Whether all messages of this key's tenant may be waiting for trials. */
     boolean maySuspectTenantOf(int key) {
-        return suspectedTenants.contains(ElasticModel.tenantName(key));
+        return suspectedTenants.contains(keys.tenantOf(key));
     }
 
     void advance(long nowMillis) {
@@ -159,7 +161,7 @@ final class TrialModel {
         boolean wasAlone = trial != null && trial.item == item;
         trial = wasAlone ? null : trial;
         if (how == Settlement.ACK && !isFetched(one)) {
-            suspectedTenants.remove(ElasticModel.tenantName(item.key));
+            suspectedTenants.remove(keys.tenantOf(item.key));
         }
         if (how == Settlement.DEFER) {
             return false;
@@ -182,7 +184,7 @@ final class TrialModel {
             maySearchHaveEnded = true;
             counts.add("failed trials");
             if (hasTenants) {
-                suspectedTenants.add(ElasticModel.tenantName(item.key));
+                suspectedTenants.add(keys.tenantOf(item.key));
             }
             int allowed = history.share == history.earlierShare ? 16 : isLastAttempt ? 2 : 1;
             boolean isRepeated = wasAlone && history.share > 0 && history.repeats < allowed;

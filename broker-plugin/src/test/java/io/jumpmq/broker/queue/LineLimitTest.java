@@ -1,0 +1,74 @@
+package io.jumpmq.broker.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.settings.Balance;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Beyond {@link Capacities#lines}, a tenant's messages wait unsorted. None of them is left behind or passed by its key. */
+class LineLimitTest {
+    private static final long NOW = QueueUnderTest.START;
+
+    private final BucketLog log = new BucketLog();
+    private final RecordingChannel channel = new RecordingChannel();
+    private final MessageQueue queue = withTwoLines(log);
+
+    @Test
+    void sortingResumesWhenLinesBecomeFree() {
+        publish("t.a:1", "t.a:2", "t.b:1", "t.b:2", "t.c:1", "t.d:1");
+        join(1); // The first delivery frees no line, so nothing can be sorted yet.
+
+        assertThat(workOff()).hasSize(6);
+    }
+
+    @Test
+    void aRequeuedMessageGoesBeforeItsKeysNextOneAlthoughNoLineIsFree() {
+        join(2);
+        publish("t.a:1", "t.b:1", "t.b:2", "t.c:1");
+        List<Delivery> held = channel.taken();
+        assertThat(held).map(RecordingChannel::body).containsExactly("t.a:1", "t.b:1");
+        queue.settle(Settlement.RELEASE, held, NOW);
+
+        assertThat(workOff()).hasSize(4).containsSubsequence("t.b:1", "t.b:2");
+    }
+
+    private static MessageQueue withTwoLines(BucketLog log) {
+        RecordingOutput output = new RecordingOutput();
+        output.capacities = new Capacities(2, 2, 2, 2, 2, 2);
+        return new MessageQueue(
+                "q", KeyedQueue.withTenants(Balance.KEYS, Map.of()).settings(), output, log, NOW);
+    }
+
+    /** A message's name is its key, and then perhaps a colon and a number. */
+    private void publish(String... names) {
+        Stream.of(names)
+                .map(name -> Letter.of(name).key(name.split(":", -1)[0]).persistent())
+                .forEach(letter -> queue.publish(letter.message(), null, NOW));
+    }
+
+    private void join(int prefetch) {
+        queue.add(new QueueConsumer(channel, "worker", false, false, prefetch, false, 0), NOW);
+    }
+
+    private List<String> workOff() {
+        List<String> names = new ArrayList<>();
+        while (!log.answers.isEmpty() || !channel.deliveries.isEmpty()) {
+            if (!log.answers.isEmpty()) {
+                queue.loaded(log.answers.remove(), NOW);
+            } else {
+                Delivery delivery = channel.deliveries.remove(0);
+                names.add(RecordingChannel.body(delivery));
+                queue.acknowledge(delivery, NOW);
+            }
+        }
+        return names;
+    }
+}
