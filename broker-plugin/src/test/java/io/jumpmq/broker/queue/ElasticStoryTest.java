@@ -2,12 +2,19 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.OvertakingModel.Promise;
+import io.jumpmq.broker.queue.OvertakingScenario.Limit;
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.simulation.Seeds;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An elastic queue keeps the invariants of {@link ElasticModel}, whatever its consumers, operators and leaders do. */
+/**
+ * An elastic queue keeps the invariants of {@link ElasticModel} and {@link OvertakingModel}, whatever its consumers,
+ * operators and leaders do.
+ */
 class ElasticStoryTest {
     @Test
     void theInvariantsHoldThroughThousandsOfMembershipEvents() {
@@ -18,6 +25,31 @@ class ElasticStoryTest {
     @Tag("long")
     void theInvariantsHoldThroughAMillionMembershipEvents() {
         run(Seeds.from(100_000, 5_000), 1_000_000);
+    }
+
+    @Test
+    void nothingIsOvertakenWithoutABound() {
+        runUnderBacklogs(Seeds.from(1, 40));
+    }
+
+    @Test
+    @Tag("long")
+    void nothingIsOvertakenWithoutABoundInThousandsOfScenarios() {
+        runUnderBacklogs(Seeds.from(100_000, 5_000));
+    }
+
+    @SuppressWarnings("SystemOut")
+    private static void runUnderBacklogs(Seeds seeds) {
+        seeds.run(OvertakingStory::new, counts -> {
+            System.out.println(counts);
+            Stream.of(
+                            Stream.of("loads", "restarts", "failovers"),
+                            Stream.of(Promise.values()).map(promise -> promise.text),
+                            Stream.of(Balance.values()).map(balance -> "stories by " + balance.text()),
+                            Stream.of(Limit.values()).map(limit -> "stories with the limit " + limit))
+                    .flatMap(events -> events)
+                    .forEach(event -> assertThat(counts.of(event)).as(event).isPositive());
+        });
     }
 
     @SuppressWarnings("SystemOut")
@@ -48,6 +80,14 @@ class ElasticStoryTest {
                     "duplicates",
                     "loads",
                     "gets",
+                    "gets with tenants",
+                    "more lines than the limit",
+                    "more tenants than numbers",
+                    "more tenants than are remembered",
+                    "buckets held beyond the limit on parked keys",
+                    "PAUSE TOO_MANY_KEYS",
+                    "buckets at the limit on keys in flight",
+                    "loads at the limit",
                     "drains",
                     "previews",
                     "tables compared",
