@@ -326,7 +326,7 @@ final class ElasticModel {
         return NumberedKeys.numberOf(new String(delivery.message().routingKey(), UTF_8));
     }
 
-    void delivered(QueueConsumer consumer, Delivery delivery, long nowMillis) {
+    void delivered(QueueConsumer consumer, Delivery delivery, boolean isTrial, long nowMillis) {
         int key = keyOf(delivery);
         require(delivery.position() == nextInLineOf(key), "2: not the oldest of its line", delivery);
         require(mayGet(consumer, key, delivery.position()), "1: the key or its bucket is held", delivery);
@@ -342,7 +342,7 @@ final class ElasticModel {
         long others = unsettled.stream()
                 .filter(one -> one.consumer == consumer && !one.item.isDeferred && !one.holdsBucketOnly())
                 .count();
-        trials.delivered(consumer, item, others, nowMillis);
+        trials.delivered(consumer, item, isTrial, others, nowMillis);
         if (delivery.attempt() == 0) {
             acknowledged(item);
         } else {

@@ -284,15 +284,21 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     @Override
     public void deliver(QueueConsumer consumer, Delivery delivery) {
-        if (duringGet != null) {
-            duringGet.add(() -> deliver(consumer, delivery));
-            return;
+        boolean isTrial = consumer.isHeldBack();
+        List<StuckKey> parked = parkedKeys();
+        if (duringGet == null) {
+            checkDelivery(consumer, delivery, isTrial, parked);
+        } else {
+            duringGet.add(() -> checkDelivery(consumer, delivery, isTrial, parked));
         }
+    }
+
+    private void checkDelivery(QueueConsumer consumer, Delivery delivery, boolean isTrial, List<StuckKey> parked) {
         noteWaitingDeaths();
         arrive();
         trace("  " + consumer.tag() + " gets " + delivery.position() + " of bucket " + delivery.bucket());
-        observeKeys();
-        model.delivered(consumer, delivery, now);
+        model.retries.observe(parked, model::isReadySuspect, now);
+        model.delivered(consumer, delivery, isTrial, now);
         receivers.put(delivery.bucket(), consumer);
         counts.add("deliveries of tenants after a change of leader", model.knowsAllBuckets() ? 0 : 1);
         counts.add("deliveries by " + model.settings.balance().text());
@@ -420,10 +426,13 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private void observeKeys() {
-        List<StuckKey> parked = Stream.of(KeyOperations.Action.RETRY, KeyOperations.Action.RESUME)
+        model.retries.observe(parkedKeys(), model::isReadySuspect, now);
+    }
+
+    private List<StuckKey> parkedKeys() {
+        return Stream.of(KeyOperations.Action.RETRY, KeyOperations.Action.RESUME)
                 .flatMap(action -> queue.keys().affected(action, 0, keys.count(), now).oldestFirst().stream())
                 .toList();
-        model.retries.observe(parked, model::isReadySuspect, now);
     }
 
     private void checkReceivers(Assignment owners) {

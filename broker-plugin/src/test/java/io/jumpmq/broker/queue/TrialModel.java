@@ -103,12 +103,16 @@ final class TrialModel {
         maySearchHaveEnded |= histories.values().stream().anyMatch(one -> one.isOlderThanShortestLimit(nowMillis));
     }
 
-    /** Checks a delivery to a consumer that has this many other unsettled deliveries. */
-    void delivered(QueueConsumer consumer, Item item, long others, long nowMillis) {
+    /**
+     * Checks a delivery to a consumer that has this many other unsettled deliveries.
+     *
+     * @param isTrial whether the queue held the consumer back when it delivered the message
+     */
+    void delivered(QueueConsumer consumer, Item item, boolean isTrial, long others, long nowMillis) {
         require(trial == null || trial.consumer != consumer, "11: a delivery during the trial", item.position);
         counts.add("deliveries beside a trial", trial == null ? 0 : 1);
         History history = histories.get(item);
-        if (consumer.isHeldBack()) {
+        if (isTrial) {
             if (maySuspectTenantOf(item.key)) {
                 history = histories.computeIfAbsent(item, unused -> new History());
                 history.departures = Math.max(history.departures, DEPARTURES_OF_SUSPECT);
