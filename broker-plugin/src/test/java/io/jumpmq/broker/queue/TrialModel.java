@@ -69,6 +69,7 @@ final class TrialModel {
     private record Trial(Item item, QueueConsumer consumer, long untilMillis) {}
 
     private final Map<Item, History> histories = new HashMap<>();
+    private final NumberedKeys keys;
     private final EventCounts counts;
 
     /** The trial that is running; null if there is none. */
@@ -77,9 +78,10 @@ final class TrialModel {
     private boolean maySearchHaveEnded;
 
     boolean hasTenants;
-    private final Set<String> suspectedTenants = new HashSet<>();
+    private final Set<Integer> suspectedTenants = new HashSet<>();
 
-    TrialModel(EventCounts counts) {
+    TrialModel(NumberedKeys keys, EventCounts counts) {
+        this.keys = keys;
         this.counts = counts;
     }
 
@@ -89,7 +91,7 @@ final class TrialModel {
 
     /** Whether all messages of this key's tenant may be waiting for trials. */
     boolean maySuspectTenantOf(int key) {
-        return suspectedTenants.contains(ElasticModel.tenantName(key));
+        return suspectedTenants.contains(keys.tenantOf(key));
     }
 
     void advance(long nowMillis) {
@@ -101,12 +103,16 @@ final class TrialModel {
         maySearchHaveEnded |= histories.values().stream().anyMatch(one -> one.isOlderThanShortestLimit(nowMillis));
     }
 
-    /** Checks a delivery to a consumer that has this many other unsettled deliveries. */
-    void delivered(QueueConsumer consumer, Item item, long others, long nowMillis) {
+    /**
+     * Checks a delivery to a consumer that has this many other unsettled deliveries.
+     *
+     * @param isTrial whether the queue held the consumer back when it delivered the message
+     */
+    void delivered(QueueConsumer consumer, Item item, boolean isTrial, long others, long nowMillis) {
         require(trial == null || trial.consumer != consumer, "11: a delivery during the trial", item.position);
         counts.add("deliveries beside a trial", trial == null ? 0 : 1);
         History history = histories.get(item);
-        if (consumer.isHeldBack()) {
+        if (isTrial) {
             if (maySuspectTenantOf(item.key)) {
                 history = histories.computeIfAbsent(item, unused -> new History());
                 history.departures = Math.max(history.departures, DEPARTURES_OF_SUSPECT);
@@ -159,7 +165,7 @@ final class TrialModel {
         boolean wasAlone = trial != null && trial.item == item;
         trial = wasAlone ? null : trial;
         if (how == Settlement.ACK && !isFetched(one)) {
-            suspectedTenants.remove(ElasticModel.tenantName(item.key));
+            suspectedTenants.remove(keys.tenantOf(item.key));
         }
         if (how == Settlement.DEFER) {
             return false;
@@ -182,7 +188,7 @@ final class TrialModel {
             maySearchHaveEnded = true;
             counts.add("failed trials");
             if (hasTenants) {
-                suspectedTenants.add(ElasticModel.tenantName(item.key));
+                suspectedTenants.add(keys.tenantOf(item.key));
             }
             int allowed = history.share == history.earlierShare ? 16 : isLastAttempt ? 2 : 1;
             boolean isRepeated = wasAlone && history.share > 0 && history.repeats < allowed;
