@@ -161,7 +161,7 @@ public final class PriorityBacklog implements Backlog {
 
     /** Parks the head. A message that is not in the backlog is parked by {@link #restoreParked}. */
     @Override
-    public void park(long position) {
+    public void park(long position, boolean isByOperator) {
         QueueEntry head = head();
         if (head != null && head.position() == position) {
             restoreParked(take());
