@@ -27,7 +27,9 @@ class RollingUpgradeIT {
     private static final String CHANGING = "rings/%2F/changing";
 
     private static final String ELASTIC = "{\"arguments\": {\"x-queue-type\": \"elastic\"}, \"durable\": true}";
-    private static final List<String> RELEASES = List.of("0.2.0", "0.3.0");
+    private static final String WITH_TENANTS =
+            "{\"arguments\": {\"x-elastic\": true, \"x-tenant-word\": 1}, \"durable\": true}";
+    private static final List<String> RELEASES = List.of("0.2.0", "0.3.0", "0.4.0");
     private static final int KEYS = 20;
 
     private final Path release = Path.of(System.getProperty("upgrade.from")).toAbsolutePath();
@@ -61,9 +63,14 @@ class RollingUpgradeIT {
             awaitService(node, loads);
             node.stop();
             node.use(null).start().awaitReady();
-            if (node.equals(nodes.get(0))) { // An older leader would forget the pause.
-                assertThat(node.status("PUT", "queues/%2F/" + quorum.get(0) + "/pause", "{}"))
-                        .isEqualTo(400);
+            if (node.equals(nodes.get(0))) {
+                if (RELEASES.indexOf(version) < RELEASES.indexOf("0.4.0")) { // An older leader would forget the pause.
+                    assertThat(node.status("PUT", "queues/%2F/" + quorum.get(0) + "/pause", "{}"))
+                            .isEqualTo(400);
+                } else {
+                    assertPausesWork(node, nodes.get(1));
+                    assertPausesWork(nodes.get(1), node);
+                }
             }
         }
         awaitService(nodes.get(0), loads);
@@ -79,6 +86,22 @@ class RollingUpgradeIT {
         for (ClusterLoad load : loads) {
             load.check();
         }
+    }
+
+    /** Pauses and resumes a queue and one of its tenants through a node whose version differs from the leader's. */
+    private static void assertPausesWork(NodeProcess through, NodeProcess leader) {
+        String queue = "queues/%2F/tenants-of-" + leader.name;
+        String tenant = "{\"tenant\": \"acme\"}";
+        NodeProcess.await(queue + " is declared", () -> leader.status("PUT", queue, WITH_TENANTS) / 100 == 2);
+        NodeProcess.await(queue + " answers", () -> through.status("GET", queue + "/tenants", null) == 200);
+        assertThat(through.get(queue).path("node").asText()).isEqualTo(leader.name);
+
+        assertThat(through.status("PUT", queue + "/pause", "{}")).isEqualTo(204);
+        assertThat(through.status("PUT", queue + "/resume", "{}")).isEqualTo(204);
+        assertThat(through.status("POST", queue + "/tenants/pause", tenant)).isEqualTo(204);
+        assertThat(leader.get(queue + "/tenants").findValuesAsText("tenant")).containsExactly("acme");
+        assertThat(through.status("POST", queue + "/tenants/resume", tenant)).isEqualTo(200);
+        assertThat(leader.get(queue + "/tenants").required("tenants")).isEmpty();
     }
 
     /**
