@@ -406,6 +406,7 @@ public final class ClusterNode {
             if (engine != null && Voting.isMajority(engine.voters(), status::hasOtherHistory)) {
                 log.contradicted();
             }
+            status.updateView();
             waits.update();
         }
 

@@ -240,7 +240,7 @@ final class PeerStatus implements AppliedWaits.Members {
         }
     }
 
-    /** Publishes a new view. To be called with each tick, and when members, their lanes or the leader change. */
+    /** Publishes a new view. Call it with each tick and report, and when members, their lanes or the leader change. */
     void updateView() {
         Engine engine = log.engine();
         if (engine != null && !peers.isClosed()) {

@@ -1,6 +1,7 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.Browsed;
@@ -13,6 +14,7 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
+import io.jumpmq.value.AmqpException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -104,10 +106,58 @@ final class LeaderRequests {
         Optional<Answer> answer = node.broker().queues().runs(queue)
                 ? runHere(handler, call, queue)
                 : gathering.forward(name, queue.leaderNode().node(), call);
-        if (answer.isEmpty() && (queue.replicas() == null || new ReplicaHealth(node).isDown(queue))) {
-            throw unreachable(queue);
+        if (answer.isEmpty()) {
+            requireNextLeader(queue);
         }
         return answer;
+    }
+
+    /** Fails a request whose queue has lost its leader, unless another replica can take over. */
+    private void requireNextLeader(QueueRecord queue) {
+        if (queue.replicas() == null || new ReplicaHealth(node).isDown(queue)) {
+            throw unreachable(queue);
+        }
+    }
+
+    /**
+     * Waits until the queue's leader has applied a catalog change that this node has just made. The leader's node
+     * passes a change to the queue before it reports the change as applied, so the queue has it by the time it answers a
+     * later request. A later leader has it too, because the catalog appoints that leader.
+     *
+     * @param name the {@linkplain #route route} of a request that changes nothing, and that the queue itself answers
+     * @throws HttpError {@link HttpError#unanswered} for every failure, because the change stays in the catalog
+     */
+    void awaitApplied(String name, BiFunction<Call, QueueRecord, Answer> handler, Call call) {
+        long index = node.cluster().appliedIndex();
+        Supplier<Optional<Answer>> attempt = () -> leaderHasApplied(QueueSelection.named(call), index)
+                ? runOnLeader(name, handler, call)
+                : Optional.empty();
+        String cause;
+        try {
+            if (retry(attempt.get(), attempt, Optional::isPresent, HAND_OVER_MILLIS)
+                    .isPresent()) {
+                return;
+            }
+            cause = "timed out after " + HAND_OVER_MILLIS / 1_000 + " s";
+        } catch (HttpError | AmqpException e) {
+            cause = e.getMessage();
+        }
+        throw HttpError.unanswered(
+                "unreachable", "the change is stored, but the queue's leader has not confirmed it: " + cause);
+    }
+
+    /** Whether the node that leads a queue has applied the catalog's log up to an index. Fails if the queue is down. */
+    private boolean leaderHasApplied(QueueRecord queue, long index) {
+        if (node.broker().queues().runs(queue)) {
+            return true;
+        }
+        for (MemberState member : node.cluster().members()) {
+            if (member.member().id().equals(queue.leaderNode().node()) && member.isReachable()) {
+                return member.appliedIndex() >= index;
+            }
+        }
+        requireNextLeader(queue);
+        return false;
     }
 
     /**

@@ -19,6 +19,7 @@ import java.util.Map;
 /** {@code /queues/VHOST/NAME/tenants}: lists, overrides, pauses and resumes the tenants of an elastic queue. */
 final class TenantResources {
     static final String TENANTS = "/queues/{vhost}/{name}/tenants";
+    private static final String LISTING = "tenants";
     private static final int DEFAULT_COUNT = 20;
     private static final int MAX_COUNT = 1_000;
 
@@ -31,7 +32,7 @@ final class TenantResources {
     }
 
     void addTo(Routes routes) {
-        routes.get(TENANTS, leaders.recentRoute("tenants", "listing tenants", this::list))
+        routes.get(TENANTS, leaders.recentRoute(LISTING, "listing tenants", this::list))
                 .put(TENANTS + "/overrides", QueueSelection::requireChangeable, this::override)
                 .post(TENANTS + "/pause", QueueSelection::requireChangeable, this::pause)
                 .post(TENANTS + "/resume", QueueSelection::requireChangeable, this::resume);
@@ -102,11 +103,18 @@ final class TenantResources {
         return Answer.of(Map.of("was_paused", wasPaused));
     }
 
-    /** A router must check the upgrade itself, because an older node could not even read its command. */
+    /**
+     * Stores overrides in the catalog, and waits until the queue's leader has applied them. A router must check the
+     * upgrade itself, because an older node could not even read its command.
+     */
     private void carryOut(Call call, List<TenantOverride> overrides) {
         leaders.requireUpgraded("overriding or pausing a tenant");
         QueueRecord queue = QueueSelection.named(call);
-        call.carryOut(new Command.OverrideTenants(
+        Call plain = call.withoutQuery().withoutBody();
+        plain.carryOut(new Command.OverrideTenants(
                 queue.vhost(), queue.name(), overrides, node.clock().nowMillis()));
+        // The listing of one tenant is the cheapest request that every leader with tenants answers.
+        leaders.awaitApplied(LISTING, this::list, plain.asking(Map.of("tenant", "")));
+        call.awaitAllIfAsked(); // This comes last, or its 202 would hide a leader that is down.
     }
 }
