@@ -151,6 +151,19 @@ class TenantChangeAnswerTest {
         assertThat(listed(node(2))).containsExactly("acme");
     }
 
+    @Test
+    void aPauseGets504IfTheLeaderIsReplacedBeforeItHasTheChange() {
+        declareOnTheSecondNode("quorum");
+        await().until(() -> node(1).get(QUEUE).json().path("in_sync").size() == 3);
+        cut(1, 2);
+
+        node(1).post(TENANTS + "/pause", ACME).expect(504);
+
+        await().until(() -> node(1).post(TENANTS + "/pause", ACME).status() == 204);
+        assertThat(node(1).get(QUEUE).json().path("leader").asText()).isNotEqualTo("n2");
+        assertThat(listed(node(1))).containsExactly("acme");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aLeaderOnASlowLinkHasEachChangeBeforeItIsAnswered(boolean throughRouter) throws Exception {

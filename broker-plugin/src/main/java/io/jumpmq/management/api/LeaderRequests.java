@@ -1,9 +1,11 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.QueueLeader;
@@ -106,32 +108,29 @@ final class LeaderRequests {
         Optional<Answer> answer = node.broker().queues().runs(queue)
                 ? runHere(handler, call, queue)
                 : gathering.forward(name, queue.leaderNode().node(), call);
-        if (answer.isEmpty()) {
-            requireNextLeader(queue);
+        if (answer.isEmpty() && (queue.replicas() == null || new ReplicaHealth(node).isDown(queue))) {
+            throw unreachable(queue);
         }
         return answer;
     }
 
-    /** Fails a request whose queue has lost its leader, unless another replica can take over. */
-    private void requireNextLeader(QueueRecord queue) {
-        if (queue.replicas() == null || new ReplicaHealth(node).isDown(queue)) {
-            throw unreachable(queue);
-        }
-    }
-
     /**
-     * Waits until the queue's leader has applied a catalog change that this node has just made. The leader's node
-     * passes a change to the queue before it reports the change as applied, so the queue has it by the time it answers a
-     * later request. A later leader has it too, because the catalog appoints that leader.
+     * Carries out a command that changes a queue's settings, and waits until the queue's leader has applied it. A node
+     * passes a change to its queue before it reports the change as applied, so the queue has it by the time it answers
+     * a later request. If the leader changes meanwhile, the earlier one's node must report the change too, because it
+     * delivers until it learns that it was replaced.
      *
      * @param name the {@linkplain #route route} of a request that changes nothing, and that the queue itself answers
-     * @throws HttpError {@link HttpError#unanswered} for every failure, because the change stays in the catalog
+     * @throws HttpError {@link HttpError#unanswered} for every failure after the catalog has stored the change
      */
-    void awaitApplied(String name, BiFunction<Call, QueueRecord, Answer> handler, Call call) {
+    void carryOut(Command command, String name, BiFunction<Call, QueueRecord, Answer> handler, Call call) {
+        NodeId first = leaderNode(call);
+        call.carryOut(command);
         long index = node.cluster().appliedIndex();
-        Supplier<Optional<Answer>> attempt = () -> leaderHasApplied(QueueSelection.named(call), index)
-                ? runOnLeader(name, handler, call)
-                : Optional.empty();
+        Supplier<Optional<Answer>> attempt =
+                () -> hasApplied(first, index, call) && hasApplied(leaderNode(call), index, call)
+                        ? runOnLeader(name, handler, call)
+                        : Optional.empty();
         String cause;
         try {
             if (retry(attempt.get(), attempt, Optional::isPresent, HAND_OVER_MILLIS)
@@ -146,18 +145,24 @@ final class LeaderRequests {
                 "unreachable", "the change is stored, but the queue's leader has not confirmed it: " + cause);
     }
 
-    /** Whether the node that leads a queue has applied the catalog's log up to an index. Fails if the queue is down. */
-    private boolean leaderHasApplied(QueueRecord queue, long index) {
-        if (node.broker().queues().runs(queue)) {
+    private NodeId leaderNode(Call call) {
+        QueueRecord queue = QueueSelection.named(call);
+        return node.broker().queues().runs(queue)
+                ? node.cluster().self()
+                : queue.leaderNode().node();
+    }
+
+    /** Whether a leader's node has applied the catalog's log up to one of this node's indexes. Fails if it is down. */
+    private boolean hasApplied(NodeId leader, long index, Call call) {
+        if (leader.equals(node.cluster().self())) {
             return true;
         }
         for (MemberState member : node.cluster().members()) {
-            if (member.member().id().equals(queue.leaderNode().node()) && member.isReachable()) {
+            if (member.member().id().equals(leader) && member.isReachable()) {
                 return member.appliedIndex() >= index;
             }
         }
-        requireNextLeader(queue);
-        return false;
+        throw unreachable(QueueSelection.named(call));
     }
 
     /**

@@ -110,11 +110,11 @@ final class TenantResources {
     private void carryOut(Call call, List<TenantOverride> overrides) {
         leaders.requireUpgraded("overriding or pausing a tenant");
         QueueRecord queue = QueueSelection.named(call);
-        Call plain = call.withoutQuery().withoutBody();
-        plain.carryOut(new Command.OverrideTenants(
-                queue.vhost(), queue.name(), overrides, node.clock().nowMillis()));
+        Command command = new Command.OverrideTenants(
+                queue.vhost(), queue.name(), overrides, node.clock().nowMillis());
         // The listing of one tenant is the cheapest request that every leader with tenants answers.
-        leaders.awaitApplied(LISTING, this::list, plain.asking(Map.of("tenant", "")));
+        Call listing = call.withoutQuery().withoutBody().asking(Map.of("tenant", ""));
+        leaders.carryOut(command, LISTING, this::list, listing);
         call.awaitAllIfAsked(); // This comes last, or its 202 would hide a leader that is down.
     }
 }
