@@ -1,8 +1,11 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.QueueLeader;
@@ -13,6 +16,7 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
+import io.jumpmq.value.AmqpException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -108,6 +112,57 @@ final class LeaderRequests {
             throw unreachable(queue);
         }
         return answer;
+    }
+
+    /**
+     * Carries out a command that changes a queue's settings, and waits until the queue's leader has applied it. A node
+     * passes a change to its queue before it reports the change as applied, so the queue has it by the time it answers
+     * a later request. If the leader changes meanwhile, the earlier one's node must report the change too, because it
+     * delivers until it learns that it was replaced.
+     *
+     * @param name the {@linkplain #route route} of a request that changes nothing, and that the queue itself answers
+     * @throws HttpError {@link HttpError#unanswered} for every failure after the catalog has stored the change
+     */
+    void carryOut(Command command, String name, BiFunction<Call, QueueRecord, Answer> handler, Call call) {
+        NodeId first = leaderNode(call);
+        call.carryOut(command);
+        long index = node.cluster().appliedIndex();
+        Supplier<Optional<Answer>> attempt =
+                () -> hasApplied(first, index, call) && hasApplied(leaderNode(call), index, call)
+                        ? runOnLeader(name, handler, call)
+                        : Optional.empty();
+        String cause;
+        try {
+            if (retry(attempt.get(), attempt, Optional::isPresent, HAND_OVER_MILLIS)
+                    .isPresent()) {
+                return;
+            }
+            cause = "timed out after " + HAND_OVER_MILLIS / 1_000 + " s";
+        } catch (HttpError | AmqpException e) {
+            cause = e.getMessage();
+        }
+        throw HttpError.unanswered(
+                "unreachable", "the change is stored, but the queue's leader has not confirmed it: " + cause);
+    }
+
+    private NodeId leaderNode(Call call) {
+        QueueRecord queue = QueueSelection.named(call);
+        return node.broker().queues().runs(queue)
+                ? node.cluster().self()
+                : queue.leaderNode().node();
+    }
+
+    /** Whether a leader's node has applied the catalog's log up to one of this node's indexes. Fails if it is down. */
+    private boolean hasApplied(NodeId leader, long index, Call call) {
+        if (leader.equals(node.cluster().self())) {
+            return true;
+        }
+        for (MemberState member : node.cluster().members()) {
+            if (member.member().id().equals(leader) && member.isReachable()) {
+                return member.appliedIndex() >= index;
+            }
+        }
+        throw unreachable(QueueSelection.named(call));
     }
 
     /**
