@@ -33,11 +33,14 @@ class BoundedWorkTest {
         assertBounded(Situation.STEADY, USUAL_CALLS, ALL_BALANCES, BUCKETS, LINES, TENANTS);
     }
 
-    /** With {@code x-balance=free}, a delivery gives all lines of its bucket a new owner. */
+    /**
+     * With {@code x-balance=free}, a settlement looks at all lines of its bucket, which gets a new owner. A get looks at the
+     * tenants that wait only in buckets with unsettled deliveries, which here are all.
+     */
     @Test
     void aCallIsBoundedIfAllTenantsShareABucketThatHasAnOwner() throws ReflectiveOperationException {
         List<Balance> balances = List.of(Balance.KEYS, Balance.LOAD, Balance.AUTO);
-        assertBounded(Situation.STEADY, USUAL_CALLS, balances, TENANTS_OF_ONE_BUCKET);
+        assertBounded(Situation.STEADY, List.of("publish", "acknowledgement", "nack"), balances, TENANTS_OF_ONE_BUCKET);
     }
 
     @Test

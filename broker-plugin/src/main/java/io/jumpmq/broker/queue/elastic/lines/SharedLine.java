@@ -43,6 +43,10 @@ public final class SharedLine extends MessageLine {
     private long lastKey;
     private long lastPosition = -1;
 
+    // The key of the message that it delivered last, and the position of the one that followed it.
+    private long servedKey;
+    private long successor = -1;
+
     /** Creates a line, and links it before the others of its bucket. */
     SharedLine(BucketLine bucket, TenantBacklog tenant, int id) {
         this.bucket = bucket;
@@ -197,9 +201,17 @@ public final class SharedLine extends MessageLine {
 
     // The remaining methods apply where each key has one delivery at a time.
 
-    /** Whether this message, which is at its head, must wait for an earlier one of its key and so blocks other keys. */
+    /** Whether its messages are not known to have all the same key. */
+    public boolean mayHideOtherKey() {
+        return headPosition() < oneKeyFrom;
+    }
+
+    /**
+     * Whether this message, which is at its head, blocks other keys. It does if it must wait for an earlier one of its key,
+     * or would have had to if it had been in memory when that was delivered.
+     */
     boolean isBlockedBy(BucketEntry head) {
-        return head.position() < oneKeyFrom && mustWait(head.key());
+        return mayHideOtherKey() && (mustWait(head.key()) || (head.position() == successor && head.key() == servedKey));
     }
 
     private boolean mustWait(long key) {
@@ -221,8 +233,12 @@ public final class SharedLine extends MessageLine {
                         : head < oneKeyFrom || !mustWait(lastKey));
     }
 
-    /** Ends the turn of a part from which a message has been removed. */
-    public void endTurn(MessageLine part) {
+    /** Ends the turn of a part from which a message of this key has been removed. */
+    public void endTurn(MessageLine part, long key) {
+        if (part == this) {
+            servedKey = key;
+            successor = headPosition();
+        }
         if (keys != null) {
             keys.endTurn(part);
         }

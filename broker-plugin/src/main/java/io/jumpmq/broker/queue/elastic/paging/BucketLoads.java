@@ -89,6 +89,12 @@ public final class BucketLoads {
     /** The members that wait for the next load, in the order in which they asked. */
     private final Set<LineOwner> waiting = new LinkedHashSet<>();
 
+    /**
+     * The lines whose loaded messages have all stepped aside, each with twice their number. The next load reads that many,
+     * because another key may wait behind them.
+     */
+    private final Map<SharedLine, Integer> searched = new LinkedHashMap<>(0);
+
     /** The line whose first message a {@code basic.get} waits for. */
     private @Nullable MessageLine fetched;
 
@@ -155,8 +161,7 @@ public final class BucketLoads {
     public boolean isAsked() {
         return wantsOldest
                 || fetched != null
-                || !waiting.isEmpty()
-                || buckets.unsorted().maySort();
+                || !waiting.isEmpty() || !searched.isEmpty() || buckets.unsorted().maySort();
     }
 
     // Loading.
@@ -194,14 +199,26 @@ public final class BucketLoads {
         if (most > 0 && pager.reserve(most, outstandingBytes)) {
             addMembers(next, share, next.size() + most);
         }
-        if (buckets.unsorted().maySort() && pager.reserve(messagesForOneOf(1), outstandingBytes)) {
-            buckets.unsorted().chooseForSorting(messagesForOneOf(1), next::add);
+        if ((!searched.isEmpty() || buckets.unsorted().maySort()) && pager.reserve(messagesForOneOf(1), outstandingBytes)) {
+            addAhead(next, next.size() + messagesForOneOf(1));
         }
         if (next.size() == 0) {
             pager.endLoad();
         } else {
             load = next;
             pager.load(Arrays.copyOf(next.positions, next.size()));
+        }
+    }
+
+    /** Adds the messages behind which other keys may wait, until a load has about this size. */
+    private void addAhead(Load next, int end) {
+        for (Iterator<SharedLine> lines = searched.keySet().iterator(); lines.hasNext() && next.size() < end; ) {
+            SharedLine line = lines.next();
+            next.add(line, Math.min(searched.getOrDefault(line, 1), end - next.size()));
+            lines.remove();
+        }
+        if (next.size() < end) {
+            buckets.unsorted().chooseForSorting(end - next.size(), next::add);
         }
     }
 
@@ -241,13 +258,7 @@ public final class BucketLoads {
         }
     }
 
-    /** Asks again for a line whose loaded messages have all stepped aside, because another key waits somewhere behind them. */
-    private void readOn(MessageLine line) {
-        LineOwner owner = line instanceof SharedLine shared && line.needsLoad() ? shared.bucket().owner() : null;
-        if (owner != null) {
-            waiting.add(owner);
-        }
-    }
+    
 
     /** Receives loaded messages from the log, and wakes the members that waited for them. */
     public void loaded(LogListener.Loaded loaded) {
@@ -258,7 +269,11 @@ public final class BucketLoads {
             paging.loaded(asked.lineAt.get(reached++), page);
         }
         asked.lines.forEach(buckets::changed);
- asked.lineAt.subList(0, reached).forEach(this::readOn);
+ for (MessageLine line : asked.lineAt.subList(0, reached)) {
+            if (line instanceof SharedLine shared && shared.needsLoad() && shared.mayHideOtherKey()) {
+                searched.merge(shared, 2, Integer::sum);
+            }
+        }
         for (Map.Entry<LineOwner, Integer> start : asked.starts.entrySet()) {
             buckets.turns().awake().wake(start.getKey());
             if (start.getValue() >= reached) {
