@@ -141,7 +141,8 @@ public final class QueueStatistics {
 
     /** See {@code TenantSurvey.list}. Null unless the queue has tenants. On the queue's loop. */
     public @Nullable TenantListing tenants(int count, Collection<String> named, long nowMillis) {
-        return ready instanceof BucketBacklog buckets ? ElasticStatistics.tenants(buckets, count, named, nowMillis)
+        return ready instanceof BucketBacklog buckets
+                ? ElasticStatistics.tenants(buckets, count, named, nowMillis)
                 : null;
     }
 
@@ -161,8 +162,7 @@ public final class QueueStatistics {
 
     /** Whether {@link #reviewConsumers} has yet to report the end of a state. Any thread may call it. */
     public boolean awaitsReview() {
-        return ready instanceof BucketBacklog buckets
-                && ElasticStatistics.awaitsReview(buckets);
+        return ready instanceof BucketBacklog buckets && ElasticStatistics.awaitsReview(buckets);
     }
 
     /**

@@ -76,10 +76,10 @@ class ElasticDropsTest {
         test.settle(Settlement.REQUEUE, "a:1");
         test.received();
 
- test.pass(100);
- test.answerLoads();
+        test.pass(100);
+        test.answerLoads();
 
- assertThat(test.received()).containsExactly("a:2");
+        assertThat(test.received()).containsExactly("a:2");
     }
 
     @Test

@@ -58,7 +58,9 @@ class LagTest {
     /** Adds a member whose delivery window lets it take hundreds of messages at once. */
     private void joinWithWideWindow(String id, int prefetch) {
         MemberOptions options = new MemberOptions(id, 1, 0, false, 1_000);
-        test.queue.add(new QueueConsumer(test.channel, new Subscription(id, false, false, prefetch, false, 0, options)), test.now);
+        test.queue.add(
+                new QueueConsumer(test.channel, new Subscription(id, false, false, prefetch, false, 0, options)),
+                test.now);
     }
 
     private QueueConsumer joinWorking(String id) {
@@ -281,7 +283,7 @@ class LagTest {
     @Test
     void noConsumersAreRecommendedForMessagesThatAreAllInOneConsumersBuffer() {
         joinWithWideWindow("a", 0);
- publishFor("a", 200);
+        publishFor("a", 200);
         for (Delivery delivery : test.channel.taken().subList(0, 100)) {
             test.pass(100);
             test.acknowledge(delivery);

@@ -118,7 +118,7 @@ class LoadWaitsTest {
         test.answerLoads();
 
         assertThat(test.log.messagesRead).isGreaterThanOrEqualTo(51);
- assertThat(test.work(3)).contains("t.b");
+        assertThat(test.work(3)).contains("t.b");
     }
 
     @ParameterizedTest

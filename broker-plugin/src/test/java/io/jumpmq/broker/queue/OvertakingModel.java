@@ -139,7 +139,8 @@ final class OvertakingModel {
                 || (worker != null && worker.isStuckInLongJobs())) {
             return false;
         }
-        int bound = scenario.bound(job.tenant, rivals);
+        // A neighbour gets every other turn of its bucket.
+        int bound = (wait.promise == Promise.NEIGHBOUR ? 2 : 1) * scenario.bound(job.tenant, rivals);
         if (++wait.passedBy <= bound) {
             return false;
         } else if (!isLimited || mayMove(job)) {

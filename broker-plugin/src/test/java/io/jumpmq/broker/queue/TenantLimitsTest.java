@@ -166,7 +166,7 @@ class TenantLimitsTest {
     }
 
     @Test
-    void aGetTakesTheOldestMessageAmongTheTenantsThatMayDeliver() {
+    void aGetTakesAMessageOfATenantThatMayDeliver() {
         start(pausedFor(100));
         test.publish("other.a", "t.a", "other.b", "other.c", "t.b");
         assertThat(Arrays.asList(test.get(), test.get())).containsExactly("other.a", "other.b");

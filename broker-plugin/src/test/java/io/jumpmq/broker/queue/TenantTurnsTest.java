@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -139,6 +140,53 @@ class TenantTurnsTest {
         workTimed(450, 40, outcome);
 
         assertThat(workTimed(100, 40, outcome)).isBetween(18, 26);
+    }
+
+    @Test
+    void getsAlternateBetweenTenantsAndTakeTheOldestMessageOfEach() {
+        test.publishMany("a.k", 3);
+        test.publishMany("b.k", 2);
+
+        assertThat(Stream.generate(test::get).limit(6)).containsExactly("a.k1", "b.k1", "a.k2", "b.k2", "a.k3", null);
+    }
+
+    @Test
+    void getsFollowTheTenantsWeights() {
+        test = new KeyedQueue(weighted(3));
+        test.publishMany("a.k", 40);
+        test.publishMany("b.k", 40);
+
+        assertThat(Stream.generate(test::get).limit(40))
+                .filteredOn(name -> name.startsWith("b"))
+                .hasSizeBetween(29, 31);
+    }
+
+    @Test
+    void aGetFindsATenantAgainOnceAnotherTenantHasReleasedItsBucket() {
+        test.shareBucket("a.k", "b.k");
+        test.publish("a.k", "b.k");
+        assertThat(Stream.generate(test::get).limit(2)).containsExactly("a.k", null);
+
+        test.acknowledge("a.k");
+
+        assertThat(test.get()).isEqualTo("b.k");
+    }
+
+    @Test
+    void aTenantThatHeldMostOfADepartureWaitsUntilTheOthersAreDone() {
+        test = new KeyedQueue(weighted(1).retry(KeyedQueue.retryAfter(100)));
+        test.publish("a.k1", "a.k2");
+        QueueConsumer first = test.join("m", 0);
+        test.queue.remove(List.of(first), List.of(test.delivery("a.k1"), test.delivery("a.k2")), test.now());
+        test.publish("b.k");
+        test.received();
+
+        test.join("m", 0);
+        test.pass(1_999);
+        assertThat(test.received()).containsExactly("b.k");
+        test.acknowledge("b.k");
+        test.pass(0);
+        assertThat(test.received()).containsExactly("a.k1", "a.k2");
     }
 
     // The delivery window.

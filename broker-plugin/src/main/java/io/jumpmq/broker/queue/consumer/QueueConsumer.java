@@ -72,9 +72,11 @@ public final class QueueConsumer {
     // Only RoundRobin changes the next four fields, with which it links the consumers into lists.
     RoundRobin.@Nullable Rank rank;
 
-    @Nullable QueueConsumer previous;
+    @Nullable
+    QueueConsumer previous;
 
-    @Nullable QueueConsumer next;
+    @Nullable
+    QueueConsumer next;
 
     boolean inRotation;
 

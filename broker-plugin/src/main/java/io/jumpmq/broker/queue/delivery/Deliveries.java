@@ -259,9 +259,9 @@ public final class Deliveries implements Claimable {
     public void defer(Delivery delivery, long nowMillis) {
         QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
         if (entry != null) {
- feed.finished(entry, nowMillis);
- detach(entry);
- deliverReady(nowMillis);
+            feed.finished(entry, nowMillis);
+            detach(entry);
+            deliverReady(nowMillis);
         }
     }
 

@@ -43,8 +43,9 @@ final class DeliveryRule {
     /** For a new or relayed message, which is in no line and is meant for its bucket's owner. */
     Obstacle obstacleTo(BucketEntry entry, long nowMillis) {
         BucketLine bucket = buckets.line(entry.bucket());
- LineOwner owner = Objects.requireNonNullElse(bucket.owner(), buckets.turns().pool());
- return obstacle(entry.tenant(), bucket, entry.position(), entry, owner, nowMillis);
+        LineOwner owner =
+                Objects.requireNonNullElse(bucket.owner(), buckets.turns().pool());
+        return obstacle(entry.tenant(), bucket, entry.position(), entry, owner, nowMillis);
     }
 
     /** If only time must pass for a consumer's message, this sets the queue's timer. */
@@ -54,9 +55,9 @@ final class DeliveryRule {
             long position,
             @Nullable BucketEntry entry,
             @Nullable LineOwner taker,
- long nowMillis) {
- boolean isGet = taker == null;
- if (isGet
+            long nowMillis) {
+        boolean isGet = taker == null;
+        if (isGet
                 ? fetchableAtMillis(tenant) > nowMillis
                 : !buckets.restraints().allows(tenant, nowMillis)) {
             return Obstacle.TENANT;

@@ -214,8 +214,7 @@ public final class ElasticFeed implements Feed {
             }
             switch (rule.obstacleTo(line, taker, nowMillis)) {
                 case TENANT -> buckets.restraints().setAside(shared.ranked());
-                case GATE, ORDER ->
-                    buckets.place(shared); // Deliveries have closed its bucket since it was placed.
+                case GATE, ORDER -> buckets.place(shared); // Deliveries have closed its bucket since it was placed.
                 case QUEUE -> {
                     turns.awake().keepTurn(owner);
                     return false;
@@ -234,10 +233,10 @@ public final class ElasticFeed implements Feed {
     /** Delivers a line's first message, unless the consumer lacks credit or the message needs a trial. */
     private boolean offer(QueueConsumer consumer, MessageLine line, Deliveries deliveries, long nowMillis) {
         if (!consumer.takesTurn() || !deliveries.admit(consumer, Objects.requireNonNull(line.head()), nowMillis)) {
- buckets.place(line.shared()); // Its key may have been parked.
- return false;
- }
- turns.served(line.shared().ranked());
+            buckets.place(line.shared()); // Its key may have been parked.
+            return false;
+        }
+        turns.served(line.shared().ranked());
         deliveries.deliver(consumer, ready.take(line), nowMillis);
         return true;
     }

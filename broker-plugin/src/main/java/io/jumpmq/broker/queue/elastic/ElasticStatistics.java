@@ -17,11 +17,9 @@ import io.jumpmq.ring.Traffic;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +74,7 @@ public final class ElasticStatistics {
         Map<String, Integer> unsettled = new HashMap<>();
         Map<String, Integer> backlogs = new HashMap<>();
         Map<String, Long> oldest = new HashMap<>();
-        
+
         parts.buckets().forEach(line -> {
             String owner = ownerOf.apply(line.number());
             QueueConsumer consumer = line.holder();
@@ -95,10 +93,9 @@ public final class ElasticStatistics {
                 line.lines().stream()
                         .filter(part -> part.count() > 0)
                         .forEach(part -> oldest.merge(awaited.id(), part.headPosition(), Math::min));
-                
             }
         });
-        
+
         List<ElasticSnapshot.Member> members = new ArrayList<>();
         for (Assignment.Member member : assignment.members()) {
             Long position = oldest.get(member.id());

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.tenant.Tenant;
 import java.util.HashMap;
 import java.util.Map;
@@ -21,6 +22,7 @@ final class HeadStart {
 
     private int total;
     private @Nullable Tenant waiting;
+    private long sinceMillis;
 
     HeadStart(Backlog ready) {
         this.ready = ready;
@@ -40,16 +42,28 @@ final class HeadStart {
     void firstConsumerAdded(long nowMillis) {
         departed.forEach((tenant, count) -> {
             if (2 * count > total && ready.hasMessagesBeside(tenant)) {
+                end();
                 waiting = tenant;
+                sinceMillis = nowMillis;
                 tenant.awaitTrial(nowMillis + MAX_MILLIS);
             }
         });
         departed.clear();
     }
 
-    /** Ends the wait early if the other tenants' last message has been acknowledged. */
-    void acknowledged() {
-        if (waiting != null && !ready.hasMessagesBeside(waiting)) {
+    /** A past time if the wait can end early, because the other tenants have no messages left. */
+    long nextDueMillis() {
+        return waiting == null || ready.hasMessagesBeside(waiting) ? QueueEntry.NEVER : sinceMillis;
+    }
+
+    void tick(long nowMillis) {
+        if (nextDueMillis() <= nowMillis) {
+            end();
+        }
+    }
+
+    private void end() {
+        if (waiting != null) {
             waiting.awaitTrial(Long.MIN_VALUE);
             waiting = null;
         }

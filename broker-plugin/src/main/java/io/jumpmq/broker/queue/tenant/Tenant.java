@@ -97,8 +97,6 @@ public abstract class Tenant {
         return limiter.nextMillis() > nowMillis ? Hold.RATE : null;
     }
 
-    
-
     /** The time from which it has no {@link #restraint}; {@link QueueEntry#NEVER} if time alone does not end that. */
     public final long opensAtMillis() {
         return isStoppedForOutage ? QueueEntry.NEVER : Math.max(trialAtMillis, fetchableAtMillis(false));

@@ -47,7 +47,7 @@ public final class Tenants<T extends Tenant> {
     private final BitSet taken = new BitSet();
 
     private TenantSettings settings;
- private long footprint;
+    private long footprint;
 
     public Tenants(TenantSettings settings, StateRecords states, Capacities capacities, Function<String, T> create) {
         this.capacities = capacities;
@@ -75,7 +75,7 @@ public final class Tenants<T extends Tenant> {
         T tenant = byName.get(name);
         if (tenant == null) {
             forgetDownTo(Math.max(capacities.rememberedTenants(), byName.size() + 1 - EXAMINED) - 1, Tenant::isIdle);
- tenant = add(name);
+            tenant = add(name);
         }
         return tenant;
     }
@@ -84,7 +84,7 @@ public final class Tenants<T extends Tenant> {
         T tenant = create.apply(name);
         tenant.adopt(settings.rulesOf(name));
         byName.put(name, tenant);
- footprint += bytesOf(tenant);
+        footprint += bytesOf(tenant);
         return tenant;
     }
 

@@ -5,7 +5,6 @@ import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.turns.TenantRestraints;
 import io.jumpmq.broker.queue.stats.TenantFigures;
 import io.jumpmq.broker.queue.stats.TenantFigures.Backlog;
-import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import io.jumpmq.broker.queue.stats.TenantListing;
 import io.jumpmq.broker.queue.tenant.Tenants;
 import java.util.Collection;

@@ -37,7 +37,6 @@ public final class IdHeap {
     private long[] keys = NO_KEYS;
     private int size;
 
-    
     public IdHeap(Slots slots) {
         this.slots = slots;
     }
@@ -57,8 +56,6 @@ public final class IdHeap {
     public long firstKey() {
         return size == 0 ? NO_KEY : keys[0];
     }
-
-    
 
     /** The id with the lowest key; the heap must not be empty. */
     public int first() {
@@ -111,7 +108,7 @@ public final class IdHeap {
                 keys = Arrays.copyOf(keys, ids.length);
             }
             slots.reserve(id);
- sift(size++, id, key);
+            sift(size++, id, key);
         } else if (keys[slot] != key) {
             sift(slot, id, key);
         }

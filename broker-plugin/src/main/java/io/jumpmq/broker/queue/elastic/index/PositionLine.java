@@ -21,14 +21,12 @@ public final class PositionLine {
     private int size;
 
     private static final class Chunk {
-        long first;
-        long last;
-        byte[] gaps = NO_GAPS;
-        int start;
-        int end;
-
-        @Nullable
-        Chunk next;
+        private long first;
+        private long last;
+        private byte[] gaps = NO_GAPS;
+        private int start;
+        private int end;
+        private @Nullable Chunk next;
 
         Chunk(long position, @Nullable Chunk next) {
             this.first = position;

@@ -27,9 +27,8 @@ public final class BucketInts {
         return pages[bucket >> PAGE_BITS][bucket & (PAGE_SIZE - 1)];
     }
 
-    
     public void set(int bucket, int value) {
-        
+
         int[] page = pages[bucket >> PAGE_BITS];
         if (page == ZEROS) {
             page = new int[PAGE_SIZE];

@@ -298,7 +298,7 @@ public final class Buckets {
     /** Counts a message as an unsettled delivery. The consumer is null for a get. */
     public void hold(BucketEntry entry, @Nullable QueueConsumer consumer, long nowMillis) {
         BucketLine bucket = line(entry.bucket());
- unsettled++;
+        unsettled++;
         entry.tenant().held();
         entry.delivered(consumer, bucket.hold(consumer, entry.position()), nowMillis);
         if (order.isPerKey() && entry.isWithHolder()) {
@@ -374,7 +374,7 @@ public final class Buckets {
         line.setNext(next);
         if (next != null) {
             long newest = Math.max(line.lastPositionInMemory(), next.headPosition());
- ranked.offer(next.head() != null, next.dueRank(), newest);
+            ranked.offer(next.head() != null, next.dueRank(), newest);
         } else {
             ranked.withdraw();
             if (line.totalCount() == 0 && !tenant.isImplicit()) {
@@ -383,8 +383,6 @@ public final class Buckets {
             }
         }
     }
-
-    
 
     private void transfer(BucketLine bucket, @Nullable LineOwner owner) {
         bucket.setOwner(owner);

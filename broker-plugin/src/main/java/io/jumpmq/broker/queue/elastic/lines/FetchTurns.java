@@ -32,10 +32,10 @@ public final class FetchTurns {
     /** Notes a change of the lines or the restraint of a tenant that has shared lines. */
     void changed(TenantBacklog tenant) {
         if (tenant.byAge().isEmpty()) {
- turns.remove(tenant.id());
- postponed.remove(tenant.id());
- } else if (!turns.contains(tenant.id())) {
- postponed.remove(tenant.id());
+            turns.remove(tenant.id());
+            postponed.remove(tenant.id());
+        } else if (!turns.contains(tenant.id())) {
+            postponed.remove(tenant.id());
             turns.put(tenant.id(), clock.enter(0));
         }
     }

@@ -49,11 +49,11 @@ public final class OrderRule {
      * Whether a bucket lets a member or a get take the message at this position, regardless of the gate.
      *
      * @param entry null if the message is paged out, so that its key is not known yet
- * @param taker null for a get
+     * @param taker null for a get
      */
     public boolean allows(BucketLine bucket, long position, @Nullable BucketEntry entry, @Nullable LineOwner taker) {
- boolean isOwner = bucket.owner() == taker || bucket.owner() == pool;
- return (taker == null ? bucket.isOpenToGet() : isOwner && isOpen(bucket, position))
+        boolean isOwner = bucket.owner() == taker || bucket.owner() == pool;
+        return (taker == null ? bucket.isOpenToGet() : isOwner && isOpen(bucket, position))
                 && (entry == null
                         || !(parked.holdsBack(bucket, entry.key()) || (isPerKey() && bucket.isInFlight(entry.key()))));
     }

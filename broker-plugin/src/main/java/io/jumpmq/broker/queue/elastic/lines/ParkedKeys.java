@@ -27,7 +27,7 @@ public final class ParkedKeys {
     private final TreeMap<Long, KeyLine> byAge = new TreeMap<>();
 
     private final Map<Long, KeyLine> byHash = new HashMap<>(0);
- private final BiConsumer<KeyLine, BucketEntry> mover;
+    private final BiConsumer<KeyLine, BucketEntry> mover;
     private final Set<Long> parked = new HashSet<>(0);
 
     /**
@@ -110,8 +110,8 @@ public final class ParkedKeys {
 
     /** A key's own line, whichever tenant has the key. */
     public @Nullable KeyLine lineOf(long hash) {
- return byHash.get(hash);
- }
+        return byHash.get(hash);
+    }
 
     /** Whether a key is parked, within the limit or beyond it. */
     boolean holdsBack(BucketLine bucket, long hash) {
@@ -157,7 +157,7 @@ public final class ParkedKeys {
             }
             KeyLine line = shared.openLineOf(head.key(), isParked);
             byHash.put(line.hash(), line);
- shared.remove(head.position());
+            shared.remove(head.position());
             line.entering(head.position());
             mover.accept(line, head);
             index(line, isParked);
@@ -187,7 +187,7 @@ public final class ParkedKeys {
         count(lines, line, 1);
         if (line.count() == 0) {
             line.shared().closeLineOf(line.hash());
- byHash.remove(line.hash());
+            byHash.remove(line.hash());
         } else if (moves && isParked) {
             byAge.put(line.indexedHead(), line);
         } else if (moves) {

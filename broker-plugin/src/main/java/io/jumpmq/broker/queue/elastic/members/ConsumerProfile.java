@@ -95,7 +95,7 @@ public final class ConsumerProfile {
         int later = Math.max(0, consumer.delivered() - number);
         double kept = 1 - 1 / (REMEMBERED * Math.max(2 * concurrency(), consumer.unacknowledged()));
         overlap = Math.max(overlap * kept, consumer.unacknowledged() - later);
- largestBatch = Math.max(largestBatch * kept, batch);
+        largestBatch = Math.max(largestBatch * kept, batch);
 
         double cost = demand.cost();
         if (isKnown() && earlier.processingMillis > 0) {
@@ -204,12 +204,12 @@ public final class ConsumerProfile {
     /** How many messages it has lately been seen to process together, or to acknowledge as one batch. */
     double concurrency() {
         return Math.max(overlap, largestBatch);
- }
+    }
 
- /** The same without batches. */
- double overlap() {
- return overlap;
- }
+    /** The same without batches. */
+    double overlap() {
+        return overlap;
+    }
 
     /** Whether the latest acknowledgement belongs to the same batch as the one before. */
     boolean isInBatch() {

@@ -161,7 +161,9 @@ public final class BucketLoads {
     public boolean isAsked() {
         return wantsOldest
                 || fetched != null
-                || !waiting.isEmpty() || !searched.isEmpty() || buckets.unsorted().maySort();
+                || !waiting.isEmpty()
+                || !searched.isEmpty()
+                || buckets.unsorted().maySort();
     }
 
     // Loading.
@@ -195,12 +197,16 @@ public final class BucketLoads {
             fetched = null;
             accumulates = true;
         }
+        int ahead = messagesForOneOf(1);
+        if (!searched.isEmpty() && pager.reserve(ahead, outstandingBytes)) {
+            addSearched(next, next.size() + ahead);
+        }
         long most = Math.min((long) share * waiting.size(), Math.max(1, MAX_LOAD_BYTES / pager.messageBytes()));
         if (most > 0 && pager.reserve(most, outstandingBytes)) {
             addMembers(next, share, next.size() + most);
         }
-        if ((!searched.isEmpty() || buckets.unsorted().maySort()) && pager.reserve(messagesForOneOf(1), outstandingBytes)) {
-            addAhead(next, next.size() + messagesForOneOf(1));
+        if (buckets.unsorted().maySort() && pager.reserve(ahead, outstandingBytes)) {
+            buckets.unsorted().chooseForSorting(ahead, next::add);
         }
         if (next.size() == 0) {
             pager.endLoad();
@@ -210,28 +216,18 @@ public final class BucketLoads {
         }
     }
 
-    /** Adds the messages behind which other keys may wait, until a load has about this size. */
-    private void addAhead(Load next, int end) {
-        for (Iterator<SharedLine> lines = searched.keySet().iterator(); lines.hasNext() && next.size() < end; ) {
-            SharedLine line = lines.next();
-            next.add(line, Math.min(searched.getOrDefault(line, 1), end - next.size()));
-            lines.remove();
-        }
-        if (next.size() < end) {
-            buckets.unsorted().chooseForSorting(end - next.size(), next::add);
+    private void addSearched(Load next, int end) {
+        for (var lines = searched.entrySet().iterator(); lines.hasNext() && next.size() < end; lines.remove()) {
+            Map.Entry<SharedLine, Integer> line = lines.next();
+            next.add(line.getKey(), Math.min(line.getValue(), end - next.size()));
         }
     }
 
     private void addOldest(Load next, int count) {
         ObjIntConsumer<SharedLine> addFront = (line, depth) -> next.addParts(line.front(), depth);
         MessageLine oldest = wantsOldest ? buckets.oldest() : null;
-        int depth = Math.max(
-                1,
-                count
-                        / Math.max(
-                                1,
-                                buckets.table().busyLines()
-                                        + buckets.parked().byAge().size()));
+        int lines = buckets.table().busyLines() + buckets.parked().byAge().size();
+        int depth = Math.max(1, count / Math.max(1, lines));
         if (fetched != null) {
             next.addParts(fetched, depth);
             buckets.fetches().visitNext(count, addFront);
@@ -258,8 +254,6 @@ public final class BucketLoads {
         }
     }
 
-    
-
     /** Receives loaded messages from the log, and wakes the members that waited for them. */
     public void loaded(LogListener.Loaded loaded) {
         Load asked = Objects.requireNonNull(load, "no load is in flight");
@@ -269,7 +263,7 @@ public final class BucketLoads {
             paging.loaded(asked.lineAt.get(reached++), page);
         }
         asked.lines.forEach(buckets::changed);
- for (MessageLine line : asked.lineAt.subList(0, reached)) {
+        for (MessageLine line : asked.lineAt.subList(0, reached)) {
             if (line instanceof SharedLine shared && shared.needsLoad() && shared.mayHideOtherKey()) {
                 searched.merge(shared, 2, Integer::sum);
             }

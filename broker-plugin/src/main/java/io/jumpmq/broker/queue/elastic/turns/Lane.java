@@ -33,7 +33,7 @@ final class Lane {
     private final TenantShare tenant;
     private final Lines regular;
     private final Lines preferred;
-    
+
     /** All its deliverable lines whose next message is in memory, by the negated position of their newest. */
     private final IdHeap newest;
 
@@ -54,8 +54,14 @@ final class Lane {
     private @Nullable RankedLine longest;
 
     /** The slots are those of its heaps by rank and by newest message; see {@link IdHeap}. */
-    Lane(int id, LineOwner owner, TenantShare tenant, @Nullable Lane account, IdHeap.Slots slots, IdHeap.Slots newestSlots) {
- this.newest = new IdHeap(newestSlots);
+    Lane(
+            int id,
+            LineOwner owner,
+            TenantShare tenant,
+            @Nullable Lane account,
+            IdHeap.Slots slots,
+            IdHeap.Slots newestSlots) {
+        this.newest = new IdHeap(newestSlots);
         this.id = id;
         this.owner = owner;
         this.tenant = tenant;
@@ -108,10 +114,10 @@ final class Lane {
     }
 
     IdHeap newest() {
- return newest;
- }
+        return newest;
+    }
 
- // Its turns.
+    // Its turns.
 
     /** Tells its owner whether and when it competes. A lane that begins to compete passes none that wait for its tenant. */
     void update() {
@@ -128,7 +134,11 @@ final class Lane {
             }
         }
         long key = !isOffered() ? IdHeap.NO_KEY : isUrgent() ? Turns.URGENT : start;
-        owner.index(id, hasInMemory ? key : IdHeap.NO_KEY, hasPagedOut ? key : IdHeap.NO_KEY, isOffered() ? newest.firstKey() : IdHeap.NO_KEY);
+        owner.index(
+                id,
+                hasInMemory ? key : IdHeap.NO_KEY,
+                hasPagedOut ? key : IdHeap.NO_KEY,
+                isOffered() ? newest.firstKey() : IdHeap.NO_KEY);
     }
 
     private boolean isUrgent() {
@@ -204,13 +214,15 @@ final class Lane {
             account.update();
         }
         if (tenant.isWaiting()) {
- enterWaiting();
- }
- }
+            enterWaiting();
+        }
+    }
 
- /** See {@link MissedTurns#sample}. */
+    /** See {@link MissedTurns#sample}. */
     long sampleMissedTurns() {
-        return state == State.IDLE ? 0 : missed.sample(tenant.deliveries(), tenant.lanes().size());
+        return state == State.IDLE
+                ? 0
+                : missed.sample(tenant.deliveries(), tenant.lanes().size());
     }
 
     /** Adds the ids of its first deliverable lines to a list, until that has this many. */
@@ -226,21 +238,29 @@ final class Lane {
         return regular.wantLoad(share) || preferred.wantLoad(share);
     }
 
-    /** Chooses about {@code share} messages for a load, equally many from each line, and returns their number. */
+    /** Chooses about {@code share} messages for a load, and returns their number. */
     int chooseLoad(int share, LineOwner.Loader loader) {
-        int depth = Math.max(1, share / lines);
-        int ofPreferred = chooseLoad(preferred, regular.pagedOut.isEmpty() ? share : (share + 1) / 2, depth, loader);
-        return ofPreferred + chooseLoad(regular, Math.max(1, share - ofPreferred), depth, loader);
+        int ofPreferred = chooseLoad(preferred, regular.pagedOut.isEmpty() ? share : (share + 1) / 2, share, loader);
+        return ofPreferred + chooseLoad(regular, Math.max(1, share - ofPreferred), share, loader);
     }
 
-    private static int chooseLoad(Lines kind, int share, int depth, LineOwner.Loader loader) {
+    private int chooseLoad(Lines kind, int most, int share, LineOwner.Loader loader) {
         int[] taken = {0};
         kind.pagedOut.visit(line -> {
-            boolean isWanted = taken[0] + kind.inMemory.size() < share
-                    || (taken[0] < share && kind.pagedOut.firstKey() < kind.inMemory.firstKey());
-            taken[0] += isWanted ? loader.add(line, depth) : 0;
+            boolean isWanted = taken[0] + kind.inMemory.size() < most
+                    || (taken[0] < most && kind.pagedOut.firstKey() < kind.inMemory.firstKey());
+            taken[0] += isWanted ? loader.add(line, depthOf(line, kind, share)) : 0;
             return isWanted;
         });
         return taken[0];
+    }
+
+    /** The lines get equal parts of a load. But while the longest is preferred, it has more turns, and gets its part of the backlog. */
+    private int depthOf(int line, Lines kind, int share) {
+        RankedLine known = account.longest;
+        if (kind.equals(preferred) && known != null && known.id() == line && known.lane() == this) {
+            return Math.max(1, (int) ((long) share * known.ready() / ready));
+        }
+        return Math.max(1, share / lines);
     }
 }

@@ -15,7 +15,7 @@ public class LineOwner implements QueueConsumer.Member {
 
     private static final int MAX_STREAK = 16;
 
- private final Turns turns;
+    private final Turns turns;
     private final FairClock clock = new FairClock();
     private final MissedTurns missed = new MissedTurns();
 
@@ -23,22 +23,22 @@ public class LineOwner implements QueueConsumer.Member {
     private final IdHeap inMemory;
     private final IdHeap pagedOut;
 
- /** The first kind again, by the negated position of their newest message. */
- private final IdHeap newest;
+    /** The first kind again, by the negated position of their newest message. */
+    private final IdHeap newest;
 
     private @Nullable QueueConsumer active;
     private int ready;
     private boolean isAwake;
 
- // With free buckets: the line that was last offered to it, and how many times in a row.
- private int offered;
- private int streak;
+    // With free buckets: the line that was last offered to it, and how many times in a row.
+    private int offered;
+    private int streak;
 
     protected LineOwner(Turns turns) {
         this.turns = turns;
         this.inMemory = new IdHeap(turns.laneSlots().inMemory());
- this.pagedOut = new IdHeap(turns.laneSlots().pagedOut());
- this.newest = new IdHeap(turns.laneSlots().newest());
+        this.pagedOut = new IdHeap(turns.laneSlots().pagedOut());
+        this.newest = new IdHeap(turns.laneSlots().newest());
     }
 
     /** The consumer that gets its messages; null for the pool, and for a member in its grace period. */
@@ -87,7 +87,7 @@ public class LineOwner implements QueueConsumer.Member {
         }
         inMemory.put(lane, inMemoryKey);
         pagedOut.put(lane, pagedOutKey);
- newest.put(lane, newestKey);
+        newest.put(lane, newestKey);
         if (inMemoryKey != IdHeap.NO_KEY || pagedOutKey != IdHeap.NO_KEY) {
             turns.awake().wake(this);
         }

@@ -30,7 +30,7 @@ final class LineRanks {
      */
     void rank(RankedLine line, boolean takesTurns, int others) {
         Lane lane = line.lane();
- long head = line.head();
+        long head = line.head();
         newest = Math.max(newest, head);
         if (lane == null || !takesTurns || line.ready() <= MAX_SHORT_LINE) {
             line.setRank(head + offset, false);

@@ -19,10 +19,10 @@ public final class RankedLine {
     private int ready;
 
     // Its keys in that heap and in the lane's heap by newest message.
- private long key;
- private long newestKey;
+    private long key;
+    private long newestKey;
 
- private long rank;
+    private long rank;
     private boolean isPreferred;
 
     /** The position of its oldest message when it got that rank. */
@@ -60,7 +60,7 @@ public final class RankedLine {
     }
 
     /** Notes the position of its oldest message. Returns whether that has changed, so that it needs a new rank. */
- public boolean advance(long head) {
+    public boolean advance(long head) {
         boolean hasChanged = head != rankedHead;
         rankedHead = head;
         return hasChanged;
@@ -83,9 +83,9 @@ public final class RankedLine {
      * Lets it compete, because one of its messages may be delivered.
      *
      * @param dueRank the {@linkplain Turns#dueRank rank} of that message's key if it is due; otherwise {@link Turns#NOT_DUE}
- * @param newest the position of its newest message in memory
- */
- public void offer(boolean isInMemory, long dueRank, long newest) {
+     * @param newest the position of its newest message in memory
+     */
+    public void offer(boolean isInMemory, long dueRank, long newest) {
         Lane own = Objects.requireNonNull(lane);
         boolean isDue = dueRank != Turns.NOT_DUE;
         IdHeap next = own.heapFor(isDue || isPreferred, isInMemory);
@@ -111,10 +111,10 @@ public final class RankedLine {
     public void withdraw() {
         if (heap != null) {
             Lane own = Objects.requireNonNull(lane);
- heap.remove(id);
- heap = null;
- own.newest().remove(id);
- own.update();
+            heap.remove(id);
+            heap = null;
+            own.newest().remove(id);
+            own.update();
         }
     }
 }

@@ -34,7 +34,7 @@ public final class Turns {
 
     record LaneSlots(IdHeap.Slots inMemory, IdHeap.Slots pagedOut, IdHeap.Slots newest) {}
 
- private final LineRanks ranks = new LineRanks();
+    private final LineRanks ranks = new LineRanks();
     private final AwakeOwners awake = new AwakeOwners();
     private final IdTable<Lane> lanes = new IdTable<>();
 
@@ -124,8 +124,8 @@ public final class Turns {
     }
 
     LaneSlots laneSlots() {
- return laneSlots;
- }
+        return laneSlots;
+    }
 
     // Ranks. They take effect with the line's next offer.
 
@@ -169,7 +169,8 @@ public final class Turns {
      */
     public int next(LineOwner member, boolean prefersNewest) {
         boolean byNewest = prefersNewest && Math.min(pool.firstKey(), member.firstKey()) != URGENT;
-        LineOwner first = pool.lanes(byNewest).firstKey() < member.lanes(byNewest).firstKey() ? pool : member;
+        LineOwner first =
+                pool.lanes(byNewest).firstKey() < member.lanes(byNewest).firstKey() ? pool : member;
         Lane lane = lane(first.lanes(byNewest).first());
         Lane twin = isFree ? lane.tenant().lanes().get(first == pool ? member : pool) : null;
         Lane other = twin != null && twin.isOffered() ? twin : lane;

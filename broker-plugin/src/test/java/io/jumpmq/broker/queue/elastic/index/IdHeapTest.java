@@ -35,7 +35,6 @@ class IdHeapTest {
                             .filter(one -> one % 7 == 0)
                             .findFirst()
                             .orElse(IdHeap.NONE));
-            
         }
     }
 }
