@@ -956,8 +956,8 @@
                   <targetClasses>
                     <param>~io.jumpmq.broker.queue.delivery.(Consumers|Deliveries|DeliveryControl|HeadFeed|Relays|RoundRobinDispatcher)\b.*</param>
                     <param>~io.jumpmq.broker.queue.delivery.SingleActiveDispatcher\b.*</param>
-                    <param>~io.jumpmq.broker.queue.elastic.(AwakeMembers|BucketLine|BucketRanks|Buckets|DeliveryWindow|ElasticFeed|ElasticMembers)\b.*</param>
-                    <param>~io.jumpmq.broker.queue.elastic.(OrderRule|ParkedKeys|Roster|SharedLine|TenantDispatch|TenantRestraints|TenantTurns)\b.*</param>
+                    <param>~io.jumpmq.broker.queue.elastic.(DeliveryRule|ElasticFeed|members.(DeliveryWindow|ElasticMembers|Roster)|turns.\w+)\b.*</param>
+                    <param>~io.jumpmq.broker.queue.elastic.lines.(BucketLine|Buckets|FetchTurns|KeyLines|OrderRule|ParkedKeys|SharedLine|UnsortedLines)\b.*</param>
                   </targetClasses>
                   <targetTests>
                     <param>~io.jumpmq.broker.queue.(AssignmentHeaders|BucketHandOver|BucketTurns|ChannelLimit|Claims|ConsumerTakeover|DeliveryMemory)Test</param>

@@ -231,6 +231,23 @@ class TenantsTest {
     }
 
     @Test
+    void whenMemoryIsShortAnIdleTenantGoesUnlessItMustStillWaitForItsRate() {
+        TenantRules limited = new TenantRules(1, new DeliveryLimits(Rate.parse("1/h"), 1), 100, TenantRules.NOT_PAUSED);
+        test = new QueueUnderTest(rules(TenantRules.DEFAULT, Map.of("limited", limited)), log);
+        join(1_000);
+        publish("limited", "k");
+        IntStream.range(0, 100).forEach(i -> publish("t" + i, "k"));
+        consume(101);
+        assertThat(test.queue.statistics().pageableBytes()).isGreaterThan(50_000);
+
+        test.queue.pageOut(10_000);
+        publish("limited", "k");
+
+        assertThat(test.queue.statistics().footprint()).isLessThan(10_000);
+        assertThat(consume(1)).isEmpty();
+    }
+
+    @Test
     void tooManyTenantsAndLinesLoseNeitherMessagesNorOrder() {
         int tenants = Tenants.NO_NUMBER + 100;
         IntStream.range(0, 40_000).forEach(i -> publish("t" + i % 10, "k" + i));

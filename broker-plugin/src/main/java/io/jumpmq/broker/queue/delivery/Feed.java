@@ -33,14 +33,12 @@ public interface Feed {
     long nextDeadline();
 
     /** The consumer to which a new message passes straight through; null if it has to wait. */
-    @Nullable
-    QueueConsumer passThrough(QueueEntry entry);
+    @Nullable QueueConsumer passThrough(QueueEntry entry);
 
     /**
      * The consumer that can take a relayed message now, ahead of the backlog and despite the gate; null if none can.
      */
-    @Nullable
-    QueueConsumer receiverOfRelayed(QueueEntry entry, long nowMillis);
+    @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry, long nowMillis);
 
     /** Delivers messages until no consumer can take another. */
     void deliver(Deliveries deliveries, long nowMillis);
@@ -52,8 +50,7 @@ public interface Feed {
     void followUp(Deliveries deliveries, long nowMillis);
 
     /** Removes the message for a get; null if there is none in memory. */
-    @Nullable
-    QueueEntry fetch(long nowMillis);
+    @Nullable QueueEntry fetch(long nowMillis);
 
     /** Whether a get must wait because the next message is paged out; see {@code MessageQueue.awaitsLoad}. */
     boolean awaitsLoad(boolean accumulates, long nowMillis);

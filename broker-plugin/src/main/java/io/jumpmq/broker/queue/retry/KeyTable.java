@@ -87,8 +87,7 @@ final class KeyTable implements Suspects.Turns {
     }
 
     /** The key whose failing message this is; null if there is none. */
-    @Nullable
-    KeyState failureOf(QueueEntry entry) {
+    @Nullable KeyState failureOf(QueueEntry entry) {
         KeyState state = stuck.isEmpty() ? null : stuck.get(idOf(entry));
         return state != null && state.position == entry.position() ? state : null;
     }

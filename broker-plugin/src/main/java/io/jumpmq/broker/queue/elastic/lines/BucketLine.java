@@ -118,8 +118,7 @@ public final class BucketLine {
 
     // Ready messages. Each count costs O(its shared lines).
 
-    @Nullable
-    SharedLine first() {
+    @Nullable SharedLine first() {
         return first;
     }
 

@@ -80,8 +80,7 @@ final class KeyLines {
     }
 
     /** The line whose turn it is, among those whose first message may be delivered; null if there is none. */
-    @Nullable
-    MessageLine nextInTurn(SharedLine shared, long gate) {
+    @Nullable MessageLine nextInTurn(SharedLine shared, long gate) {
         KeyLine first = due.isEmpty() ? null : due.firstEntry().getValue();
         if (first != null && (!hadDueTurn || Turns.isUrgent(first.dueRank())) && shared.mayDeliver(first, gate)) {
             return first;

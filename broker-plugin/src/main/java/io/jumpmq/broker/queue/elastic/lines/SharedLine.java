@@ -93,8 +93,7 @@ public final class SharedLine extends MessageLine {
         return ranked;
     }
 
-    @Nullable
-    SharedLine nextInBucket() {
+    @Nullable SharedLine nextInBucket() {
         return nextInBucket;
     }
 
@@ -138,8 +137,7 @@ public final class SharedLine extends MessageLine {
 
     // Its parts.
 
-    @Nullable
-    KeyLines keys() {
+    @Nullable KeyLines keys() {
         return keys;
     }
 
@@ -185,8 +183,7 @@ public final class SharedLine extends MessageLine {
         next = part;
     }
 
-    @Nullable
-    Long blockedBy() {
+    @Nullable Long blockedBy() {
         return blockedBy;
     }
 
@@ -219,8 +216,7 @@ public final class SharedLine extends MessageLine {
     }
 
     /** The part whose turn it is, among those whose first message may be delivered; null if there is none. */
-    @Nullable
-    MessageLine nextInTurn(long gate) {
+    @Nullable MessageLine nextInTurn(long gate) {
         return keys != null ? keys.nextInTurn(this, gate) : mayDeliver(this, gate) ? this : null;
     }
 

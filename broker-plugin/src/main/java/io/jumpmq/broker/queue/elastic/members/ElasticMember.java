@@ -76,8 +76,7 @@ public final class ElasticMember extends LineOwner {
     }
 
     /** Null while it has no consumer. */
-    @Nullable
-    DeliveryWindow window() {
+    @Nullable DeliveryWindow window() {
         return window;
     }
 

@@ -24,7 +24,7 @@ public final class FairClock {
 
     /** Counts a delivery of the tenant with this start, and returns its next one. */
     public long serve(long start, TenantShare tenant) {
-        now = Math.max(now, start);
-        return now + 1 + (long) (TURN * tenant.cost() / tenant.rules().weight());
+        now = Math.max(now + 1, start);
+        return now + (long) (TURN * tenant.cost() / tenant.rules().weight());
     }
 }

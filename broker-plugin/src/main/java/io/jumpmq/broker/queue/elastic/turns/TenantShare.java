@@ -56,8 +56,7 @@ public abstract class TenantShare extends Tenant {
         return deliveries;
     }
 
-    @Nullable
-    LineOwner lastReceiver() {
+    @Nullable LineOwner lastReceiver() {
         return lastReceiver;
     }
 

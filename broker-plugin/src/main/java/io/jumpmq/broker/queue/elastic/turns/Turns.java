@@ -195,8 +195,7 @@ public final class Turns {
         return deliveries;
     }
 
-    @Nullable
-    LineOwner lastReceiver() {
+    @Nullable LineOwner lastReceiver() {
         return lastReceiver;
     }
 
