@@ -961,8 +961,8 @@
                   </targetClasses>
                   <targetTests>
                     <param>~io.jumpmq.broker.queue.(AssignmentHeaders|BucketHandOver|BucketTurns|ChannelLimit|Claims|ConsumerTakeover|DeliveryMemory)Test</param>
-                    <param>~io.jumpmq.broker.queue.(DeliveryOrder|ElasticDrops|ExclusiveConsumer|Expiry|FairDispatch|HeadLoads|KeyOrder)Test</param>
-                    <param>~io.jumpmq.broker.queue.(LateAcknowledgement|LengthLimit|LifeCycle|LoadWaits|ProbeDelivery|QuorumPriority|Relay)Test</param>
+                    <param>~io.jumpmq.broker.queue.(DeliveryOrder|DeliveryWindows|ElasticDrops|ExclusiveConsumer|Expiry|FairDispatch|HeadLoads|KeyOrder)Test</param>
+                    <param>~io.jumpmq.broker.queue.(BoundedOvertaking|LateAcknowledgement|LengthLimit|LifeCycle|LineLimit|LoadWaits|ProbeDelivery|QuorumPriority|Relay)Test</param>
                     <param>~io.jumpmq.broker.queue.(SingleActiveConsumer|TenantLimits|TenantTurns|UnsettledDeliveries|WaitingDeadLetters|WaitingSuspect)Test</param>
                     <param>io.jumpmq.broker.queue.delivery.*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.*Test</param>

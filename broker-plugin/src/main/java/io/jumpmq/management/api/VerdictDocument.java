@@ -75,7 +75,11 @@ final class VerdictDocument {
             case HOT_KEY -> hotKey + " is too hot for member " + member + ".";
             case SLOW_MEMBER ->
                 "Member " + member + (verdict.isStall() ? " has stopped acknowledging." : " is too slow for its keys.");
-            case BUSY_MEMBER -> "Member " + member + " has a backlog, but is not slow.";
+            case BUSY_MEMBER ->
+                verdict.missesTurns()
+                        ? unnamedKey(verdict) + " waits because member " + member
+                                + " is busy, and the other members take all deliveries that a limit allows."
+                        : "Member " + member + " has a backlog, but is not slow.";
             case STUCK_KEYS -> "Some keys are stuck.";
             case NEEDS_CONSUMERS ->
                 "The queue needs about " + verdict.neededConsumers()
@@ -171,7 +175,7 @@ final class VerdictDocument {
             case SLOW_MEMBER ->
                 "Check its consumer" + useAuto + "." + (verdict.isStall() ? " " + HANG_ADVICE : "")
                         + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));
-            case BUSY_MEMBER -> "Wait for it to catch up" + useAuto + ".";
+            case BUSY_MEMBER -> (verdict.missesTurns() ? "Raise the limit" : "Wait for it to catch up") + useAuto + ".";
             case STUCK_KEYS -> "No other key is behind.";
             case NEEDS_CONSUMERS ->
                 "Add consumers, or make them faster." + (figures.tenants() == null ? TENANTS_ADVICE : "");

@@ -54,7 +54,8 @@ class FatalTenantTest {
         final ArrayDeque<Delivery> buffer = new ArrayDeque<>();
         final ArrayDeque<Job> running = new ArrayDeque<>();
 
-        @Nullable QueueConsumer consumer;
+        @Nullable
+        QueueConsumer consumer;
 
         long startMillis;
 
@@ -151,21 +152,20 @@ class FatalTenantTest {
 
     @ParameterizedTest
     @CsvSource({
-        "3, 100, 1000, true, 5",
-        "3, 1, 1000, true, 5",
-        "12, 100, 1000, true, 5",
-        "3, 100, 1000, false, 5",
-        "3, 100, 8000, true, 5",
-        "1, 100, 1000, true, 10",
-        "1, 1, 1000, true, 10",
-        "1, 100, 8000, false, 10"
+        "3, 100, 1000, true",
+        "3, 1, 1000, true",
+        "12, 100, 1000, true",
+        "3, 100, 1000, false",
+        "3, 100, 8000, true",
+        "1, 100, 1000, true",
+        "1, 1, 1000, true",
+        "1, 100, 8000, false"
     })
-    void otherTenantsWaitForAFewRestartsAndThenForAboutOne(
-            int count, int handlers, int restartMillis, boolean probes, long restarts) {
+    void otherTenantsWaitForAboutOneRestart(int count, int handlers, int restartMillis, boolean probes) {
         start(count, handlers, restartMillis, probes);
 
         publish("bad", 300, 600);
-        assertThat(run(15 * restartMillis)).as("seed %d", SEED).isLessThan(restarts * restartMillis);
+        assertThat(run(15 * restartMillis)).as("seed %d", SEED).isLessThan(2L * restartMillis);
         crashes = 0;
         assertThat(run(120_000)).as("seed %d", SEED).isLessThan(2L * restartMillis);
         assertThat(crashes).as("seed %d", SEED).isBetween(5, 25);

@@ -47,6 +47,10 @@ class VerdictDocumentTest {
         assertThat(summary(Kind.SLOW_MEMBER, "amq.member-1"))
                 .isEqualTo("Member 'amq.member-1' (consumer tag 'second') is too slow for its keys.");
         assertThat(summary(Kind.BUSY_MEMBER, "worker")).isEqualTo("Member 'worker' has a backlog, but is not slow.");
+        assertThat(document(new Verdict(Kind.BUSY_MEMBER, 1, Verdict.Age.NONE, "worker", 7, 0, 0, 0), null, null)
+                        .get("summary"))
+                .isEqualTo("A key in bucket 7 waits because member 'worker' is busy, and the other members take all"
+                        + " deliveries that a limit allows.");
     }
 
     @Test

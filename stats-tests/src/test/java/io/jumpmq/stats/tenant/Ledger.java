@@ -94,6 +94,15 @@ final class Ledger {
         return latencies[latencies.length * percent / 100] / 1_000;
     }
 
+    /** The share of the messages of a period that took longer than this from arrival to the end of processing. */
+    double shareSlowerThan(double seconds, double fromSecond, double toSecond) {
+        return entries.stream()
+                .filter(entry -> entry.arrivedMillis >= 1_000 * fromSecond && entry.arrivedMillis < 1_000 * toSecond)
+                .mapToInt(entry -> entry.processedMillis - entry.arrivedMillis > 1_000 * seconds ? 1 : 0)
+                .average()
+                .orElseThrow();
+    }
+
     /** The mean number of handlers that worked for these tenants in a period. */
     double busyHandlers(Predicate<String> tenants, double fromSecond, double toSecond) {
         double seconds = of(tenants)

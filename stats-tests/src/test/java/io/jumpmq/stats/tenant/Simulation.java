@@ -68,6 +68,11 @@ final class Simulation {
 
     /** @param further the queue's arguments apart from its type and {@code x-balance} */
     Simulation(Fleet fleet, long seed, Map<String, Object> further) {
+        this(fleet, seed, further, 0);
+    }
+
+    /** @param concurrency each consumer's {@code x-concurrency}; 0 for none */
+    Simulation(Fleet fleet, long seed, Map<String, Object> further, int concurrency) {
         this.fleet = fleet;
         this.seed = seed;
         this.arguments = FieldTable.of(further)
@@ -79,7 +84,7 @@ final class Simulation {
         this.queue = new MessageQueue("q", settings(List.of()), new NoOutput(), VolatileLog.INSTANCE, 0);
         this.time = new Timeline(queue);
         for (int number = 0; number < fleet.consumers(); number++) {
-            workers.add(new Worker(this, number));
+            workers.add(new Worker(this, number, concurrency));
             queue.join(workers.get(number).consumer, 0);
         }
         queue.tick(0);

@@ -141,7 +141,7 @@ class TenantTargetsTest {
     }
 
     @SuppressWarnings("SystemOut") // Meant to be read in the build's output.
-    private static <S> void check(String name, List<S> setups, Figures.Run<S> run) throws IOException {
+    static <S> void check(String name, List<S> setups, Figures.Run<S> run) throws IOException {
         String file = "tenants/" + name + ".txt";
         Figures.check(file, setups, run);
         System.out.println(name + "\n" + Files.readString(Path.of("target", file)));

@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.stats.simulation.Timeline;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,12 +28,13 @@ final class Worker implements ConsumerEndpoint {
     private int started;
     private int unwrittenBytes;
 
-    Worker(Simulation simulation, int number) {
+    Worker(Simulation simulation, int number, int concurrency) {
         this.simulation = simulation;
         this.fleet = simulation.fleet;
         this.time = simulation.time;
-        this.consumer =
-                new QueueConsumer(this, new Subscription("worker-" + number, false, false, fleet.prefetch(), false, 0));
+        MemberOptions options = MemberOptions.DEFAULT.withConcurrency(concurrency);
+        this.consumer = new QueueConsumer(
+                this, new Subscription("worker-" + number, false, false, fleet.prefetch(), false, 0, options));
     }
 
     /** At speed 0, it starts no further message. */

@@ -158,8 +158,8 @@ public final class LagControl {
     }
 
     /**
-     * Null if the measured verdict applies. At a limit or in a recovery, that can only be one about a stalled member or
-     * failures.
+     * Null if the measured verdict applies. At a limit or in a recovery, that can only be one about a stalled or
+     * overtaken member, or failures.
      */
     private @Nullable Kind kindForWholeQueue(boolean lacksConsumers) {
         if (lacksConsumers && interruptions.phase() != Phase.PAUSE) {
@@ -228,7 +228,7 @@ public final class LagControl {
         LagMeter.Round round = meter.endRound(unacked, nowMillis);
         OvertakenMembers overtaken = OvertakenMembers.find(buckets, members, interruptions.phase(), nowMillis);
         overtakenMoves = overtaken.moves();
-        measured = Diagnosis.of(round, members.roster().balance(), meter.failures(), overtaken.waiting());
+        measured = Diagnosis.of(round, members.roster().balance(), meter.failures(), overtaken);
         Stream<ElasticMember> stalled = round.members().stream()
                 .filter(lag -> lag.isStalled() && members.roster().balance() == Balance.AUTO)
                 .map(lag -> lag.member());

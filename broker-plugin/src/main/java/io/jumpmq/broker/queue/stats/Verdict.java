@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param lag the age of the oldest message that waits for a consumer, in the queue or in a prefetch buffer. Stuck keys
  *     count only while the queue cannot deliver normally to any consumer
  * @param member the member that is slow, is busy, fails, has prefetched too much or has the hot key; else null
- * @param bucket the bucket of the hot key; else -1
+ * @param bucket the bucket of the hot key, or one that waits because its member {@linkplain #missesTurns misses its turns};
+ *     else -1
  * @param prefetched how many messages that member's consumer keeps from other consumers because its prefetch
  *     limit is too high or missing; 0 unless that causes a delay
  * @param failedShare for {@link Kind#FREQUENT_FAILURES}, the share of recent messages that failed at their first
@@ -47,7 +48,7 @@ public record Verdict(
         HOT_KEY,
         /** One member is behind, and is stalled or clearly slower than the others. */
         SLOW_MEMBER,
-        /** One member is behind with several keys, and is no slower than the others. */
+        /** One member is behind with several keys, and is no slower than the others; or it misses its turns under a limit. */
         BUSY_MEMBER,
         /** The members keep up, but some keys fail, are paused or stay unacknowledged. */
         STUCK_KEYS,
@@ -105,5 +106,10 @@ public record Verdict(
 
     public long lagMillis() {
         return lag.millis;
+    }
+
+    /** Whether keys wait because other members take all deliveries that a limit allows, while this one is busy. */
+    public boolean missesTurns() {
+        return kind == Kind.BUSY_MEMBER && bucket >= 0;
     }
 }

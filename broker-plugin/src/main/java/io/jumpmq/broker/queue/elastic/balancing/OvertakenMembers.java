@@ -17,14 +17,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param moves the new owners' ids, by bucket
  * @param waiting a member whose wait no move ends, because the balance forbids moves or it holds the buckets; or null
+ * @param bucket one of its buckets that wait; otherwise -1
  */
 public record OvertakenMembers(
-        Map<Integer, String> moves, @Nullable ElasticMember waiting) {
+        Map<Integer, String> moves, @Nullable ElasticMember waiting, int bucket) {
 
     /** To be called once in each of the {@link LagMeter}'s rounds. */
     public static OvertakenMembers find(Buckets buckets, ElasticMembers members, Phase phase, long nowMillis) {
         Map<Integer, String> moves = new HashMap<>();
         ElasticMember waiting = null;
+        int waitingBucket = -1;
         for (Overtaking overtaking :
                 Overtaking.sample(buckets.turns(), buckets.restraints(), members.present(), phase == Phase.LIMIT)) {
             ElasticMember member = (ElasticMember) overtaking.member();
@@ -37,11 +39,12 @@ public record OvertakenMembers(
                 BucketLine bucket = buckets.table().line(id).bucket();
                 if (mayMove && bucket.unsettled() == 0) {
                     moves.put(bucket.number(), receiver.id());
-                } else {
+                } else if (waiting == null) {
                     waiting = member;
+                    waitingBucket = bucket.number();
                 }
             }
         }
-        return new OvertakenMembers(moves, waiting);
+        return new OvertakenMembers(moves, waiting, waitingBucket);
     }
 }

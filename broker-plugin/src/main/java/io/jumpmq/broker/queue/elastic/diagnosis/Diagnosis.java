@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.elastic.diagnosis;
 import io.jumpmq.broker.queue.elastic.balancing.FailingMembers;
 import io.jumpmq.broker.queue.elastic.balancing.LagMeter;
 import io.jumpmq.broker.queue.elastic.balancing.MemberLag;
+import io.jumpmq.broker.queue.elastic.balancing.OvertakenMembers;
 import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.settings.Balance;
@@ -70,16 +71,14 @@ public final class Diagnosis {
         }
     }
 
-    /**
-     * Failures come first, because they also cause lag, which further consumers would not cure.
-     *
-     * @param overtaken see {@code OvertakenMembers.waiting}
-     */
+    /** Failures come first, because they also cause lag, which further consumers would not cure. */
     public static Verdict of(
-            LagMeter.Round round, Balance balance, FailingMembers failures, @Nullable ElasticMember overtaken) {
+            LagMeter.Round round, Balance balance, FailingMembers failures, OvertakenMembers overtaken) {
         Verdict byLag = new Diagnosis(round, balance).verdict();
-        if (overtaken != null && byLag.member() == null) {
-            byLag = new Verdict(Kind.BUSY_MEMBER, byLag.neededConsumers(), byLag.lag(), overtaken.id(), -1, 0, 0, 0);
+        ElasticMember waiting = overtaken.waiting();
+        if (waiting != null && (byLag.member() == null || byLag.kind() == Kind.BUSY_MEMBER)) {
+            byLag = new Verdict(
+                    Kind.BUSY_MEMBER, byLag.neededConsumers(), byLag.lag(), waiting.id(), overtaken.bucket(), 0, 0, 0);
         }
         ElasticMember failing = failures.failing();
         if (failing != null) {
