@@ -54,8 +54,7 @@ class FatalTenantTest {
         final ArrayDeque<Delivery> buffer = new ArrayDeque<>();
         final ArrayDeque<Job> running = new ArrayDeque<>();
 
-        @Nullable
-        QueueConsumer consumer;
+        @Nullable QueueConsumer consumer;
 
         long startMillis;
 
