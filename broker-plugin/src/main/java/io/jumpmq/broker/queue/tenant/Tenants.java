@@ -32,7 +32,7 @@ public final class Tenants<T extends Tenant> {
     private static final int EXAMINED = 4;
 
     /** The measured memory of a tenant with a short name, without its messages and their lines. */
-    private static final int TENANT_BYTES = 700;
+    private static final int TENANT_BYTES = 550;
 
     private final Function<String, T> create;
     private final TenantRecords records;

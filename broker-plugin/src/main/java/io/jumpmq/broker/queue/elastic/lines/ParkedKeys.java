@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>After each call that changes a bucket, the caller must call {@link Buckets#place} for the lines that it affects.
  */
 public final class ParkedKeys {
-    /** The measured memory of a key's line. A parked key's is counted with the key's other state. */
+    /** The estimated memory of a key's line. A parked key's is counted with the key's other state. */
     private static final int KEY_LINE_BYTES = 450;
 
     /** The parked lines, by the position of their oldest message. */

@@ -30,7 +30,7 @@ public final class Turns {
     private static final double SMOOTHING = 1.0 / 1024;
 
     /** The measured memory of a lane. */
-    private static final int LANE_BYTES = 400;
+    private static final int LANE_BYTES = 450;
 
     record LaneSlots(IdHeap.Slots inMemory, IdHeap.Slots pagedOut, IdHeap.Slots newest) {}
 
