@@ -29,8 +29,8 @@ import java.util.concurrent.locks.LockSupport;
  * The client of {@code tenants.sh}. Its arguments are a mode, a number, and then the URI and the process id of each broker.
  *
  * <ul>
- * <li>{@code cpu ROUNDS}: persistent, confirmed messages of 1 kB pass in turn through an elastic queue without tenants, one
- *     with 1,000 tenants, and one without tenants in the second broker.
+ * <li>{@code cpu ROUNDS}: persistent, confirmed messages of 1 kB pass in turn through an elastic queue without tenants and
+ *     one with 1,000 tenants, in each of the two brokers.
  * <li>{@code memory MESSAGES}: the heap for each message of a backlog on disk, without and with tenants.
  * <li>{@code failover MESSAGES}: how long 10,000 small tenants wait beside such a backlog, also after the first broker, which
  *     leads the queue, is killed. The clients use the second.
@@ -104,8 +104,8 @@ public final class TenantCost {
     // CPU.
 
     private void measureCpu(TenantCost other, int rounds) throws Exception {
-        List<TenantCost> brokers = List.of(this, this, other);
-        List<String> queues = List.of("without", "with", "other");
+        List<TenantCost> brokers = List.of(this, this, other, other);
+        List<String> queues = List.of("without", "with", "without", "with");
         for (int i = 0; i < queues.size(); i++) {
             brokers.get(i).declare(queues.get(i), queues.get(i).equals("with"));
             brokers.get(i).consumeAtOnce(queues.get(i));
@@ -116,11 +116,11 @@ public final class TenantCost {
                 int i = Math.floorMod(round + turn, queues.size());
                 micros[Math.max(0, round)][i] = brokers.get(i).microsPerMessage(queues.get(i));
             }
-            other.microsPerMessage("other"); // So that both brokers get as many messages, and are as warm.
         }
         print("microseconds of CPU a message without tenants", rounds, round -> micros[round][0]);
         print("times that CPU with 1,000 tenants", rounds, round -> micros[round][1] / micros[round][0]);
         print("times the second broker's CPU, without tenants", rounds, round -> micros[round][0] / micros[round][2]);
+        print("times the second broker's CPU, with tenants", rounds, round -> micros[round][1] / micros[round][3]);
     }
 
     private void consumeAtOnce(String queue) throws Exception {
