@@ -56,26 +56,35 @@ class DeliveryWindowsTest {
 
     @Test
     void withoutTenantsTheWindowDoublesEachSecondUntilTheFirstAcknowledgement() {
-        test.publishMany("k", 400);
+        test.publishMany("k", 1_500);
         QueueConsumer consumer = join(0, 0);
 
-        for (int deliveries : List.of(32, 64, 128, 256, 258)) {
+        for (int deliveries : List.of(32, 64, 128, 256, 512, 1_024)) {
             test.pass(1_000);
             assertThat(consumer.unacknowledged()).isEqualTo(deliveries);
         }
     }
 
-    @Test
-    void aConsumerThatHangsAfterItHasWorkedGetsOnlyAboutOneMoreMessageEachSecond() {
-        QueueConsumer consumer = join(0, 0);
+    @ParameterizedTest
+    @CsvSource({"true,17,32", "false,200,200"})
+    void aConsumerThatFallsSilentIsHeldBackOnlyIfAnotherCanTakeOver(boolean isOtherIdle, int least, int most) {
+        QueueConsumer consumer = test.join("silent", 0);
+        test.join("other", 1);
+        String[] keys = IntStream.range(0, 200).mapToObj(key -> "k" + key).toArray(String[]::new);
+        test.giveTo("silent", keys);
+        test.giveTo("silent", "first");
+        test.giveTo("other", "long");
         test.publish("first");
         test.pass(20);
         test.acknowledge("first");
-        test.publishMany("k", 400);
+        if (!isOtherIdle) {
+            test.publish("long");
+        }
+        test.publish(keys);
 
-        test.pass(10_000);
+        test.pass(7_000);
 
-        assertThat(consumer.unacknowledged()).isBetween(17, 32);
+        assertThat(consumer.unacknowledged()).isBetween(least, most);
     }
 
     @Test

@@ -15,7 +15,7 @@ public final class OrderRule {
      * A consumer without a delivery window gets a second key of a bucket only while it holds fewer deliveries than this. It
      * could otherwise take the whole backlog, and leave none for those that join.
      */
-    public static final int MAX_DELIVERIES_FOR_SECOND_KEY = 256;
+    private static final int MAX_DELIVERIES_FOR_SECOND_KEY = 256;
 
     private final LineOwner pool;
     private final ParkedKeys parked;
@@ -72,7 +72,8 @@ public final class OrderRule {
     }
 
     /** The part of a shared line whose first message the bucket's owner may get; null if there is none. */
-    @Nullable MessageLine deliverable(SharedLine line, MessageLine front) {
+    @Nullable
+    MessageLine deliverable(SharedLine line, MessageLine front) {
         long head = front.headPosition();
         if (isGated(head) || line.blockedBy() != null || !isOpen(line.bucket(), head)) {
             return null;

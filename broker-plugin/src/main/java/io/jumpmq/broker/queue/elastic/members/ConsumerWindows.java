@@ -4,7 +4,6 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.elastic.lines.BucketDemand;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
-import io.jumpmq.broker.queue.elastic.lines.OrderRule;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import java.util.List;
@@ -94,22 +93,31 @@ public final class ConsumerWindows {
     /** Widens the windows of silent consumers, and passes on each consumer that may take more. */
     void review(List<ElasticMember> members, Consumer<QueueConsumer> resume, long nowMillis) {
         reviewMillis = QueueEntry.NEVER;
+        boolean isAnyResponsive = members.stream().anyMatch(member -> isResponsive(member, nowMillis));
         for (ElasticMember member : members) {
             DeliveryWindow window = member.window();
-            if (window != null && window.widenIfSilent(firstDeliveries(member), nowMillis)) {
+            if (window != null && window.widenIfSilent(leastDeliveries(member, isAnyResponsive), nowMillis)) {
                 resume.accept(Objects.requireNonNull(member.active()));
             }
             planReview(member.active(), nowMillis);
         }
     }
 
+    private static boolean isResponsive(ElasticMember member, long nowMillis) {
+        return member.active() != null
+                && (member.unsettled() == 0 || !member.profile().isSilent(nowMillis));
+    }
+
     /**
-     * How many deliveries a silent consumer may have before its first acknowledgement. It probably runs the same program
-     * as the others. Without tenants, whose turns a full buffer would delay, the number also doubles each time. A first
-     * batch is then complete before the balancer takes its consumer for stalled.
+     * How many deliveries a silent consumer may have at once. A new one probably runs the same program as the others.
+     *
+     * <p>The number doubles each time unless someone gains from the messages that are held back: other tenants, or another
+     * consumer that can take over from one that has stopped. A new consumer has not stopped. Its first batch must be complete
+     * before the balancer takes it for stalled.
      */
-    private int firstDeliveries(ElasticMember member) {
-        int doubled = Math.min(2 * member.unsettled(), OrderRule.MAX_DELIVERIES_FOR_SECOND_KEY);
-        return Math.max((int) Math.ceil(usualConcurrency), settings.tenants() == null ? doubled : 0);
+    private int leastDeliveries(ElasticMember member, boolean isAnotherResponsive) {
+        boolean isNew = !member.profile().hasAcknowledged();
+        boolean holdsBack = settings.tenants() != null || (isAnotherResponsive && !isNew);
+        return Math.max(isNew ? (int) Math.ceil(usualConcurrency) : 0, holdsBack ? 0 : 2 * member.unsettled());
     }
 }

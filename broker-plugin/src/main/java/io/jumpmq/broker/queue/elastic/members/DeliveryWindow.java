@@ -110,14 +110,14 @@ final class DeliveryWindow {
      * but in ever larger steps, because a trickle would keep it from acknowledging an incomplete batch. To be called about
      * once a second.
      *
-     * @param first how many deliveries a consumer gets at least if it has never acknowledged one
+     * @param least how many deliveries it gets without such a wait
      */
-    boolean widenIfSilent(int first, long nowMillis) {
+    boolean widenIfSilent(int least, long nowMillis) {
         int unsettled = consumer.unacknowledged();
         if (stated > 0 || unsettled < (int) size || !profile.isSilent(nowMillis)) {
             return false;
-        } else if (!profile.hasAcknowledged() && first > unsettled) {
-            size = first;
+        } else if (least > unsettled) {
+            size = least;
             return true;
         } else if (nowMillis < nextStepMillis) {
             return false;
