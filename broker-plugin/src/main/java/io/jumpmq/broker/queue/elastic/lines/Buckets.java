@@ -14,8 +14,8 @@ import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.ring.hash.ElasticHash;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -120,7 +120,7 @@ public final class Buckets {
 
     // Tenants.
 
-    /** @param isImplicit see {@link TenantBacklog#isImplicit} */
+    /** Creates the backlog of a tenant, which may be {@linkplain TenantBacklog#isImplicit implicit}. */
     public TenantBacklog newTenant(String name, boolean isImplicit) {
         return new TenantBacklog(name, isImplicit, this, table.newHeap());
     }
@@ -210,7 +210,7 @@ public final class Buckets {
         return Math.min(table.firstPosition(), firstKey(unsorted.byAge()));
     }
 
-    private static long firstKey(TreeMap<Long, ?> lines) {
+    private static long firstKey(NavigableMap<Long, ?> lines) {
         return lines.isEmpty() ? PositionLine.NONE : lines.firstKey();
     }
 

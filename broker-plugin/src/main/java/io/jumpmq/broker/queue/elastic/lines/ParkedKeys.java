@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -51,7 +52,7 @@ public final class ParkedKeys {
         this.mover = mover;
     }
 
-    public TreeMap<Long, KeyLine> byAge() {
+    public NavigableMap<Long, KeyLine> byAge() {
         return byAge;
     }
 

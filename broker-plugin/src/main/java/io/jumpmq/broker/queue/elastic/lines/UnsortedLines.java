@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
 import java.util.LinkedHashSet;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ObjIntConsumer;
@@ -41,7 +42,7 @@ public final class UnsortedLines {
         return common;
     }
 
-    TreeMap<Long, UnsortedLine> byAge() {
+    NavigableMap<Long, UnsortedLine> byAge() {
         return byAge;
     }
 
