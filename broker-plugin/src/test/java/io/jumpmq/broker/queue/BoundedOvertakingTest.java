@@ -10,6 +10,8 @@ import io.jumpmq.broker.queue.OvertakingScenario.Episode;
 import io.jumpmq.broker.queue.OvertakingScenario.Flood;
 import io.jumpmq.broker.queue.OvertakingScenario.Limit;
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.simulation.Seeds;
 import java.util.List;
@@ -38,6 +40,25 @@ class BoundedOvertakingTest {
     void aSuspectPassesItsTenantsBacklog() {
         prefetch = 20;
         run(CRASHES, Promise.SUSPECT, new Flood("a", 0), new Flood("b", 1));
+    }
+
+    @Test
+    void aReturnedMessageKeepsItsPlaceEvenInALongLine() {
+        KeyedQueue test = new KeyedQueue(KeyedQueue.elastic());
+        test.shareBucket("first", "second");
+        test.publish("backlog0", "first:0", "second:0");
+        test.publishMany("first:", 10);
+        test.publishMany("backlog", 100);
+        QueueConsumer crashed = test.join("crashed", 10);
+        assertThat(test.received()).contains("first:0", "second:0");
+        test.cancel(crashed);
+        for (String name = test.oldest(); name != null; name = test.oldest()) {
+            test.settle(Settlement.DEPARTURE, name);
+        }
+
+        test.join("next", 1);
+
+        assertThat(test.work(10)).contains("first:0", "second:0");
     }
 
     @Test

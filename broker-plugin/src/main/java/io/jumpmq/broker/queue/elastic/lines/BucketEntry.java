@@ -65,7 +65,8 @@ public final class BucketEntry extends QueueEntry {
         return stamp;
     }
 
-    @Nullable BucketEntry next() {
+    @Nullable
+    BucketEntry next() {
         return next;
     }
 
@@ -97,6 +98,11 @@ public final class BucketEntry extends QueueEntry {
     /** How many of those were unsettled then. */
     public int depth() {
         return depth;
+    }
+
+    /** Whether a consumer has had it since it was last read into memory. */
+    boolean wasDelivered() {
+        return depth > 0;
     }
 
     @Override

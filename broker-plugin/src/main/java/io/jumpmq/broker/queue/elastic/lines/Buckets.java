@@ -367,7 +367,9 @@ public final class Buckets {
         long head = front.headPosition();
         if (ranked.advance(head)) {
             unsorted.addBusyLines(tenant.unsorted(), table.index(line, head));
-            turns.rank(ranked, order.isPerKey(), unsettled);
+            BucketEntry first = front.head();
+            boolean hasHadTurn = first != null && first.wasDelivered(); // A returned message keeps its place.
+            turns.rank(ranked, order.isPerKey() && !hasHadTurn, unsettled);
         }
         fetches.changed(tenant);
         MessageLine next = order.deliverable(line, front);
