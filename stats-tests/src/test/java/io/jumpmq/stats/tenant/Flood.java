@@ -73,6 +73,9 @@ record Flood(int messages, int keys, int cost, double p99Seconds) {
         run.workers.get(0).setSpeed(1);
         run.finish();
         figures.note("p99 in the first 25 s", run.ledger.percentile(99, SMALL, start, start + 25));
+        if (speed == 0) { // A stalled member loses its buckets after about 6 s.
+            figures.atMost("p95 after 4 to 6 s", run.ledger.percentile(95, SMALL, start + 4, start + 6), 3);
+        }
         figures.atMost("p99 afterwards", run.ledger.percentile(99, SMALL, start + 25, start + 40), 1);
     }
 

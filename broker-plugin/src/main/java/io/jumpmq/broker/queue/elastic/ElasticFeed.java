@@ -170,6 +170,7 @@ public final class ElasticFeed implements Feed {
         ready.setTime(nowMillis);
         members.review(nowMillis);
         lag.balance(unacked, nowMillis);
+        members.reviewWindows(nowMillis);
         buckets.restraints().review(nowMillis);
         dropExpired(nowMillis);
         do {

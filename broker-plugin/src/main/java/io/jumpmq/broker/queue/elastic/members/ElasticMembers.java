@@ -151,7 +151,7 @@ public final class ElasticMembers implements Dispatcher {
         }
     }
 
-    /** Applies the changes of membership and of delivery windows that are due. */
+    /** Applies the changes of membership that are due. */
     public void review(long nowMillis) {
         if (headers != null) {
             numbers.reserve(nowMillis);
@@ -159,6 +159,10 @@ public final class ElasticMembers implements Dispatcher {
         if (roster.nextDeadline() <= nowMillis) {
             reviewRoster(nowMillis);
         }
+    }
+
+    /** Widens the windows of silent consumers. They seem idle until they are served, so no lag may be measured in between. */
+    public void reviewWindows(long nowMillis) {
         if (windows.nextDeadline() <= nowMillis) {
             windows.review(present, this::resume, nowMillis);
         }
