@@ -87,6 +87,32 @@ class DeliveryWindowsTest {
         assertThat(consumer.unacknowledged()).isBetween(least, most);
     }
 
+    @ParameterizedTest
+    @CsvSource({"true,16,20", "false,60,60"})
+    void onlyANewConsumerIsJudgedByTheOthers(boolean hasAcknowledged, int least, int most) {
+        start(true, Balance.KEYS);
+        QueueConsumer consumer = test.join("silent", 0);
+        join(0, 60);
+        String[] own = IntStream.range(0, 100).mapToObj(key -> "a.own" + key).toArray(String[]::new);
+        String[] others =
+                IntStream.range(0, 60).mapToObj(key -> "a.other" + key).toArray(String[]::new);
+        test.giveTo("silent", own);
+        test.giveTo("silent", "a.first");
+        test.giveTo("m", others);
+        if (hasAcknowledged) {
+            test.publish("a.first");
+            test.acknowledge("a.first");
+        }
+        test.publish(others);
+        test.pass(200);
+        test.acknowledge(others);
+        test.publish(own);
+
+        test.pass(2_000);
+
+        assertThat(consumer.unacknowledged()).isBetween(least, most);
+    }
+
     @Test
     void aConsumerThatAcknowledgesOnlyFullBatchesFinishesBesideOneThatAcknowledgesEachMessage() {
         QueueConsumer batching = test.join("batching", 0);

@@ -121,17 +121,6 @@ class DeliveryWindowTest {
     }
 
     @Test
-    void aConsumerThatHasAcknowledgedIsNotJudgedByOthers() {
-        process(100, 1, () -> 2_000);
-        fill();
-        int before = consumer.unacknowledged();
-        window.widenIfSilent(100, (long) now + 60_000);
-        fill();
-
-        assertThat(consumer.unacknowledged()).isEqualTo(before + 2);
-    }
-
-    @Test
     void aRaiseOfThePrefetchLimitWidensTheWindowUntilItIsTakenBack() {
         consumer.setPrefetch(50);
         fill();
