@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue.tenant;
 
-import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
@@ -36,7 +35,8 @@ public final class Tenants<T extends Tenant> {
 
     private final Function<String, T> create;
     private final TenantRecords records;
-    private final Capacities capacities;
+    private final int numbers;
+    private final int remembered;
 
     /** The least recently used tenant is first. */
     private final Map<String, T> byName = new LinkedHashMap<>(16, 0.75f, true);
@@ -49,8 +49,16 @@ public final class Tenants<T extends Tenant> {
     private TenantSettings settings;
     private long footprint;
 
-    public Tenants(TenantSettings settings, StateRecords states, Capacities capacities, Function<String, T> create) {
-        this.capacities = capacities;
+    /**
+     * Creates a table without tenants.
+     *
+     * @param numbers how many tenants the log's index can tell apart
+     * @param remembered beyond this many tenants, each new one replaces idle ones
+     */
+    public Tenants(
+            TenantSettings settings, StateRecords states, int numbers, int remembered, Function<String, T> create) {
+        this.numbers = numbers;
+        this.remembered = remembered;
         this.settings = settings;
         this.create = create;
         this.records = new TenantRecords(states);
@@ -74,7 +82,7 @@ public final class Tenants<T extends Tenant> {
     public T of(String name) {
         T tenant = byName.get(name);
         if (tenant == null) {
-            forgetDownTo(Math.max(capacities.rememberedTenants(), byName.size() + 1 - EXAMINED) - 1, Tenant::isIdle);
+            forgetDownTo(Math.max(remembered, byName.size() + 1 - EXAMINED) - 1, Tenant::isIdle);
             tenant = add(name);
         }
         return tenant;
@@ -89,7 +97,7 @@ public final class Tenants<T extends Tenant> {
     }
 
     private static long bytesOf(Tenant tenant) {
-        return TENANT_BYTES + tenant.name().length();
+        return (long) TENANT_BYTES + tenant.name().length();
     }
 
     /** Any thread may call it, and the value may be slightly stale. */
@@ -145,7 +153,7 @@ public final class Tenants<T extends Tenant> {
      * tenant with messages gets none, because a new leader could not keep its older and newer messages in order.
      */
     public void number(T tenant) {
-        if (tenant.number() == NO_NUMBER && tenant.isIdle() && taken.nextClearBit(0) < capacities.tenantNumbers()) {
+        if (tenant.number() == NO_NUMBER && tenant.isIdle() && taken.nextClearBit(0) < numbers) {
             assign(tenant, taken.nextClearBit(0));
             records.save(tenant.number(), byNumber::get);
         }
