@@ -65,8 +65,7 @@ public final class BucketEntry extends QueueEntry {
         return stamp;
     }
 
-    @Nullable
-    BucketEntry next() {
+    @Nullable BucketEntry next() {
         return next;
     }
 

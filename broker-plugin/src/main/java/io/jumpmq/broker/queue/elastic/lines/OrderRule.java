@@ -72,8 +72,7 @@ public final class OrderRule {
     }
 
     /** The part of a shared line whose first message the bucket's owner may get; null if there is none. */
-    @Nullable
-    MessageLine deliverable(SharedLine line, MessageLine front) {
+    @Nullable MessageLine deliverable(SharedLine line, MessageLine front) {
         long head = front.headPosition();
         if (isGated(head) || line.blockedBy() != null || !isOpen(line.bucket(), head)) {
             return null;

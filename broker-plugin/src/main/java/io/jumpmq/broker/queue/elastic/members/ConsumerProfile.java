@@ -151,7 +151,7 @@ public final class ConsumerProfile {
     public void endRound(long millis, double decay, boolean wasSaturated, boolean isAwaited, boolean isPaused) {
         awaitedMillis = round.work == 0 && wasAwaited && isAwaited ? awaitedMillis + (isPaused ? 0 : millis) : 0;
         wasAwaited = isAwaited;
-        round.busyMillis = wasSaturated ? millis : Math.min(millis, round.busyMillis);
+        round.busyMillis = wasSaturated ? millis : Math.min((double) millis, round.busyMillis);
         earlier.add(round, decay);
         round = new Sums();
     }

@@ -17,7 +17,7 @@ public final class FailureShare {
         failures += hasFailed ? 1 : 0;
     }
 
-    /** @param weight the weight that the attempts so far keep */
+    /** Lets the attempts so far keep only this weight. */
     public void decay(double weight) {
         attempts *= weight;
         failures *= weight;

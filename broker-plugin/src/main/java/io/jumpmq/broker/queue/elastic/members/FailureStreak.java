@@ -51,7 +51,7 @@ public final class FailureStreak {
         contradictedMillis = buckets.get(bucket) ? Math.min(contradictedMillis, nowMillis) : contradictedMillis;
     }
 
-    /** @param isProven whether the member itself is to blame, and not its messages */
+    /** Marks the member as a suspect. That is proven if the member itself is to blame, and not its messages. */
     public void suspect(boolean isProven) {
         isSuspect = true;
         isFailing |= isProven;
