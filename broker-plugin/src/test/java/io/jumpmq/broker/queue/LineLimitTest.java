@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.settings.Balance;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +20,7 @@ class LineLimitTest {
 
     private final BucketLog log = new BucketLog();
     private final RecordingChannel channel = new RecordingChannel();
-    private final MessageQueue queue = withTwoLines(log);
+    private MessageQueue queue = withLines(2, log);
 
     @Test
     void sortingResumesWhenLinesBecomeFree() {
@@ -27,6 +28,26 @@ class LineLimitTest {
         join(1); // The first delivery frees no line, so nothing can be sorted yet.
 
         assertThat(workOff()).hasSize(6);
+    }
+
+    @Test
+    void aTenantWorksOffItsMessagesInItsOwnShareWhileAnotherKeepsAllLines() {
+        publishTwice("stuck.a", "stuck.b");
+        publish("t.a:1", "t.a:2", "t.b:1", "t.b:2", "t.c:1", "t.d:1");
+        join(3);
+
+        assertThat(workOff(name -> name.startsWith("t."))).hasSize(6);
+    }
+
+    @Test
+    void aTenantThatHasUsedItsShareGetsTheLinesThatAnotherFrees() {
+        queue = withLines(8, log);
+        publishTwice("other.a", "other.b", "other.c", "other.d", "t.a", "t.b", "t.c", "t.d");
+        publish("t.last");
+        join(100);
+
+        assertThat(workOff(name -> name.startsWith("other.") || name.equals("t.last")))
+                .contains("t.last");
     }
 
     @Test
@@ -40,9 +61,9 @@ class LineLimitTest {
         assertThat(workOff()).hasSize(4).containsSubsequence("t.b:1", "t.b:2");
     }
 
-    private static MessageQueue withTwoLines(BucketLog log) {
+    private static MessageQueue withLines(int lines, BucketLog log) {
         RecordingOutput output = new RecordingOutput();
-        output.capacities = new Capacities(2, 2, 2, 2, 2, 2);
+        output.capacities = new Capacities(lines, 2, 2, 2, 2, 2);
         return new MessageQueue(
                 "q", KeyedQueue.withTenants(Balance.KEYS, Map.of()).settings(), output, log, NOW);
     }
@@ -54,19 +75,31 @@ class LineLimitTest {
                 .forEach(letter -> queue.publish(letter.message(), null, NOW));
     }
 
+    /** Each of these keys keeps its line for as long as its first message is unsettled. */
+    private void publishTwice(String... keys) {
+        Stream.of(keys).forEach(key -> publish(key + ":1", key + ":2"));
+    }
+
     private void join(int prefetch) {
         queue.add(new QueueConsumer(channel, "worker", false, false, prefetch, false, 0), NOW);
     }
 
     private List<String> workOff() {
+        return workOff(name -> true);
+    }
+
+    /** Acknowledges the matching deliveries, and returns their names. The others stay unsettled. */
+    private List<String> workOff(Predicate<String> isFinished) {
         List<String> names = new ArrayList<>();
         while (!log.answers.isEmpty() || !channel.deliveries.isEmpty()) {
             if (!log.answers.isEmpty()) {
                 queue.loaded(log.answers.remove(), NOW);
             } else {
                 Delivery delivery = channel.deliveries.remove(0);
-                names.add(RecordingChannel.body(delivery));
-                queue.acknowledge(delivery, NOW);
+                if (isFinished.test(RecordingChannel.body(delivery))) {
+                    names.add(RecordingChannel.body(delivery));
+                    queue.acknowledge(delivery, NOW);
+                }
             }
         }
         return names;

@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.settings.TenantRules;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -148,6 +149,20 @@ class TenantLimitsTest {
         test.publish("t.a", "t.b");
 
         assertThat(test.work(4)).containsExactly("t.hot:1", "t.hot:2", "t.a", "t.b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 30})
+    void theMembersTakeTurnsAtATenantsLimit(int busyKeys) {
+        start(limited(null, 1));
+        test.join("busy", 1);
+        test.join("other", 1);
+        IntStream.range(0, busyKeys).forEach(key -> test.giveTo("busy", "t.busy" + key));
+        test.giveTo("other", "t.a", "t.b", "t.c");
+        IntStream.range(0, 30).forEach(number -> test.publish("t.busy" + number % busyKeys + ":" + number));
+        test.publish("t.a", "t.b", "t.c");
+
+        assertThat(test.work(7)).containsSubsequence("t.a", "t.b", "t.c").doesNotContainSequence("t.a", "t.b");
     }
 
     @Test
