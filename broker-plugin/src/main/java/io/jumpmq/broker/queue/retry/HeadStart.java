@@ -45,7 +45,7 @@ final class HeadStart {
                 end();
                 waiting = tenant;
                 sinceMillis = nowMillis;
-                tenant.awaitTrial(nowMillis + MAX_MILLIS);
+                tenant.yieldUntil(nowMillis + MAX_MILLIS);
             }
         });
         departed.clear();

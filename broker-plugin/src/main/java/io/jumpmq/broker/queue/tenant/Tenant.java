@@ -19,6 +19,7 @@ public abstract class Tenant {
     private boolean hasOutage;
     private boolean prefersNewest;
     private long trialAtMillis = Long.MIN_VALUE;
+    private boolean onlyYields;
     private int unsettled;
 
     // Its deliveries in the period of the latest one, and in the period before that.
@@ -123,7 +124,19 @@ public abstract class Tenant {
     /** Keeps its messages from consumers until this time, because they wait for a trial. */
     public final void awaitTrial(long untilMillis) {
         trialAtMillis = untilMillis;
+        onlyYields &= untilMillis == Long.MIN_VALUE;
         restraintChanged();
+    }
+
+    /** The same wait for a tenant against which there is no proof, so that the others go first. */
+    public final void yieldUntil(long untilMillis) {
+        awaitTrial(untilMillis);
+        onlyYields = true;
+    }
+
+    /** Whether its latest wait for a trial began with {@link #yieldUntil}. Operators need not know of that. */
+    public final boolean onlyYields() {
+        return onlyYields;
     }
 
     /** Whether its deliveries are only probes, because all its keys fail. */

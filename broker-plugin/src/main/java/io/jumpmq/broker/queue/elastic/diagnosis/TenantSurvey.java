@@ -108,6 +108,7 @@ public final class TenantSurvey {
     }
 
     private TenantFigures.@Nullable Hold holdOf(TenantBacklog tenant, long nowMillis) {
-        return tenant.ready() == 0 ? null : restraints.recentHold(tenant, nowMillis);
+        TenantFigures.Hold hold = tenant.ready() == 0 ? null : restraints.recentHold(tenant, nowMillis);
+        return hold == TenantFigures.Hold.TRIAL && tenant.onlyYields() ? null : hold;
     }
 }
