@@ -114,6 +114,12 @@ class LagTest {
         }
     }
 
+    private void passSlowly(long millis) {
+        for (long passed = 0; passed < millis; passed++) {
+            test.pass(1);
+        }
+    }
+
     private ElasticSnapshot snapshot() {
         return test.queue.statistics().snapshot(test.now);
     }
@@ -141,6 +147,36 @@ class LagTest {
         test.pass(1_000);
         assertThat(test.queue.ready()).isGreaterThan(100);
         assertThat(verdict().neededConsumers()).isZero();
+    }
+
+    /** A measurement may find the first retry in flight, or due and not yet delivered. */
+    @Test
+    void aRetryDelayIsNoLag() {
+        long workMillis = 20;
+        for (long delayMillis = 950; delayMillis <= 1_050; delayMillis += 5) {
+            RetrySettings retry = new RetrySettings(RetrySettings.Type.ALL, delayMillis, delayMillis, 1, false);
+            test = new QueueUnderTest(rules().retry(retry));
+            working.clear();
+            joinWorking("a");
+            joinWorking("b");
+            for (String member : List.of("a", "b")) {
+                publishFor(member, 1);
+                passSlowly(workMillis);
+                working.forEach(channel -> channel.taken().forEach(test::acknowledge));
+                idle(3);
+            }
+            publishFor("b", 1);
+            for (int attempt = 0; attempt < 3; attempt++) {
+                passSlowly(workMillis);
+                List<Delivery> taken = working.get(1).taken();
+                assertThat(taken)
+                        .as("attempt %d after %d ms", attempt, delayMillis)
+                        .hasSize(1);
+                test.queue.settle(Settlement.NACK, taken, test.now);
+                passSlowly(delayMillis);
+            }
+            assertThatNoBucketHasMoved();
+        }
     }
 
     @Test

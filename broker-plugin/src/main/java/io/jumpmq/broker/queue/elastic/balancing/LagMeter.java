@@ -3,7 +3,6 @@ package io.jumpmq.broker.queue.elastic.balancing;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.balancing.Interruptions.Phase;
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
 import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
@@ -240,6 +239,11 @@ public final class LagMeter {
         return Math.max(entry.acquiredCount(), entry.deliveryCount()) > 1;
     }
 
+    /** Such a message's age includes its earlier attempt and its retry delay, and so says nothing about a member's speed. */
+    private static boolean isRetry(@Nullable QueueEntry entry) {
+        return entry != null && entry.acquiredCount() > 0;
+    }
+
     private boolean isStuck(BucketLine line) {
         MessageLine front = line.front();
         if (front == null) {
@@ -269,8 +273,9 @@ public final class LagMeter {
             line.demand().setStuck(true);
         } else {
             holder.markAwaited();
-            holder.waitsWith(
-                    line, ((BucketEntry) entry).tenant().isRestrained() ? PositionLine.NONE : entry.position());
+            if (!isRetry(entry) && !((BucketEntry) entry).tenant().isRestrained()) {
+                holder.waitsWith(line, entry.position());
+            }
         }
     }
 
@@ -299,8 +304,9 @@ public final class LagMeter {
                 line.demand().setStuck(true);
             } else if (!line.demand().isStuck()) {
                 owner.own(line);
-                if (line.unsettled() == 0 || holder == owner) {
-                    owner.waitsWith(line, line.headPosition());
+                MessageLine front = line.front();
+                if (front != null && !isRetry(front.head()) && (line.unsettled() == 0 || holder == owner)) {
+                    owner.waitsWith(line, front.headPosition());
                 }
             }
         });
