@@ -2,9 +2,9 @@ package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,28 +13,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class RetirementSlot {
     private final LeaderContext leader;
-    private final MessageQueue core;
-    private final RingGate gate;
-    private final SafetyWaits safety;
-    private final CreditGrants grants;
-    private final Forwarder forwarder;
+    private final Function<VirtualHost, RetirementWatch> factory;
 
     /** Null until the queue is first drained from a ring. */
     private volatile @Nullable RetirementWatch watch;
 
-    RetirementSlot(
-            LeaderContext leader,
-            MessageQueue core,
-            RingGate gate,
-            SafetyWaits safety,
-            CreditGrants grants,
-            Forwarder forwarder) {
+    RetirementSlot(LeaderContext leader, Function<VirtualHost, RetirementWatch> factory) {
         this.leader = leader;
-        this.core = core;
-        this.gate = gate;
-        this.safety = safety;
-        this.grants = grants;
-        this.forwarder = forwarder;
+        this.factory = factory;
     }
 
     /**
@@ -46,7 +32,7 @@ final class RetirementSlot {
         VirtualHost vhost = leader.node().commands().catalog().vhost(queue.vhost());
         RetirementWatch current = watch;
         if (current == null && vhost != null && vhost.retirements().of(queue) != null) {
-            current = new RetirementWatch(leader, vhost, core, gate, safety, grants, forwarder);
+            current = factory.apply(vhost);
             watch = current;
         }
         if (current != null) {
@@ -69,7 +55,8 @@ final class RetirementSlot {
     }
 
     /** See {@link RetirementWatch#progress}. Any thread may call it. */
-    @Nullable RetirementProgress progress() {
+    @Nullable
+    RetirementProgress progress() {
         RetirementWatch current = watch;
         return current == null ? null : current.progress();
     }

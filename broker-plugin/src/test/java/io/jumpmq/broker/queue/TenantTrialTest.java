@@ -58,6 +58,18 @@ class TenantTrialTest {
     }
 
     @Test
+    void aTenantThatOnlyLetsOthersGoFirstIsNotListedAsHeldBack() {
+        test.consume("c", 0);
+        test.publish("a/1", "a/2", "b/1");
+        test.restart("c");
+
+        assertThat(test.held()).containsExactly("b/1");
+        assertThat(test.queue.statistics().tenants(0, List.of("a"), test.now).backlogs())
+                .singleElement()
+                .matches(backlog -> backlog.ready() == 2 && backlog.hold() == null, "waits without a hold");
+    }
+
+    @Test
     void aConsumerThatDoesNotAcknowledgeGetsThemWithoutTrials() {
         failTrial("a/fatal", "a/1", "a/2", "a/3");
         test.consume("c", 0);

@@ -165,8 +165,7 @@ public final class ElasticStatistics {
     }
 
     private static Map<String, Double> sharesOfDeliveries(List<ElasticMember> members) {
-        double total =
-                members.stream().mapToDouble(member -> member.delivered()).sum();
+        double total = members.stream().mapToDouble(ElasticMember::delivered).sum();
         return members.stream()
                 .filter(member -> member.delivered() > 0)
                 .collect(Collectors.toMap(member -> member.id(), member -> member.delivered() / total));

@@ -86,7 +86,7 @@ public final class KeyLookup {
     /** The hashes of the parked keys that have a message before a position. */
     public Stream<Long> parkedBefore(long position) {
         return parts.buckets().parked().byAge().headMap(position).values().stream()
-                .map(line -> line.hash());
+                .map(KeyLine::hash);
     }
 
     /**

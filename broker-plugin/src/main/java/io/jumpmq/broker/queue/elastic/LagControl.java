@@ -6,6 +6,7 @@ import io.jumpmq.broker.queue.elastic.balancing.Interruptions;
 import io.jumpmq.broker.queue.elastic.balancing.Interruptions.Phase;
 import io.jumpmq.broker.queue.elastic.balancing.LagBalancer;
 import io.jumpmq.broker.queue.elastic.balancing.LagMeter;
+import io.jumpmq.broker.queue.elastic.balancing.MemberLag;
 import io.jumpmq.broker.queue.elastic.balancing.OvertakenMembers;
 import io.jumpmq.broker.queue.elastic.diagnosis.Diagnosis;
 import io.jumpmq.broker.queue.elastic.diagnosis.VerdictEvents;
@@ -231,10 +232,10 @@ public final class LagControl {
         measured = Diagnosis.of(round, members.roster().balance(), meter.failures(), overtaken);
         Stream<ElasticMember> stalled = round.members().stream()
                 .filter(lag -> lag.isStalled() && members.roster().balance() == Balance.AUTO)
-                .map(lag -> lag.member());
+                .map(MemberLag::member);
         members.roster()
                 .avoid(Stream.concat(stalled, meter.failures().resting(round.toleranceMillis(), nowMillis))
-                        .map(member -> member.id())
+                        .map(ElasticMember::id)
                         .collect(Collectors.toUnmodifiableSet()));
         updateVerdict(unacked, nowMillis);
         return round;

@@ -64,7 +64,7 @@ final class HeadStart {
 
     private void end() {
         if (waiting != null) {
-            waiting.awaitTrial(Long.MIN_VALUE);
+            waiting.yieldUntil(Long.MIN_VALUE);
             waiting = null;
         }
     }

@@ -19,7 +19,7 @@ public abstract class Tenant {
     private boolean hasOutage;
     private boolean prefersNewest;
     private long trialAtMillis = Long.MIN_VALUE;
-    private boolean onlyYields;
+    private long yieldsUntilMillis = Long.MIN_VALUE;
     private int unsettled;
 
     // Its deliveries in the period of the latest one, and in the period before that.
@@ -86,7 +86,7 @@ public abstract class Tenant {
 
     // Whether a message may leave.
 
-    /** Why none of its messages may leave now; null if one may. */
+    /** What holds it back now, as it is shown to operators; null if nothing does. */
     public final @Nullable Hold restraint(long nowMillis) {
         if (rules.pausedUntilMillis() > nowMillis) {
             return Hold.PAUSE;
@@ -98,9 +98,10 @@ public abstract class Tenant {
         return limiter.nextMillis() > nowMillis ? Hold.RATE : null;
     }
 
-    /** The time from which it has no {@link #restraint}; {@link QueueEntry#NEVER} if time alone does not end that. */
+    /** The time from which a consumer may get its next message; {@link QueueEntry#NEVER} if time alone does not allow that. */
     public final long opensAtMillis() {
-        return isStoppedForOutage ? QueueEntry.NEVER : Math.max(trialAtMillis, fetchableAtMillis(false));
+        long waitMillis = isStoppedForOutage ? QueueEntry.NEVER : Math.max(trialAtMillis, yieldsUntilMillis);
+        return Math.max(waitMillis, fetchableAtMillis(false));
     }
 
     /**
@@ -124,19 +125,13 @@ public abstract class Tenant {
     /** Keeps its messages from consumers until this time, because they wait for a trial. */
     public final void awaitTrial(long untilMillis) {
         trialAtMillis = untilMillis;
-        onlyYields &= untilMillis == Long.MIN_VALUE;
         restraintChanged();
     }
 
-    /** The same wait for a tenant against which there is no proof, so that the others go first. */
+    /** Keeps its messages from consumers until this time, so that the other tenants go first. It is no {@link #restraint}. */
     public final void yieldUntil(long untilMillis) {
-        awaitTrial(untilMillis);
-        onlyYields = true;
-    }
-
-    /** Whether its latest wait for a trial began with {@link #yieldUntil}. Operators need not know of that. */
-    public final boolean onlyYields() {
-        return onlyYields;
+        yieldsUntilMillis = untilMillis;
+        restraintChanged();
     }
 
     /** Whether its deliveries are only probes, because all its keys fail. */

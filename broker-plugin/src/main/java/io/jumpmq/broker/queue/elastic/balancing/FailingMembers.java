@@ -95,7 +95,7 @@ public final class FailingMembers {
 
     /** Judges the members at the end of one of the {@link LagMeter}'s rounds. */
     void endRound(List<MemberLag> lags, Phase phase, long millis, long toleranceMillis, long nowMillis) {
-        List<ElasticMember> all = lags.stream().map(lag -> lag.member()).toList();
+        List<ElasticMember> all = lags.stream().map(MemberLag::member).toList();
         givers = all.stream()
                 .filter(member -> failsAlone(member.failures(), all, phase))
                 .toList();
@@ -121,7 +121,7 @@ public final class FailingMembers {
         return streak.length() >= MIN_FAILURES
                 && streak.lasts(MIN_STREAK_MILLIS, roundStartMillis)
                 && all.stream()
-                        .map(member -> member.failures())
+                        .map(ElasticMember::failures)
                         .anyMatch(other ->
                                 other.isHealthy() && (phase == Phase.NONE || other.hasSucceededDuring(streak)));
     }

@@ -211,7 +211,7 @@ public final class LagMeter {
         hasCompleted = false;
         all.forEach(lag -> judge(lag, nowMillis));
         failures.endRound(all, phase, millis, toleranceMillis, nowMillis);
-        long oldest = all.stream().mapToLong(lag -> lag.oldestPosition()).reduce(unowned.oldestPosition(), Math::min);
+        long oldest = all.stream().mapToLong(MemberLag::oldestPosition).reduce(unowned.oldestPosition(), Math::min);
         boolean isAllDelivered = !buckets.table().hasLag() && arrivals.quietMillis(nowMillis) > toleranceMillis;
         return new Round(
                 all,

@@ -105,7 +105,7 @@ public final class Diagnosis {
             return verdict(round.isBlocked() ? Kind.STUCK_KEYS : Kind.KEEPS_UP, Math.min(needed, members), null, -1);
         }
         MemberLag worst = lagging.stream()
-                .max(Comparator.comparing((MemberLag lag) -> lag.isStalled()).thenComparingLong(lag -> lag.millis()))
+                .max(Comparator.comparing(MemberLag::isStalled).thenComparingLong(MemberLag::millis))
                 .orElse(null);
         int prefetched = worst == null ? 0 : prefetchedWithoutLimit(worst);
         if (worst != null && prefetched > 0) {
@@ -298,6 +298,6 @@ public final class Diagnosis {
     }
 
     private int stalledMembers() {
-        return (int) lagging.stream().filter(lag -> lag.isStalled()).count();
+        return (int) lagging.stream().filter(MemberLag::isStalled).count();
     }
 }

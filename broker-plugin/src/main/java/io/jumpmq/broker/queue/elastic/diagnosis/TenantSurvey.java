@@ -108,7 +108,6 @@ public final class TenantSurvey {
     }
 
     private TenantFigures.@Nullable Hold holdOf(TenantBacklog tenant, long nowMillis) {
-        TenantFigures.Hold hold = tenant.ready() == 0 ? null : restraints.recentHold(tenant, nowMillis);
-        return hold == TenantFigures.Hold.TRIAL && tenant.onlyYields() ? null : hold;
+        return tenant.ready() == 0 ? null : restraints.recentHold(tenant, nowMillis);
     }
 }

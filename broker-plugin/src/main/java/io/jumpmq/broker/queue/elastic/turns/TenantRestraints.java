@@ -24,7 +24,7 @@ public final class TenantRestraints {
     private static final class Restrained {
         private final TenantShare tenant;
         private final long serial;
-        private Hold lastHold = Hold.PAUSE;
+        private @Nullable Hold lastHold;
         private long lastMillis;
         private boolean isScheduled;
         private long opensAtMillis;
@@ -46,20 +46,20 @@ public final class TenantRestraints {
 
     /** Whether a consumer may get a tenant's message now. If not, the queue's timer fires when it may. */
     public boolean allows(TenantShare tenant, long nowMillis) {
-        Hold hold = tenant.restraint(nowMillis);
-        if (hold != null) {
-            Restrained own = restrained.computeIfAbsent(tenant, added -> new Restrained(added, ++lastSerial));
-            own.lastHold = hold;
-            own.lastMillis = nowMillis;
-            if (!tenant.isRestrained()) {
-                tenant.setRestrained(true);
-                reviewMillis = Math.min(reviewMillis, nowMillis + LASTING_MILLIS);
-            }
-            if (!own.isScheduled) {
-                schedule(own);
-            }
+        if (tenant.opensAtMillis() <= nowMillis) {
+            return true;
         }
-        return hold == null;
+        Restrained own = restrained.computeIfAbsent(tenant, added -> new Restrained(added, ++lastSerial));
+        own.lastHold = tenant.restraint(nowMillis);
+        own.lastMillis = nowMillis;
+        if (!tenant.isRestrained()) {
+            tenant.setRestrained(true);
+            reviewMillis = Math.min(reviewMillis, nowMillis + LASTING_MILLIS);
+        }
+        if (!own.isScheduled) {
+            schedule(own);
+        }
+        return false;
     }
 
     /** Lets all lines of a lane wait, after {@link #allows} has refused this one. */
@@ -122,7 +122,7 @@ public final class TenantRestraints {
         return restrained.keySet();
     }
 
-    /** Counts the backlogs as lag again that no restraint has held back lately.  */
+    /** Counts the backlogs as lag again that no restraint has held back lately. */
     public void review(long nowMillis) {
         if (reviewMillis > nowMillis) {
             return;
@@ -131,7 +131,7 @@ public final class TenantRestraints {
             Restrained own = each.next();
             if (nowMillis - own.lastMillis >= LASTING_MILLIS
                     && !own.tenant.isWaiting()
-                    && (own.tenant.ready() == 0 || own.tenant.restraint(nowMillis) == null)) {
+                    && (own.tenant.ready() == 0 || own.tenant.opensAtMillis() <= nowMillis)) {
                 own.tenant.setRestrained(false);
                 scheduled.remove(own);
                 each.remove();
