@@ -55,8 +55,7 @@ final class RetirementSlot {
     }
 
     /** See {@link RetirementWatch#progress}. Any thread may call it. */
-    @Nullable
-    RetirementProgress progress() {
+    @Nullable RetirementProgress progress() {
         RetirementWatch current = watch;
         return current == null ? null : current.progress();
     }
