@@ -49,7 +49,7 @@ class LastOutcomeTest {
         publish(300);
         test.queue.settle(Settlement.NACK, test.channel.taken(), test.now);
         assertThat(stuck())
-                .filteredOn(key -> key.exemption() == Exemption.OUTAGE)
+                .filteredOn(StuckKey::awaitsEndOfOutage)
                 .hasSizeGreaterThan(50)
                 .allMatch(key -> key.state() == StuckKey.State.RETRYING && key.nextAttemptInMillis() < 0)
                 .allMatch(key -> key.lastOutcome() == Outcome.NACKED);

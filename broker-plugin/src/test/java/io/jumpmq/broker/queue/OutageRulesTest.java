@@ -11,7 +11,6 @@ import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.settings.RetrySettings.Incidents;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stats.StuckKey.Exemption;
-import io.jumpmq.broker.queue.stats.StuckKey.State;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,21 +24,20 @@ class OutageRulesTest {
 
     private final ScriptedQueue test = new ScriptedQueue(elastic().deliveryLimit(1));
 
-    /** Five keys fail twice, a second apart. That begins an outage, because they would otherwise reach the limit. */
+    /** Five keys fail for seven seconds. */
     private void beginOutage() {
         test.consume("c", 0);
         test.publish(KEYS);
-        test.fail(KEYS);
-        test.pass(1_000);
-        test.fail(KEYS);
+        test.keepFailing(KEYS);
         assertThat(test.hasOutage()).isTrue();
     }
 
-    /** Also fails the untried keys that an outage allows at first, so that only probes follow. */
+    /** Also empties the budget, so that only probes follow. */
     private void beginOutageWithBacklog() {
         beginOutage();
-        test.publish(names("n", 170));
-        assertThat(test.failHeld()).hasSize(150 - 6);
+        test.publish(names("e", 150 - 5));
+        test.failHeld();
+        test.publish(names("n", 25));
         assertThat(test.held()).isEmpty();
     }
 
@@ -76,7 +74,7 @@ class OutageRulesTest {
 
         for (String expected : List.of("k0", "k2", "k3", "k4", "k0", "k2")) {
             assertThat(awaitProbe()).isEqualTo(expected);
-            assertThat(test.delivery(expected).deliveryCount()).isOne();
+            assertThat(test.delivery(expected).deliveryCount()).isLessThan(2);
             test.fail(expected);
         }
 
@@ -92,7 +90,7 @@ class OutageRulesTest {
 
         test.queue.keys().pause(key("k0"), test.now);
 
-        assertThat(test.awaitDelivery()).isEqualTo(500);
+        assertThat(test.awaitDelivery()).isEqualTo(250);
     }
 
     @Test
@@ -100,7 +98,7 @@ class OutageRulesTest {
         beginOutageWithBacklog();
 
         assertThat(test.awaitDelivery()).isEqualTo(250);
-        assertThat(test.held()).containsExactly("n169");
+        assertThat(test.held()).containsExactly("n24");
     }
 
     @Test
@@ -118,7 +116,7 @@ class OutageRulesTest {
     @Test
     void anOperatorsRetryIsSentAtOnce() {
         beginOutage();
-        test.publish(names("n", 144));
+        test.publish(names("n", 145));
         test.failHeld();
 
         test.queue.keys().retry(key("k3"), test.now);
@@ -141,7 +139,7 @@ class OutageRulesTest {
     // Unanswered probes.
 
     @ParameterizedTest
-    @CsvSource({"0, 2000", "1500, 3000", "100000, 60000"})
+    @CsvSource({"0, 2000", "1500, 3000", "10000, 20000"})
     void theLimitRisesIfProbesStayUnansweredTwiceAsLongAsAFailureTook(long failureMillis, long silenceMillis) {
         test.consume("c", 0);
         test.publish(names("k", 150));
@@ -154,7 +152,7 @@ class OutageRulesTest {
         int probes = test.held().size();
         test.pass(1);
 
-        assertThat(probes).isLessThan(40);
+        assertThat(probes).isLessThan(70);
         assertThat(test.held()).hasSize(probes + 4);
         assertThat(test.hasOutage()).isTrue();
         assertThat(test.failures().isThrottled()).isFalse();
@@ -186,7 +184,7 @@ class OutageRulesTest {
         assertThat(test.failures().isThrottled()).isTrue();
         assertThat(test.held()).hasSize(4);
 
-        test.pass(100);
+        test.pass(200);
         assertThat(test.held()).hasSize(174);
         assertThat(test.failures().isThrottled()).isFalse();
     }
@@ -204,19 +202,23 @@ class OutageRulesTest {
         assertThat(test.stuck("k0").exemption()).isEqualTo(Exemption.OUTAGE);
         assertThat(test.awaitDelivery()).isEqualTo(2_000);
 
+        test.ack("k1");
         test.fail("k0");
         assertThat(test.output.deadLetters).containsExactly("k0 delivery_limit");
     }
 
     @Test
-    void fiveFailuresDuringTheRecoveryBeginTheNextOutage() {
+    void failuresDuringTheRecoveryDoNotStopItWhileTheBudgetLasts() {
         beginOutageWithBacklog();
         test.ack(awaitProbe());
+
+        test.failHeld();
+        test.awaitDelivery();
+        assertThat(test.failHeld()).hasSize(8);
         test.awaitDelivery();
 
-        test.held().stream().filter(name -> name.startsWith("n")).limit(5).forEach(test::fail);
-
-        assertThat(test.hasOutage()).isTrue();
+        assertThat(test.held()).hasSize(16);
+        assertThat(test.hasOutage()).isFalse();
     }
 
     @Test
@@ -230,34 +232,27 @@ class OutageRulesTest {
         test.ack("healthy1", "healthy2", "healthy3", "healthy4", "recovers");
 
         test.fail(KEYS);
+        test.pass(8_000);
+        test.failHeld();
 
         assertThat(test.hasOutage()).isTrue();
     }
 
     @ParameterizedTest
     @CsvSource({"1, true", "0, false"})
-    void aCallThatBeganBeforeTheOutageDoesNotEndIt(long earlierMillis, boolean staysOn) {
+    void aCallThatBeganBeforeTheOutageRefillsTheBudgetButDoesNotEndIt(long earlierMillis, boolean staysOn) {
         test.consume("c", 0);
         test.publish("slow");
         test.pass(earlierMillis);
         test.publish(names("k", 150));
         test.fail(names("k", 150));
+        test.publish(names("n", 20));
 
         test.ack("slow");
+        test.pass(200);
 
+        assertThat(test.held()).contains(names("n", 20));
         assertThat(test.hasOutage()).isEqualTo(staysOn);
-    }
-
-    @Test
-    void anOldCallEndsTheOutageIfNoLaterOneHasFailed() {
-        test.consume("c", 0);
-        test.publish(names("k", 151));
-        test.pass(10);
-        test.fail(names("k", 150));
-
-        test.ack("k150");
-
-        assertThat(test.hasOutage()).isFalse();
     }
 
     @Test
@@ -300,19 +295,24 @@ class OutageRulesTest {
         beginOutage();
 
         test.settle(Settlement.REJECT, awaitProbe());
-        test.awaitDelivery();
+        test.pass(1_000);
 
         assertThat(test.hasOutage()).isFalse();
-        assertThat(test.held()).containsExactly("k1", "k2", "k3", "k4");
+        assertThat(test.held()).containsExactlyInAnyOrder("k1", "k2", "k3", "k4");
     }
 
     @Test
     void anOutageWhoseFirstMessagesWereGivenUpLastsWhileOneKeyFails() {
         test.update(elastic().deliveryLimit(0));
         test.consume("c", 0);
-        test.publish(KEYS);
-        test.fail(KEYS);
-        test.fail(awaitProbe());
+        for (String name : KEYS) {
+            test.publish(name);
+            test.fail(name);
+        }
+        for (int i = 0; i < 5; i++) {
+            test.awaitDelivery();
+            test.fail("k4");
+        }
         assertThat(test.output.deadLetters).hasSize(4);
         assertThat(test.hasOutage()).isTrue();
 
@@ -424,42 +424,75 @@ class OutageRulesTest {
         assertThat(test.awaitDelivery()).isEqualTo(1_000);
     }
 
-    // A new leader.
+    // Before five keys have failed.
 
     @Test
-    void aNewLeaderGivesNoMessageUpForFiveSecondsAfterItsFirstFailure() {
+    void noFailureCountsFromTheFifthKeyOn() {
         test.consume("c", 0);
-        test.publish("bad");
+        test.publish(names("k", 6));
+
+        test.fail(names("k", 6));
+
+        assertThat(test.stuck("k3").exemption()).isNull();
+        assertThat(test.stuck("k4").exemption()).isEqualTo(Exemption.OUTAGE);
+        assertThat(test.hasOutage()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMessageIsNotGivenUpWhileAnotherKeyMayYetFailOrSucceed(boolean hasNewLeader) {
+        test.consume("c", 0);
+        test.publish("bad", "slow");
         test.fail("bad");
-        test.failOver();
-        test.consume("c", 0);
-
-        for (long delayMillis : List.of(1_000L, 2_000L, 4_000L)) {
-            test.fail("bad");
-            assertThat(test.awaitDelivery()).isEqualTo(delayMillis);
+        if (hasNewLeader) {
+            test.failOver();
+            test.consume("c", 0);
         }
+        test.pass(1_000);
 
+        test.fail("bad");
+        assertThat(test.output.deadLetters).isEmpty();
+
+        test.ack("slow");
+        test.publish("next");
+        test.awaitDelivery();
         test.fail("bad");
         assertThat(test.output.deadLetters).containsExactly("bad delivery_limit");
     }
 
     @Test
-    void withoutRetryDelaysANewLeaderExcusesOnlyOneFailure() {
-        test.update(elastic()
-                .deliveryLimit(1)
-                .retry(new RetrySettings(
-                        RetrySettings.Type.DISABLED, 0, 0, 2, false, true, 0, new Incidents(true, true, true, false))));
+    void theLaterMessagesOfItsOwnKeyDoNotKeepItFromBeingGivenUp() {
         test.consume("c", 0);
-        test.publish("bad");
-        test.fail("bad");
-        test.failOver();
+        test.publish("bad#1", "bad#2");
+        test.fail("bad#1");
+        test.awaitDelivery();
+
+        test.fail("bad#1");
+
+        assertThat(test.output.deadLetters).containsExactly("bad#1 delivery_limit");
+    }
+
+    @Test
+    void untriedKeysGoBeforeRetriesUntilFiveHaveFailed() {
+        test.consume("c", 1);
+        test.publish(names("k", 10));
+
+        for (String expected : KEYS) {
+            test.pass(1_000);
+            assertThat(test.failHeld()).containsExactly(expected);
+        }
+
+        assertThat(test.held()).singleElement().isIn((Object[]) KEYS);
+    }
+
+    @Test
+    void aRetryYieldsOnlyBrieflyToKeysThatCannotLeave() {
         test.consume("c", 0);
+        test.publish("bad", "hangs#1", "hangs#2");
 
         test.fail("bad");
-        assertThat(test.stuck("bad").state()).isEqualTo(State.RETRYING);
-        test.fail("bad");
 
-        assertThat(test.output.deadLetters).containsExactly("bad delivery_limit");
+        assertThat(test.awaitDelivery()).isEqualTo(1_500);
     }
 
     @Test

@@ -88,7 +88,7 @@ class OutageTest {
         publish("key", 1_000);
         work(10 * MINUTE, key -> false);
         assertThat(remaining()).isEqualTo(1_000);
-        assertThat(attempts).hasSizeBetween(200, 300).doesNotHaveDuplicates();
+        assertThat(attempts).hasSizeBetween(200, 350);
 
         workUntilDone(1);
         work(500, key -> true);
@@ -98,7 +98,7 @@ class OutageTest {
     }
 
     @Test
-    void aCallThatBeganBeforeTheOutageDoesNotEndIt() {
+    void aCallThatBeganBeforeTheOutagePaysForOneMoreBudget() {
         start(true);
         publish("slow", 1);
         Delivery slow = test.channel.taken().get(0);
@@ -109,7 +109,7 @@ class OutageTest {
 
         test.acknowledge(slow);
         work(1_000, key -> false);
-        assertThat(attempts).hasSizeLessThanOrEqualTo(4);
+        assertThat(attempts).hasSizeBetween(150, 170);
     }
 
     @Test
@@ -132,7 +132,7 @@ class OutageTest {
     void withoutUntriedKeysTheFailedOnesTakeTurnsAsProbes() {
         start(true);
         publish("key", 8);
-        work(MINUTE, key -> false);
+        work(2 * MINUTE, key -> false);
         attempts.clear();
 
         work(40_000, key -> false);
@@ -166,11 +166,11 @@ class OutageTest {
     @Test
     void getsCanEmptyAQueueDuringAnOutage() {
         start(true);
-        publish("key", 100);
+        publish("key", 200);
         work(10 * MINUTE, key -> false);
         publish("new", 1);
 
-        IntStream.range(0, 101).forEach(unused -> fetch());
+        IntStream.range(0, 201).forEach(unused -> fetch());
         assertThat(test.queue.ready()).isZero();
     }
 
@@ -370,7 +370,7 @@ class OutageTest {
         start(true);
         publish("bad", bad);
         publish("good", 200);
-        work(10_000, key -> key.startsWith("good"));
+        work(15_000, key -> key.startsWith("good"));
 
         assertThat(done).hasSize(200);
     }

@@ -9,7 +9,6 @@ import io.jumpmq.broker.queue.settings.RetrySettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,14 +27,21 @@ class ProbeDeliveryTest {
 
     private KeyedQueue test = new KeyedQueue(KeyedQueue.elastic().retry(RETRY));
 
-    /** Fails messages until the queue stops, with ten still untried, and waits for the first probe. */
+    /** Fails messages until the queue stops, and waits for the first probe, which is the newest message. */
     private void failUntilProbe(String tag) {
-        test.publishMany("t.k", 160);
+        test.publishMany("t.k", 159);
         test.join(new Subscription(tag, false, false, 1, false, 0));
-        IntStream.rangeClosed(1, 150).forEach(key -> test.settle(Settlement.REQUEUE, "t.k" + key));
+        failAll();
         assertThat(test.received()).hasSize(150);
+        test.publish("t.k160");
         test.pass(250);
         assertThat(test.received()).containsExactly("t.k160");
+    }
+
+    private void failAll() {
+        for (String name = test.oldest(); name != null; name = test.oldest()) {
+            test.settle(Settlement.REQUEUE, name);
+        }
     }
 
     @Test
@@ -50,11 +56,10 @@ class ProbeDeliveryTest {
     @Test
     void aTenantsProbeIsItsNewestMessageWhileOtherTenantsContinue() {
         test = new KeyedQueue(KeyedQueue.withTenants(Balance.KEYS, Map.of()).retry(RETRY));
-        test.publishMany("t.k", 160);
+        test.publishMany("t.k", 159);
         test.join("m", 1);
-        for (String name = test.oldest(); name != null; name = test.oldest()) {
-            test.settle(Settlement.REQUEUE, name);
-        }
+        failAll();
+        test.publish("t.k160");
         test.publish("other.k");
         assertThat(test.workOff()).containsExactly("other.k");
 

@@ -27,7 +27,7 @@ class RetryMemoryTest {
         test.publish(KEYS);
         long before = footprint(test);
         Stream.of(KEYS).forEach(name -> test.settle(how, name));
-        test.pass(1_000);
+        test.pass(2_000);
         long growth = footprint(test) - before;
 
         test.ack(KEYS);

@@ -288,20 +288,16 @@ class RetryRulesTest {
     // Letting other keys go first.
 
     @Test
-    void aMessageThatHasTimedOutYieldsOnceAfterEachTimeoutWhileNothingSucceeds() {
-        deliver(elastic(), "a", "b");
-
+    void aMessageThatHasTimedOutYieldsToUntriedKeysWhileNothingSucceeds() {
+        test = new ScriptedQueue(elastic());
+        test.publish("a", "b", "c");
+        test.consume("c", 1);
         test.settle(Settlement.TIMEOUT, "a");
-        assertThat(test.awaitDelivery()).isEqualTo(1_100);
-        assertThat(failAndAwait("a")).isEqualTo(2_000);
+        test.pass(1_000);
 
-        test.fail("a");
-        test.pass(3_500);
         test.settle(Settlement.TIMEOUT, "b");
-        assertThat(test.awaitDelivery()).isEqualTo(600);
 
-        test.ack("a");
-        assertThat(test.awaitDelivery()).isEqualTo(400);
+        assertThat(test.held()).containsExactly("c");
     }
 
     @Test

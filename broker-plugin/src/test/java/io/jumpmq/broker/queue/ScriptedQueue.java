@@ -154,7 +154,8 @@ final class ScriptedQueue implements ConsumerEndpoint {
     }
 
     /** Fetches a message, which then is {@link #held}, and returns its name; null if none is ready. */
-    @Nullable String get() {
+    @Nullable
+    String get() {
         Delivery delivery = queue.get(false, now);
         if (delivery == null) {
             return null;
@@ -198,6 +199,15 @@ final class ScriptedQueue implements ConsumerEndpoint {
 
     void fail(String... names) {
         settle(Settlement.REQUEUE, names);
+    }
+
+    /** Fails these deliveries and their retries for seven seconds, which makes five keys an outage. */
+    void keepFailing(String... names) {
+        fail(names);
+        for (long delayMillis = 1_000; delayMillis <= 4_000; delayMillis *= 2) {
+            pass(delayMillis);
+            fail(names);
+        }
     }
 
     /** Fails the deliveries that are unsettled now, and returns them. */
@@ -271,7 +281,8 @@ final class ScriptedQueue implements ConsumerEndpoint {
     }
 
     /** Why a tenant's messages wait; null if nothing holds them back. */
-    @Nullable Hold hold(String tenant) {
+    @Nullable
+    Hold hold(String tenant) {
         return Objects.requireNonNull(queue.statistics().tenants(0, List.of(tenant), now))
                 .backlogs()
                 .get(0)

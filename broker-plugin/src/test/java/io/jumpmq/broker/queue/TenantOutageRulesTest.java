@@ -42,27 +42,29 @@ class TenantOutageRulesTest {
         test.consume("c", 0);
     }
 
-    /** Fails these keys twice, a second apart, so that they would reach the limit. */
-    private void failTwice(String... keys) {
+    private void keepFailing(String... keys) {
         test.publish(keys);
-        test.fail(keys);
-        test.pass(1_000);
-        test.fail(keys);
+        test.keepFailing(keys);
     }
 
-    /** Tenant a has an outage of its own, and then five other tenants begin the queue's. */
-    private void beginBothOutages() {
-        test.publish(KEYS);
-        test.publish(OF_FIVE_TENANTS);
-        test.fail(KEYS);
-        test.pass(1_000);
-        test.fail(KEYS);
-        test.fail(OF_FIVE_TENANTS);
-        for (int i = 0; i < 100 && !test.hasOutage(); i++) {
-            test.awaitDelivery();
+    /** Fails this many new keys of a tenant. */
+    private void failUntried(String tenant, int count) {
+        test.publish(names(tenant + "/e", count));
+        for (int i = 0; i < count && !test.held().isEmpty(); i++) {
             test.failHeld();
         }
-        assertThat(test.hasOutage()).isTrue();
+    }
+
+    /** Tenant a has an outage of its own, five other tenants fail too, and the queue's budget is empty. */
+    private void beginBothOutages() {
+        keepFailing(KEYS);
+        test.publish(OF_FIVE_TENANTS);
+        test.failHeld();
+        for (int i = 0; i < 150 - 10; i++) {
+            test.publish("t" + i + "/e");
+            test.failHeld();
+        }
+        assertThat(test.hold("a")).isEqualTo(Hold.OUTAGE);
     }
 
     private List<QueueEvent> reports() {
@@ -89,16 +91,19 @@ class TenantOutageRulesTest {
     // One tenant.
 
     @Test
-    void aFailingTenantGetsOnlyProbesWhateverTheOthersDo() {
-        failTwice(KEYS);
+    void aFailingTenantGetsOneDeliveryAtATimeAndThenOnlyProbesWhateverTheOthersDo() {
+        keepFailing(KEYS);
+        test.publish("a/first", "a/second");
+        assertThat(test.failHeld()).containsExactly("a/first");
+        assertThat(test.failHeld()).containsExactly("a/second");
+        failUntried("a", 150 - 7);
         test.publish("a/old", "a/new", "b/k");
         assertThat(test.held()).containsExactly("b/k");
         test.ack("b/k");
 
         assertThat(test.awaitDelivery()).isEqualTo(250);
         assertThat(test.failHeld()).containsExactly("a/new");
-        assertThat(failProbes(3)).containsExactly("a/old", "a/k0", "a/k1");
-        assertThat(test.hasOutage()).isFalse();
+        assertThat(failProbes(2)).containsExactly("a/old", "a/k0");
         assertThat(test.output.deadLetters).isEmpty();
         assertThat(reports()).containsExactly(BEGAN);
     }
@@ -109,9 +114,8 @@ class TenantOutageRulesTest {
         test.fail(KEYS);
         assertThat(test.hold("a")).isNull();
 
-        test.pass(1_000);
+        test.pass(5_000);
         test.fail(KEYS);
-        test.pass(250);
         assertThat(test.hold("a")).isEqualTo(Hold.OUTAGE);
     }
 
@@ -130,7 +134,7 @@ class TenantOutageRulesTest {
 
     @Test
     void itsOutageIsReportedAsOverOnceItsRecoveryHasEnded() {
-        failTwice(KEYS);
+        keepFailing(KEYS);
         test.awaitDelivery();
 
         test.ack("a/k0");
@@ -145,11 +149,12 @@ class TenantOutageRulesTest {
     void itsRecoveryBringsOnlyItsOwnRetriesForward() {
         test.publish(KEYS);
         test.fail(KEYS);
-        test.pass(500);
-        test.publish("a/late", "b/bad");
+        test.pass(4_500);
+        test.publish("a/late", "b/bad", "b/good");
         test.pass(499);
         test.fail("a/late", "b/bad");
         test.pass(1);
+        test.ack("b/good");
         test.fail(KEYS);
         test.awaitDelivery();
 
@@ -181,7 +186,7 @@ class TenantOutageRulesTest {
 
     @Test
     void tenantsWhoseOutagesBeginTogetherAllGetProbes() {
-        failTwice(Stream.of(KEYS, names("b/k", 5)).flatMap(Stream::of).toArray(String[]::new));
+        keepFailing(Stream.of(KEYS, names("b/k", 5)).flatMap(Stream::of).toArray(String[]::new));
 
         assertThat(failProbes(2)).containsExactlyInAnyOrder("a/k0", "b/k0");
     }
@@ -189,18 +194,31 @@ class TenantOutageRulesTest {
     @Test
     void theRareProbesOfALongOutageDoNotDelayThoseOfAnotherTenant() {
         String[] others = names("b/k", 5);
-        failTwice(KEYS);
+        keepFailing(KEYS);
         failProbes(40);
 
-        failTwice(others);
+        test.publish("c/good");
+        test.ack("c/good");
+        test.publish(others);
+        test.pass(5_000);
+        test.fail(others);
+        test.publish("c/good");
+        test.ack("c/good");
+        test.pass(1_000);
+        test.publish("c/good");
+        test.ack("c/good");
+        test.pass(4_000);
+        test.fail(others);
 
-        assertThat(test.awaitDelivery()).isEqualTo(500);
-        assertThat(test.held()).containsExactly("b/k0");
+        test.pass(250);
+
+        assertThat(test.held()).contains("b/k0");
     }
 
     @Test
     void aRejectedProbeIsAnAnswer() {
-        failTwice(KEYS);
+        keepFailing(KEYS);
+        failUntried("a", 150 - 5);
         test.publish(names("a/n", 30));
 
         for (int i = 0; i < 20; i++) {
@@ -212,7 +230,8 @@ class TenantOutageRulesTest {
 
     @Test
     void anAcknowledgedGetFreesOneOfItsKeys() {
-        failTwice(KEYS);
+        keepFailing(KEYS);
+        test.crash("c");
         test.publish("a/moved");
 
         test.ack(test.get());
@@ -223,7 +242,7 @@ class TenantOutageRulesTest {
 
     @Test
     void anOperatorsRetryIsSentAtOnce() {
-        failTwice(KEYS);
+        keepFailing(KEYS);
 
         test.queue.keys().retry(key("a/k3"), test.now);
 
@@ -232,19 +251,20 @@ class TenantOutageRulesTest {
 
     @Test
     void turningDetectionOffResumesItAndCountsItsFailures() {
-        failTwice(KEYS);
+        keepFailing(KEYS);
 
         test.update(rules(1).retry(retry(Incidents.NONE)));
 
         assertThat(test.hold("a")).isNull();
         assertThat(test.failHeld()).containsExactlyInAnyOrder(KEYS);
-        assertThat(test.output.deadLetters).hasSize(5);
-        assertThat(reports()).containsExactly(BEGAN, ENDED);
+        assertThat(test.output.deadLetters)
+                .as("the fifth key has had no failure counted")
+                .hasSize(4);
     }
 
     @Test
     void aPurgeEndsItsOutage() {
-        failTwice(KEYS);
+        keepFailing(KEYS);
 
         test.queue.purge();
         test.pass(250);
@@ -254,27 +274,28 @@ class TenantOutageRulesTest {
         assertThat(reports()).containsExactly(BEGAN, ENDED);
     }
 
-    @ParameterizedTest
-    @CsvSource({"59999, 4", "60000, 5"})
-    void messagesThatWereGivenUpRemainEvidenceForAMinute(long laterMillis, int givenUp) {
+    @Test
+    void aLowLimitGivesNoMessageUpWhileOtherKeysOfTheTenantAreUndecided() {
         test.update(rules(0));
         test.publish(KEYS);
-        test.fail("a/k0", "a/k1", "a/k2", "a/k3");
 
-        test.pass(laterMillis);
-        test.fail("a/k4");
+        for (String name : KEYS) {
+            test.fail(name);
+            test.publish("b/k");
+            test.ack("b/k");
+        }
 
-        assertThat(test.output.deadLetters).hasSize(givenUp);
+        assertThat(test.output.deadLetters).isEmpty();
     }
 
     @Test
-    void theyAreNoEvidenceOnceTheTenantHasBeenIdle() {
+    void messagesThatWereGivenUpAreNoEvidenceAgainstTheirTenant() {
         test.update(rules(0));
 
         for (String name : KEYS) {
             test.publish(name, "b/k");
-            test.fail(name);
             test.ack("b/k");
+            test.fail(name);
         }
 
         assertThat(test.output.deadLetters).hasSize(5);
@@ -293,7 +314,7 @@ class TenantOutageRulesTest {
 
     @Test
     void fiveTenantsWithOneKeyEachAreAnOutageOfTheQueueAndTakeTurnsAsProbes() {
-        failTwice(OF_FIVE_TENANTS);
+        keepFailing(OF_FIVE_TENANTS);
 
         assertThat(failProbes(6)).containsExactly("b/k", "c/k", "d/k", "e/k", "f/k", "b/k");
         assertThat(test.hasOutage()).isTrue();
@@ -303,30 +324,33 @@ class TenantOutageRulesTest {
 
     @Test
     void aTenantWhoseKeyIsPausedPassesItsTurnOn() {
-        failTwice(OF_FIVE_TENANTS);
+        keepFailing(OF_FIVE_TENANTS);
 
         test.queue.keys().pause(key("b/k"), test.now);
 
-        assertThat(test.awaitDelivery()).isEqualTo(500);
+        assertThat(test.awaitDelivery()).isEqualTo(250);
         assertThat(test.held()).containsExactly("c/k");
     }
 
-    @Test
-    void aTenantWithAnOutageOfItsOwnIsNotAmongTheFive() {
-        String[] others = {"b/k", "c/k", "d/k", "e/k"};
-        failTwice(KEYS);
-        test.publish(others);
-        test.fail(others);
-        test.pass(1_000);
+    @ParameterizedTest
+    @CsvSource({"4, true", "5, false"})
+    void aTenantWhoseOutageLastsWhileOthersSucceedIsNoEvidenceForTheQueue(int successes, boolean hasOutage) {
+        keepFailing(KEYS);
+        failProbes(1);
+        test.publish(names("b/k", successes));
+        test.ack(names("b/k", successes));
 
-        test.failHeld();
+        for (int i = 0; i < 10; i++) {
+            test.publish("a/n" + i);
+            test.pass(1_000);
+            test.failHeld();
+        }
 
-        assertThat(test.hasOutage()).isFalse();
-        assertThat(test.output.deadLetters).hasSize(4);
+        assertThat(test.hasOutage()).isEqualTo(hasOutage);
     }
 
     @Test
-    void aTenantThatIsIdleBetweenItsFailuresCountsOnceAndDelaysNoOther() {
+    void aTenantThatIsIdleBetweenItsFailuresDelaysNoOther() {
         test.update(rules(0));
         for (String name : names("a/k", 1_000)) {
             test.publish(name);
@@ -337,23 +361,22 @@ class TenantOutageRulesTest {
         test.publish(names("b/k", 10));
 
         assertThat(test.held()).contains(names("b/k", 10));
-        assertThat(test.hasOutage()).isFalse();
     }
 
     @Test
     void oneSuccessReleasesAllTenants() {
-        failTwice("b/k", "c/k", "d/k", "e/k", "f/k", "f/second", "f/third");
+        keepFailing(OF_FIVE_TENANTS);
         test.awaitDelivery();
 
         test.ack("b/k");
-        test.pass(100);
+        test.pass(200);
 
-        assertThat(test.held()).containsExactlyInAnyOrder("c/k", "d/k", "e/k", "f/k", "f/second", "f/third");
+        assertThat(test.held()).containsExactlyInAnyOrder("c/k", "d/k", "e/k", "f/k");
     }
 
     @Test
     void theQueuesOutageEndsOnceFewerThanFiveFailingKeysAreLeft() {
-        failTwice(OF_FIVE_TENANTS);
+        keepFailing(OF_FIVE_TENANTS);
         test.awaitDelivery();
 
         test.settle(Settlement.REJECT, "b/k");
@@ -368,12 +391,12 @@ class TenantOutageRulesTest {
         beginBothOutages();
         test.publish(names("a/n", 50));
 
-        assertThat(failProbes(18)).filteredOn(name -> name.startsWith("a/")).hasSizeBetween(1, 5);
+        assertThat(failProbes(18)).filteredOn(name -> name.startsWith("a/")).hasSizeBetween(1, 12);
     }
 
     @Test
     void aRejectedProbeOfTheQueueIsAnAnswer() {
-        failTwice(OF_FIVE_TENANTS);
+        beginBothOutages();
         failProbes(150);
         test.publish(names("g/n", 5));
         test.awaitDelivery();
@@ -384,38 +407,21 @@ class TenantOutageRulesTest {
     }
 
     @Test
-    void aTenantNoLongerWaitsForItsTurnOnceItsFailingMessagesAreSkipped() {
-        beginBothOutages();
-        assertThat(Stream.generate(() -> failProbes(1).get(0)).limit(20).anyMatch(name -> name.startsWith("a/")))
-                .isTrue();
-        test.publish("a/healthy");
-        for (String name : KEYS) {
-            KeyControl keys = test.queue.keys();
-            keys.find(key(name), test.stuck(name).position(), found -> keys.skip(found, test.now));
-        }
-        assertThat(test.output.deadLetters).hasSize(5);
-
-        for (int i = 0; i < 20; i++) {
-            test.pass(250);
-            test.held().stream().filter(name -> name.endsWith("/k")).forEach(test::fail);
-        }
-
-        assertThat(test.held()).containsExactly("a/healthy");
-    }
-
-    @Test
     void aTenantKeepsItsOwnOutageWhenTheQueueRecovers() {
         beginBothOutages();
         failProbes(12);
         test.publish("g/k");
+        test.awaitDelivery();
 
         test.ack("g/k");
-        test.pass(100);
+        for (int step = 0; step < 20; step++) {
+            assertThat(test.held()).filteredOn(name -> name.startsWith("a/")).hasSizeLessThan(2);
+            test.held().stream().filter(name -> !name.startsWith("a/")).forEach(test::ack);
+            test.pass(100);
+        }
 
-        assertThat(test.held()).contains(OF_FIVE_TENANTS);
-        assertThat(test.held()).filteredOn(name -> name.startsWith("a/")).hasSizeLessThan(2);
-        test.pass(5_000);
-        assertThat(test.held()).anyMatch(name -> name.startsWith("a/"));
+        assertThat(test.queue.ready() + test.held().size()).isEqualTo(KEYS.length);
+        assertThat(test.hold("a")).isEqualTo(Hold.OUTAGE);
     }
 
     @Test

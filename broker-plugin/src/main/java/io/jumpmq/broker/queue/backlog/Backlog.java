@@ -37,7 +37,8 @@ public interface Backlog {
     boolean isStopped();
 
     /** The first message; null if none is ready, or it is paged out. */
-    @Nullable QueueEntry head();
+    @Nullable
+    QueueEntry head();
 
     /** A lower bound for the positions of the ready messages; {@link Long#MAX_VALUE} if there are none. */
     long firstPosition();
@@ -60,6 +61,21 @@ public interface Backlog {
 
     /** Whether the queue is known to have ready or unsettled messages of other tenants than this one. */
     default boolean hasMessagesBeside(Tenant tenant) {
+        return false;
+    }
+
+    /** Whether a message's tenant, or its queue without tenants, has ready messages in other buckets, and not only parked ones. */
+    default boolean hasOtherReadyKeys(QueueEntry entry) {
+        return false;
+    }
+
+    /** Whether it has those or unsettled deliveries. */
+    default boolean hasOtherKeys(QueueEntry entry) {
+        return false;
+    }
+
+    /** The same for the other tenants, apart from the ready messages that a pause or a limit holds back. */
+    default boolean hasOtherTenants(QueueEntry entry) {
         return false;
     }
 
@@ -142,7 +158,8 @@ public interface Backlog {
      * Removes a message, wherever it is in the backlog. Returns null if it is not ready. The message must have been
      * read since this backlog was recovered, because a recovered range of positions may have gaps.
      */
-    @Nullable QueueEntry remove(LogListener.Stored stored);
+    @Nullable
+    QueueEntry remove(LogListener.Stored stored);
 
     /** As {@link #remove}, for many messages in the order of their positions. Returns those that were ready. */
     default List<QueueEntry> removeAll(List<LogListener.Stored> messages) {

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.retry;
 
+import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -17,17 +18,17 @@ final class Admissions {
     private final KeyTable keys;
     private final Suspects suspects;
     private final SuspectTenants tenants;
-    private final Attempts attempts;
+    private final Backlog ready;
     private final Chance chance;
 
     /** When the queue last got a consumer after having none. */
     private long consumedSinceMillis;
 
-    Admissions(KeyTable keys, Suspects suspects, SuspectTenants tenants, Attempts attempts, Chance chance) {
+    Admissions(KeyTable keys, Suspects suspects, SuspectTenants tenants, Backlog ready, Chance chance) {
         this.keys = keys;
         this.suspects = suspects;
         this.tenants = tenants;
-        this.attempts = attempts;
+        this.ready = ready;
         this.chance = chance;
     }
 
@@ -40,7 +41,7 @@ final class Admissions {
         KeyState failing = entry.redelivered() ? keys.failureOf(entry) : null;
         if (failing != null
                 && (yieldsAfterRestart(failing, entry, retry, nowMillis)
-                        || yieldsAfterTimeout(failing, entry, nowMillis))) {
+                        || yieldsToUntried(failing, entry, nowMillis))) {
             return false;
         }
         long trialMillis = suspects.earliestTrialMillis(entry, nowMillis);
@@ -105,18 +106,17 @@ final class Admissions {
     }
 
     /**
-     * Briefly delays a message whose next timeout would be its last, so that other keys show first whether there is an
-     * outage. Otherwise the oldest messages would occupy a small fleet until they reach the limit. A message yields once
-     * after each timeout in the queue.
+     * Briefly delays a retry while nothing succeeds, so that untried keys show first whether there is an outage. Otherwise a
+     * few messages would occupy a small fleet. After each failure, a message yields to as many keys as that takes.
      */
-    private boolean yieldsAfterTimeout(KeyState state, QueueEntry entry, long nowMillis) {
-        if (state.timeouts == 0
-                || state.timeoutsAtYield == attempts.timeouts()
+    private boolean yieldsToUntried(KeyState state, QueueEntry entry, long nowMillis) {
+        if (state.yields == OutageEvidence.MIN_KEYS
                 || state.outage == null
-                || !state.outage.needsOtherKeys(state)) {
+                || !state.outage.needsOtherKeys(state)
+                || !ready.hasOtherReadyKeys(entry)) {
             return false;
         }
-        state.timeoutsAtYield = attempts.timeouts();
+        state.yields++;
         keys.delay(state, entry, nowMillis + YIELD_MILLIS);
         return true;
     }

@@ -51,7 +51,7 @@ final class Attempts {
 
     /** Counts an attempt in an elastic queue, for its message and as evidence of an outage. */
     Cost countKeyed(
-            QueueEntry entry, Requeue requeue, KeyState key, Outage outage, QueueSettings settings, long nowMillis) {
+            QueueEntry entry, Requeue requeue, KeyState key, Outages outages, QueueSettings settings, long nowMillis) {
         RetrySettings retry = settings.retry();
         countReturn(entry, requeue);
         boolean isTimeout = requeue.how() == Settlement.TIMEOUT;
@@ -64,7 +64,7 @@ final class Attempts {
         boolean isLastFailure = isFailure && requeue.isLastAttempt(entry);
         boolean isLast = isLastFailure || (countsTimeout && key.timeouts + 1 >= MAX_TIMEOUTS);
 
-        Outage.Excuse excuse = outage.failed(key, entry, requeue.recipient() == Recipient.GET, isLast, nowMillis);
+        Outage.Excuse excuse = outages.failed(key, entry, requeue.recipient() == Recipient.GET, isLast, nowMillis);
         if (excuse == Outage.Excuse.WAIT) {
             return Cost.WAIT_FOR_SERVICE;
         } else if (excuse == Outage.Excuse.RETRY && isFailure) {

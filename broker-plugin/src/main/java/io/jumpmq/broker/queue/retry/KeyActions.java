@@ -27,9 +27,10 @@ public final class KeyActions {
         if (wasParked) {
             endWaits(state);
         }
+        state.yields = OutageEvidence.MIN_KEYS;
         // A key that is no longer parked may still wait for a probe, behind the untried keys.
         Outage outage = state.outage;
-        boolean goesFirst = outage != null && outage.probesWholeQueue() && keys.putFirst(state);
+        boolean goesFirst = outage != null && outage.isProbing() && keys.putFirst(state);
         if (!wasParked && !goesFirst) {
             return Outcome.NOT_PARKED;
         } else if (outage != null) {

@@ -37,13 +37,14 @@ public final class KeyState {
     StuckKey.@Nullable Exemption exemption;
 
     /** How the message was last requeued; null if that is not known. */
-    @Nullable Settlement lastOutcome;
+    @Nullable
+    Settlement lastOutcome;
 
     /** How many of the message's deliveries have timed out, outside an outage. */
     int timeouts;
 
-    /** The queue's number of timeouts when the message last let other keys go first. */
-    long timeoutsAtYield;
+    /** How often the message has let other keys go first since its latest failure. */
+    int yields;
 
     /** When the message failed by ending its consumer; {@link QueueEntry#NEVER} if its retry waits for no restart. */
     long endedConsumerAtMillis = QueueEntry.NEVER;
@@ -52,10 +53,12 @@ public final class KeyState {
     boolean isDueByChoice;
 
     /** The {@link Outage} that has counted the message's failures, with tenants the tenant's; null if none has. */
-    @Nullable Outage outage;
+    @Nullable
+    Outage outage;
 
     /** That outage's withheld keys, while this is one of them. */
-    @Nullable Set<KeyState> withheldIn;
+    @Nullable
+    Set<KeyState> withheldIn;
 
     // What the evidence of the queue's outage, and that of the tenant's, knows of the message.
     private OutageEvidence.@Nullable Marks queueMarks;
@@ -119,6 +122,7 @@ public final class KeyState {
         deliveryCount = entry.deliveryCount();
         exemption = uncounted;
         lastOutcome = how;
+        yields = 0;
         endedConsumerAtMillis = QueueEntry.NEVER;
     }
 

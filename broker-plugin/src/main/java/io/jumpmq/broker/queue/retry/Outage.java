@@ -1,6 +1,8 @@
 package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.retry.OutageEvidence.Marks;
+import io.jumpmq.broker.queue.retry.OutageEvidence.Streak;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -8,14 +10,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the outages of the service behind one group of an elastic queue's keys. It learns of their deliveries and
- * outcomes, tells which failures an outage explains, withholds their retries, and limits their deliveries through an
- * {@link OutageGate}. The group is the whole queue, or one tenant; see {@link TenantOutages}.
+ * Handles the outages of the service behind a group of keys: a whole elastic queue, or one of its tenants. Its {@link
+ * OutageEvidence} decides whether a failure counts, and its {@link FailureBudget} how fast messages leave. During an outage it
+ * withholds the retries, and lets them take turns as probes.
  *
  * <p>If only gets fail, that may be a tool which inspects the queue. Their failures are then excused, but nothing is
  * withheld, limited or reported.
  */
-sealed class Outage permits TenantOutage, TenantOutages {
+final class Outage {
     /** What an outage means for a failed attempt. The later constants excuse more. */
     enum Excuse {
         NONE,
@@ -25,14 +27,21 @@ sealed class Outage permits TenantOutage, TenantOutages {
         WAIT
     }
 
-    /** The bounds of the time for which probes may stay unanswered; see {@link #tick}. */
-    private static final long MIN_SILENCE_MILLIS = 2_000;
+    /**
+     * A failed attempt.
+     *
+     * @param isLast whether the message is given up unless the attempt is excused
+     */
+    record Failure(long keyId, boolean isGet, boolean isLast, long deliveredMillis, long nowMillis) {}
 
-    private static final long MAX_SILENCE_MILLIS = 60_000;
+    private final KeyTable keys;
+    private final OutageEvidence evidence = new OutageEvidence();
+    private final FailureBudget budget;
 
-    final KeyTable keys;
-    final OutageEvidence evidence = new OutageEvidence();
-    final OutageThrottle throttle;
+    /** The outage of the whole queue, if this one is a tenant's. */
+    private final @Nullable Outage queue;
+
+    private final Runnable noKeyFails;
 
     /** The keys whose retries wait for the end of the outage, in the order in which they serve as probes. */
     private final Set<KeyState> withheld = new LinkedHashSet<>(0);
@@ -49,21 +58,21 @@ sealed class Outage permits TenantOutage, TenantOutages {
     /** The highest number of failing keys during the current outage. */
     private int mostFailingKeys;
 
-    /** When the most recently delivered of the failed messages was delivered. */
-    private long failedDeliveryMillis = Long.MIN_VALUE;
-
-    /** How long a probe may stay unanswered: twice as long as the latest failure took. */
-    private long silenceMillis = MIN_SILENCE_MILLIS;
-
-    /** When that time ends for the first probe since the latest failure; {@link QueueEntry#NEVER} if there is none. */
-    private long silenceEndMillis = QueueEntry.NEVER;
-
     /** When the retry that serves as a probe for gets is due; see {@link #dueMillis}. */
     private long getProbeMillis = Long.MIN_VALUE;
 
+    /** Creates the outage of a whole queue. */
     Outage(OutageGate gate, KeyTable keys) {
+        this(gate, keys, null, () -> {});
+    }
+
+    /** @param noKeyFails runs when the last failing message has left */
+    Outage(OutageGate gate, KeyTable keys, @Nullable Outage queue, Runnable noKeyFails) {
         this.keys = keys;
-        this.throttle = new OutageThrottle(gate);
+        this.queue = queue;
+        this.noKeyFails = noKeyFails;
+        this.budget = new FailureBudget(gate, queue != null);
+        this.isEnabled = queue != null && queue.isEnabled;
     }
 
     void setEnabled(boolean enabled) {
@@ -73,246 +82,237 @@ sealed class Outage permits TenantOutage, TenantOutages {
         }
     }
 
-    /** What this outage's evidence knows of a key's failing message. */
-    OutageEvidence.Marks marksOf(KeyState key) {
-        return key.queueMarks();
-    }
-
-    /** How many more untried keys are delivered when the outage begins, in case it is only a burst of bad messages. */
-    int untriedKeys() {
-        return evidence.ofConsumers.missingFailures();
-    }
-
     private void stop() {
         isOn = false;
-        throttle.stop();
+        budget.refill();
+        budget.open();
         releaseWithheld();
+    }
+
+    FailureBudget budget() {
+        return budget;
     }
 
     // Deliveries and their outcomes.
 
-    /** Counts a delivery to a consumer against the limit. Without an acknowledgement it is a success. */
-    void delivered(QueueEntry entry, boolean noAck, long nowMillis) {
+    /** Counts a delivery to a consumer. Without an acknowledgement it is a success. */
+    void delivered(boolean noAck, long nowMillis) {
         if (noAck) {
-            evidence.succeeded(null);
-            if (isOn || throttle.isRecovering()) {
+            evidence.succeeded(null, nowMillis);
+            budget.refill();
+            if (isOn || budget.isRising()) {
                 stop();
             }
-        } else if (throttle.isProbing()) {
-            silenceEndMillis = Math.min(silenceEndMillis, nowMillis + silenceMillis);
         }
-        throttle.delivered();
+        budget.delivered(nowMillis);
+    }
+
+    /** Lets the budget pay for a consumer's failed first attempt. */
+    void spend() {
+        if (isEnabled) {
+            budget.spend();
+        }
     }
 
     /**
      * Counts a failed attempt as evidence, and returns whether an outage excuses it.
      *
-     * @param isLast whether the message is given up unless the attempt is excused
+     * @param othersWait whether other keys of the group are ready or in flight, and so will soon give more evidence
      */
-    Excuse failed(KeyState key, QueueEntry entry, boolean isGet, boolean isLast, long nowMillis) {
-        key.setOutage(this);
-        return judge(key.id, key, entry, isGet, isLast, nowMillis);
-    }
-
-    /** As {@link #failed}, for a key that is already counted. The id tells the failures of different origins apart. */
-    final Excuse judge(long id, KeyState key, QueueEntry entry, boolean isGet, boolean isLast, long nowMillis) {
-        boolean hasFailedBefore = entry.deliveryCount() > 0;
-        // Without a retry delay, waiting for evidence would redeliver the message in a tight loop.
-        boolean mayWait = evidence.awaitsEvidence(marksOf(key), hasFailedBefore, nowMillis) && key.delays > 0;
-        boolean isEarly = evidence.isEarly(marksOf(key), isLast && hasFailedBefore) || (isLast && mayWait);
-        boolean isUrgent = isEnabled && (isLast || throttle.isRecovering());
-        evidence.failed(isGet ? evidence.ofGets : evidence.ofConsumers, id, marksOf(key), isUrgent, nowMillis);
+    Excuse failed(Failure failure, Marks marks, boolean othersWait) {
+        boolean isUndecided = failure.isLast && othersWait && evidence.lacksSuccessSince(marks);
+        boolean isEarly = evidence.isEarly(marks);
+        Streak streak = failure.isGet ? evidence.ofGets() : evidence.ofConsumers();
+        evidence.failed(streak, failure.keyId, marks, failure.deliveredMillis, failure.nowMillis);
         if (!isEnabled) {
             return Excuse.NONE;
-        } else if (isGet) {
-            return isEarly || isOn || evidence.ofGets.isOutage() ? Excuse.RETRY : Excuse.NONE;
+        } else if (!failure.isGet) {
+            if (!isOn && streak.isOutage()) {
+                isOn = true;
+                budget.beginOutage(failure.nowMillis);
+            }
+            answered(failure.deliveredMillis, failure.nowMillis);
         }
-        long tookMillis = entry.unsettledMillis(nowMillis);
-        failedDeliveryMillis = Math.max(failedDeliveryMillis, nowMillis - tookMillis);
-        silenceMillis = Math.max(MIN_SILENCE_MILLIS, Math.min(MAX_SILENCE_MILLIS, 2 * tookMillis));
-        if (!isOn && evidence.ofConsumers.isOutage()) {
-            isOn = true;
-            throttle.beginProbes(untriedKeys(), nowMillis);
+        if (isOn && !failure.isGet) {
+            return Excuse.WAIT;
         }
-        unsuccessful(nowMillis);
-        return isOn ? Excuse.WAIT : isEarly ? Excuse.RETRY : Excuse.NONE;
+        return isOn || streak.hasEnoughKeys() || isUndecided || isEarly ? Excuse.RETRY : Excuse.NONE;
     }
 
-    /** Notes that a consumer has rejected a delivery without requeue. */
-    void rejected(QueueEntry entry, long nowMillis) {
-        unsuccessful(nowMillis);
+    /** Notes a delivery that is rejected without requeue, or lost with its consumer. It is no evidence, but costs in an outage. */
+    void unsuccessful(long deliveredMillis, long nowMillis) {
+        if (isOn) {
+            budget.spend();
+        }
+        answered(deliveredMillis, nowMillis);
     }
 
-    private void unsuccessful(long nowMillis) {
-        silenceEndMillis = QueueEntry.NEVER;
-        if (isOn && !throttle.isProbing()) {
-            throttle.resumeProbes(nowMillis);
+    private void answered(long deliveredMillis, long nowMillis) {
+        budget.answered(deliveredMillis, nowMillis);
+        if (isOn && !budget.isProbing()) {
+            budget.probe(nowMillis);
         }
     }
 
     /**
-     * Notes a consumer's acknowledgement. It ends an outage, and makes all retries due, unless the delivery is older
-     * than the outage and a later one has failed. Failures are often quick, so calls that began before the service went
-     * down still succeed for a while.
+     * Notes a consumer's acknowledgement. It refills the budget. It also ends an outage and makes all retries due, unless the
+     * call began before the outage: failures are often quick, so such calls still succeed for a while.
      *
-     * @param key null unless the message has failed before
+     * @param marks null unless the message has failed before
+     * @param hasRecovered false if the message's tenant has had no failures, and so needs no slow start
      */
-    void succeeded(@Nullable KeyState key, QueueEntry entry, long nowMillis) {
-        if (isOn && nowMillis - entry.unsettledMillis(nowMillis) < Math.min(sinceMillis(), failedDeliveryMillis)) {
+    void succeeded(@Nullable Marks marks, boolean hasRecovered, long deliveredMillis, long nowMillis) {
+        if (isOn && deliveredMillis < sinceMillis()) {
+            budget.refill();
             return;
         }
-        boolean endsOutage = isOn || (isEnabled && evidence.ofGets.isOutage());
-        evidence.succeeded(key == null ? null : marksOf(key));
+        boolean endsOutage = isOn || (isEnabled && evidence.ofGets().isOutage());
+        evidence.succeeded(marks, deliveredMillis);
+        if (budget.isProbing() && (hasRecovered || budget.isEmpty())) {
+            budget.rise(nowMillis);
+        } else if (budget.isProbing()) {
+            budget.open();
+        }
+        budget.refill();
         if (endsOutage) {
             isOn = false;
-            recover(nowMillis);
+            releaseWithheld();
             shortenDelays(nowMillis);
         }
     }
 
     /** Notes a get's or a shovel's acknowledgement. In the consumers' outage it frees one key, so that they can empty the queue. */
-    void fetched(@Nullable KeyState key, QueueEntry entry, long nowMillis) {
+    void fetched(@Nullable Marks marks, long deliveredMillis, long nowMillis) {
         if (isOn) {
             releaseProbe();
-        } else if (isEnabled && evidence.ofGets.isOutage()) {
+        } else if (isEnabled && evidence.ofGets().isOutage()) {
             shortenDelays(nowMillis);
         }
-        evidence.fetched(key == null ? null : marksOf(key));
+        evidence.fetched(marks, deliveredMillis);
     }
 
     /** Whether other keys should go before this one, to show whether its failures are part of an outage. */
     boolean needsOtherKeys(KeyState key) {
-        return isEnabled && evidence.isUndecided(marksOf(key));
+        return isEnabled && evidence.isUndecided(queue == null ? key.queueMarks() : key.tenantMarks());
     }
 
     // Retries.
 
-    /** Lets a key be retried whose delay has ended, or withholds it. */
+    /** Lets a key be retried whose delay has ended, or withholds it for the outage of its tenant or its queue. */
     void retryWhenServed(KeyState key) {
-        if (withholdsRetries()) {
+        if (budget.isProbing()) {
             keys.withhold(key, withheld);
+        } else if (queue != null) {
+            queue.retryWhenServed(key);
         } else {
             keys.release(key);
         }
     }
 
-    boolean withholdsRetries() {
-        return throttle.isProbing();
-    }
-
-    /** Whether the whole queue delivers only probes. */
-    boolean probesWholeQueue() {
-        return throttle.isProbing();
+    /** Whether the tenant or the queue withholds retries. */
+    boolean isProbing() {
+        return budget.isProbing() || (queue != null && queue.isProbing());
     }
 
     /** The time of an excused retry. While all gets fail, one retry at a time comes early, to serve as a probe. */
     long dueMillis(long usualMillis, long nowMillis) {
-        if (!evidence.ofGets.isOutage() || nowMillis < getProbeMillis) {
-            return usualMillis;
+        if (!evidence.ofGets().isOutage() || nowMillis < getProbeMillis) {
+            return queue == null || evidence.ofGets().isOutage()
+                    ? usualMillis
+                    : queue.dueMillis(usualMillis, nowMillis);
         }
-        getProbeMillis = Math.min(usualMillis, nowMillis + OutageThrottle.MAX_PROBE_INTERVAL_MILLIS);
+        getProbeMillis = Math.min(usualMillis, nowMillis + FailureBudget.MAX_PROBE_INTERVAL_MILLIS);
         return getProbeMillis;
     }
 
     /** Allows one more delivery, because an operator has asked for a retry. */
     void allowOne() {
-        throttle.allowOne();
+        budget.allowOne();
+        if (queue != null) {
+            queue.allowOne();
+        }
     }
 
-    /** Releases the key that has been withheld longest. Returns false if there is none. */
-    boolean releaseProbe() {
+    /** Releases the key that has been withheld longest. */
+    private void releaseProbe() {
         Optional<KeyState> probe =
                 withheld.stream().filter(key -> !key.isPausedByOperator).findFirst();
         probe.ifPresent(keys::release);
-        return probe.isPresent();
     }
 
-    void releaseWithheld() {
+    private void releaseWithheld() {
         List.copyOf(withheld).forEach(keys::release);
     }
 
     private void shortenDelays(long nowMillis) {
-        keys.shortenDelays(nowMillis, this::concerns);
-    }
-
-    boolean concerns(KeyState key) {
-        return key.outage != null;
-    }
-
-    private void recover(long nowMillis) {
-        if (throttle.isProbing()) {
-            throttle.beginRecovery(nowMillis);
-            releaseWithheld();
-        }
+        keys.shortenDelays(nowMillis, key -> key.outage != null && (queue == null || key.outage == this));
     }
 
     /** Counts a key whose message has begun to fail, or has left the queue. */
     void countKey(int sign) {
         failingKeys += sign;
-        if (failingKeys == 0 && evidence.ofGets.isOutage()) {
-            evidence.ofGets.end();
+        if (queue != null) {
+            queue.countKey(sign);
+        }
+        if (failingKeys == 0) {
+            if (evidence.ofGets().hasEnoughKeys()) {
+                evidence.ofGets().end();
+            }
+            noKeyFails.run();
         }
     }
 
-    final boolean hasFailingKeys() {
-        return failingKeys > 0;
+    /** Whether it has nothing left to limit or to remember. */
+    boolean isOver() {
+        return failingKeys == 0 && nextDueMillis() == QueueEntry.NEVER;
     }
 
     // Timers.
 
     long nextDueMillis() {
-        return throttle.isProbing() ? Math.min(throttle.nextStepMillis(), silenceEndMillis) : throttle.nextStepMillis();
+        return budget.nextDueMillis();
     }
 
     /**
-     * Lets a probe through from time to time. If probes stay unanswered, the consumer may be waiting for a full batch.
-     * The limit then rises as in a recovery, but the outage stays on, and the next failure brings the probes back.
+     * Lets a probe through from time to time. If a probe stays unanswered, the limit rises as after an outage. But the outage
+     * stays on, and the next failure brings the probes back.
      */
     void tick(long nowMillis) {
-        if (nowMillis >= silenceEndMillis) {
-            silenceEndMillis = QueueEntry.NEVER;
-            recover(nowMillis);
+        if (budget.isUnanswered(nowMillis)) {
+            budget.rise(nowMillis);
+            releaseWithheld();
         }
-        if (throttle.step(nowMillis)) {
+        if (budget.step(nowMillis)) {
             releaseProbe();
         }
         // Once failing messages have left, too few may remain to tell an outage from bad messages.
         if (isOn && failingKeys < Math.max(1, Math.min(OutageEvidence.MIN_KEYS, mostFailingKeys))) {
-            evidence.ofConsumers.end();
+            evidence.ofConsumers().end();
             stop();
         }
         mostFailingKeys = isOn ? Math.max(mostFailingKeys, failingKeys) : 0;
     }
 
-    /** Called when the queue stops. Its keys are not released. */
+    /** Forgets the outage and opens the gate, but releases no keys. */
     void close() {
         withheld.clear();
-        evidence.ofConsumers.end();
+        evidence.ofConsumers().end();
         stop();
     }
 
     // Statistics. Any thread may call these.
 
-    final boolean isEnabled() {
-        return isEnabled;
-    }
-
-    final boolean isOn() {
+    boolean isOn() {
         return isOn;
-    }
-
-    /** The memory that it takes beside the keys, if that can be large. */
-    long footprint() {
-        return 0;
     }
 
     /** The time of the outage's first failure; {@link QueueEntry#NEVER} if there is none. */
     long sinceMillis() {
-        return evidence.ofConsumers.sinceMillis();
+        return evidence.ofConsumers().sinceMillis();
     }
 
     /** Whether an outage has ended, and deliveries are still limited. */
     boolean isRecovering() {
-        return throttle.isRecovering() && !isOn;
+        return budget.isRising() && !isOn;
     }
 }

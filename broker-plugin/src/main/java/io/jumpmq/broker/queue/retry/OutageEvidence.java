@@ -1,45 +1,45 @@
 package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognises an {@link Outage}: several keys fail, and none succeeds. A key that has kept failing while others
- * succeeded is no evidence of that, however many such keys there are. For a whole queue with tenants, several tenants
- * must fail.
+ * Decides whether an {@link Outage} could explain a failure: several keys fail, and none succeeds. A key that has kept failing
+ * while others succeeded is no evidence of that, however many such keys there are.
  *
  * <p>The evidence from {@code basic.get} is kept apart, because tools also inspect and move messages that way.
  */
 final class OutageEvidence {
-    /** The number of different keys or tenants that must fail in a row. */
+    /** The number of different keys that must fail in a row, and of successes that show a key's failures to be its own. */
     static final int MIN_KEYS = 5;
 
-    /** This many failures in a row are an outage at once. Fewer may be a burst of bad messages. */
-    private static final int CERTAIN_FAILURES = 150;
-
-    /** Fewer failures are an outage once nothing has succeeded for this time. */
+    /** Such failures are an outage once they have lasted this long, or number {@link FailureBudget#SIZE}. */
     private static final long CERTAIN_MILLIS = 5_000;
 
-    /** After this many successes of other keys, a key's failures are known to be its own. */
-    private static final int SUCCESSES_OF_OTHERS = 5;
-
-    /** The number of successes at a message's first failure and at its latest; -1 before it has failed. */
+    /** What it knows of a failing message. */
     static final class Marks {
+        // The number of successes at its first failure and at its latest; -1 before it has failed.
         private long successesAtFirstFailure = -1;
         private long successesAtLastFailure = -1;
 
-        /** See {@link #awaitsEvidence}. */
-        private long evidenceDueMillis = Long.MIN_VALUE;
+        /** When the attempt began that was its first failure. */
+        private long firstDeliveredMillis;
     }
 
-    /** The failures since the last success: the first few keys or tenants, the number of attempts, and the time of the first. */
+    /** The failures since the last success: the first few keys, the number of attempts, and the time of the first. */
     static final class Streak {
         private final Set<Long> keys = new HashSet<>(0);
         private int failures;
         private long firstFailureMillis;
         private volatile long sinceMillis = QueueEntry.NEVER;
+
+        /** Whether so many keys fail that no failure counts. That may still be a burst of bad messages. */
+        boolean hasEnoughKeys() {
+            return keys.size() == MIN_KEYS;
+        }
 
         boolean isOutage() {
             return sinceMillis != QueueEntry.NEVER;
@@ -48,22 +48,6 @@ final class OutageEvidence {
         /** The time of the outage's first failure; {@link QueueEntry#NEVER} if there is none. Any thread may call it. */
         long sinceMillis() {
             return sinceMillis;
-        }
-
-        /** How many more failures it would have taken to be certain of the outage at once. */
-        int missingFailures() {
-            return CERTAIN_FAILURES - failures;
-        }
-
-        boolean isEmpty() {
-            return failures == 0;
-        }
-
-        /** Leaves out a tenant whose failures have another explanation. */
-        void exclude(long id) {
-            if (!isOutage() && keys.remove(id) && keys.isEmpty()) {
-                end();
-            }
         }
 
         void end() {
@@ -75,10 +59,13 @@ final class OutageEvidence {
         }
     }
 
-    final Streak ofConsumers = new Streak();
-    final Streak ofGets = new Streak();
+    private final Streak ofConsumers = new Streak();
+    private final Streak ofGets = new Streak();
 
     private long successes;
+
+    /** When the latest successful attempts began, in a ring. */
+    private final long[] succeededFromMillis = new long[MIN_KEYS];
 
     /** The number of successes before the latest outage; -1 if there has been none. */
     private long successesAtOutage = -1;
@@ -89,31 +76,39 @@ final class OutageEvidence {
      */
     private long successesAtRecovery;
 
-    /**
-     * Adds a failed attempt to a streak, which may then be an outage.
-     *
-     * @param id identifies the key or the tenant
-     * @param isUrgent whether there is no time to gather more evidence, for example because the message would otherwise
-     *     be dead-lettered
-     */
-    void failed(Streak streak, long id, Marks key, boolean isUrgent, long nowMillis) {
+    Streak ofConsumers() {
+        return ofConsumers;
+    }
+
+    Streak ofGets() {
+        return ofGets;
+    }
+
+    /** Adds a failed attempt to a streak, which may then be an outage. */
+    void failed(Streak streak, long keyId, Marks key, long deliveredMillis, long nowMillis) {
         key.successesAtLastFailure = successes;
         if (key.successesAtFirstFailure < successesAtRecovery) {
             key.successesAtFirstFailure = successes;
+            key.firstDeliveredMillis = deliveredMillis;
         }
-        if (streak.keys.size() < MIN_KEYS && successes - key.successesAtFirstFailure < SUCCESSES_OF_OTHERS) {
+        if (streak.isOutage() || isKnownToBeBad(key)) {
+            return;
+        } else if (!streak.hasEnoughKeys()) {
             streak.firstFailureMillis = streak.keys.isEmpty() ? nowMillis : streak.firstFailureMillis;
-            streak.keys.add(id);
+            streak.keys.add(keyId);
         }
-        if (!streak.keys.isEmpty() && !streak.isOutage()) {
-            streak.failures++;
-            boolean isCertain =
-                    streak.failures >= CERTAIN_FAILURES || nowMillis - streak.firstFailureMillis >= CERTAIN_MILLIS;
-            if (streak.keys.size() == MIN_KEYS && (isCertain || isUrgent)) {
-                streak.sinceMillis = streak.firstFailureMillis;
-                successesAtOutage = successes;
-            }
+        streak.failures = Math.min(FailureBudget.SIZE, streak.failures + 1);
+        if (streak.hasEnoughKeys()
+                && (streak.failures == FailureBudget.SIZE || nowMillis - streak.firstFailureMillis >= CERTAIN_MILLIS)) {
+            streak.sinceMillis = streak.firstFailureMillis;
+            successesAtOutage = successes;
         }
+    }
+
+    /** Failures are often quick, so calls that began before the service went down still succeed for a while. They prove nothing. */
+    private boolean isKnownToBeBad(Marks key) {
+        return successes - key.successesAtFirstFailure >= MIN_KEYS
+                && Arrays.stream(succeededFromMillis).allMatch(millis -> millis >= key.firstDeliveredMillis);
     }
 
     /**
@@ -121,8 +116,8 @@ final class OutageEvidence {
      *
      * @param key null unless the message has failed before
      */
-    void succeeded(@Nullable Marks key) {
-        successes++;
+    void succeeded(@Nullable Marks key, long deliveredMillis) {
+        succeededFromMillis[(int) (successes++ % MIN_KEYS)] = deliveredMillis;
         if (key != null && key.successesAtFirstFailure >= 0 && key.successesAtFirstFailure <= successesAtOutage) {
             successesAtRecovery = successes;
         }
@@ -134,39 +129,30 @@ final class OutageEvidence {
      * Counts the acknowledgement of a get or a shovel. It may be part of a move, so it says nothing about the failures
      * of consumers, and many in a row count as one success.
      */
-    void fetched(@Nullable Marks key) {
+    void fetched(@Nullable Marks key, long deliveredMillis) {
         if (ofGets.failures > 0 && ofConsumers.failures == 0) {
-            succeeded(key);
+            succeeded(key, deliveredMillis);
         }
         ofGets.end();
     }
 
-    /** Whether nothing has succeeded since a key's first failure, although no outage is recognised yet. */
+    /** Whether nothing has succeeded since a key's first failure, and too few keys have failed to tell why. */
     boolean isUndecided(Marks key) {
-        return !ofConsumers.isOutage() && key.successesAtFirstFailure == successes;
+        return !ofConsumers.hasEnoughKeys() && key.successesAtFirstFailure == successes;
+    }
+
+    /** Whether nothing has succeeded since a message's previous failure, or none is known. Call it before {@link #failed}. */
+    boolean lacksSuccessSince(Marks key) {
+        return key.successesAtLastFailure < 0 || key.successesAtLastFailure == successes;
     }
 
     /**
-     * Whether a message has failed under an earlier leader, and this leader cannot tell yet whether that was an outage.
-     * Its retries may be quicker than the other keys' first failures, for example while those are read from disk. Call it
-     * for each failure, before {@link #failed}.
+     * Whether a key's retry may have come early and into an outage, because the end of one has made it due. Otherwise a
+     * flapping service would use up its attempts in seconds. Call it before {@link #failed}.
      */
-    boolean awaitsEvidence(Marks key, boolean hasFailedBefore, long nowMillis) {
-        if (key.successesAtLastFailure < 0 && hasFailedBefore) {
-            key.evidenceDueMillis = nowMillis + CERTAIN_MILLIS;
-        }
-        return nowMillis < key.evidenceDueMillis && key.successesAtFirstFailure == successes;
-    }
-
-    /**
-     * Whether a key's retry may have come early and into an outage, because the end of one, or a new leader, has made it
-     * due. Otherwise a flapping service or a few changes of leader would use up its attempts in seconds.
-     *
-     * @param hasFailedBefore whether to take a key without a known failure for one that failed under an earlier leader
-     */
-    boolean isEarly(Marks key, boolean hasFailedBefore) {
-        return key.successesAtLastFailure < 0
-                ? hasFailedBefore
-                : key.successesAtLastFailure <= successesAtOutage && successesAtOutage < successes;
+    boolean isEarly(Marks key) {
+        return key.successesAtLastFailure >= 0
+                && key.successesAtLastFailure <= successesAtOutage
+                && successesAtOutage < successes;
     }
 }

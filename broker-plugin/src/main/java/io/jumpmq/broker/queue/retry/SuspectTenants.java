@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SuspectTenants {
     /** The least time between a tenant's trials, once two of its keys have ended consumers. */
-    private static final long REST_MILLIS = OutageThrottle.MAX_PROBE_INTERVAL_MILLIS;
+    private static final long REST_MILLIS = FailureBudget.MAX_PROBE_INTERVAL_MILLIS;
 
     private static final class Evidence {
         final long firstKeyId;
@@ -40,7 +40,8 @@ final class SuspectTenants {
     }
 
     /** Null if the queue has no tenants, or only relays the message. */
-    @Nullable Tenant tenantOf(QueueEntry entry) {
+    @Nullable
+    Tenant tenantOf(QueueEntry entry) {
         return entry.relayed() ? null : ready.tenantOf(entry);
     }
 

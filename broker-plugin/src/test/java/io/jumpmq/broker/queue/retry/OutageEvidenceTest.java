@@ -15,29 +15,30 @@ class OutageEvidenceTest {
     private static final long START = 1_000_000;
 
     private final OutageEvidence evidence = new OutageEvidence();
-    private final Streak consumers = evidence.ofConsumers;
+    private final Streak consumers = evidence.ofConsumers();
     private final List<Marks> keys = Stream.generate(Marks::new).limit(10).toList();
     private long now = START;
 
     private void fail(int... ids) {
         for (int id : ids) {
-            evidence.failed(consumers, id, keys.get(id), false, now);
+            evidence.failed(consumers, id, keys.get(id), now, now);
         }
     }
 
-    private void failUrgently(int... ids) {
-        for (int id : ids) {
-            evidence.failed(consumers, id, keys.get(id), true, now);
-        }
+    /** Fails these keys twice, five seconds apart. */
+    private void keepFailing(int... ids) {
+        fail(ids);
+        now += 5_000;
+        fail(ids);
     }
 
     private void failGet(int id) {
-        evidence.failed(evidence.ofGets, id, keys.get(id), false, now);
+        evidence.failed(evidence.ofGets(), id, keys.get(id), now, now);
     }
 
     private void succeed(int times) {
         for (int i = 0; i < times; i++) {
-            evidence.succeeded(null);
+            evidence.succeeded(null, now);
         }
     }
 
@@ -47,7 +48,7 @@ class OutageEvidenceTest {
             fail(i % 10);
         }
         assertThat(consumers.isOutage()).isFalse();
-        assertThat(consumers.missingFailures()).isOne();
+        assertThat(consumers.hasEnoughKeys()).isTrue();
 
         fail(0);
         assertThat(consumers.isOutage()).isTrue();
@@ -68,7 +69,7 @@ class OutageEvidenceTest {
     @Test
     void fourKeysAreNeverAnOutage() {
         for (int i = 0; i < 200; i++, now += 1_000) {
-            failUrgently(i % 4);
+            keepFailing(i % 4);
         }
 
         assertThat(consumers.isOutage()).isFalse();
@@ -76,15 +77,14 @@ class OutageEvidenceTest {
 
     @Test
     void aSuccessEndsTheOutageAndItsEvidence() {
-        failUrgently(0, 1, 2, 3, 4);
+        keepFailing(0, 1, 2, 3, 4);
         failGet(5);
         assertThat(consumers.isOutage()).isTrue();
-        assertThat(consumers.isEmpty()).isFalse();
 
         succeed(1);
-        assertThat(List.of(consumers, evidence.ofGets)).allMatch(Streak::isEmpty);
+        assertThat(consumers.hasEnoughKeys()).isFalse();
 
-        failUrgently(0, 1, 2, 3);
+        keepFailing(0, 1, 2, 3);
         assertThat(consumers.isOutage()).isFalse();
     }
 
@@ -95,7 +95,7 @@ class OutageEvidenceTest {
         fail(0);
         succeed(successes);
 
-        failUrgently(0, 1, 2, 3, 4);
+        keepFailing(0, 1, 2, 3, 4);
 
         assertThat(consumers.isOutage()).isEqualTo(isOutage);
     }
@@ -103,33 +103,38 @@ class OutageEvidenceTest {
     @ParameterizedTest
     @CsvSource({"0, true", "8, false", "9, false"})
     void keysAreEvidenceAgainOnlyAfterOneHasRecoveredFromAnOutage(int recovered, boolean isOutage) {
-        failUrgently(0, 1, 2, 3, 4, 5);
+        keepFailing(0, 1, 2, 3, 4, 5);
         succeed(5);
         fail(8);
 
-        evidence.succeeded(keys.get(recovered));
-        failUrgently(1, 2, 3, 4, 5);
+        evidence.succeeded(keys.get(recovered), now);
+        keepFailing(1, 2, 3, 4, 5);
 
         assertThat(consumers.isOutage()).isEqualTo(isOutage);
     }
 
     @Test
-    void anExcludedTenantIsNotAmongTheFive() {
-        fail(0, 1, 2, 3);
-        consumers.exclude(0);
+    void callsThatBeganBeforeAKeysFailureProveNothingAboutIt() {
+        fail(0);
+        succeed(4);
+        evidence.succeeded(null, now - 1);
 
-        failUrgently(4);
-        assertThat(consumers.isOutage()).isFalse();
-        failUrgently(5);
-        assertThat(consumers.isOutage()).isTrue();
+        fail(0, 1, 2, 3, 4);
+
+        assertThat(consumers.hasEnoughKeys()).isTrue();
     }
 
     @Test
-    void theFailuresOfTheOnlyTenantAreExcludedWithIt() {
-        fail(0, 0);
-        consumers.exclude(0);
+    void theRetriesOfKeysThatAreKnownToBeBadDoNotMakeABurstAnOutage() {
+        fail(9);
+        succeed(5);
+        fail(0, 1, 2, 3, 4);
 
-        assertThat(consumers.isEmpty()).isTrue();
+        for (int i = 0; i < 200; i++) {
+            fail(9);
+        }
+
+        assertThat(consumers.isOutage()).isFalse();
     }
 
     @Test
@@ -137,22 +142,21 @@ class OutageEvidenceTest {
         Marks key = keys.get(0);
         failGet(0);
         fail(1);
-        evidence.fetched(null);
-        assertThat(evidence.ofGets.isEmpty()).isTrue();
-        assertThat(consumers.isEmpty()).isFalse();
+        evidence.fetched(null, now);
+        assertThat(evidence.isUndecided(key)).isTrue();
 
         consumers.end();
-        evidence.fetched(null);
+        evidence.fetched(null, now);
         assertThat(evidence.isUndecided(key)).isTrue();
 
         failGet(0);
-        evidence.fetched(null);
+        evidence.fetched(null, now);
         assertThat(evidence.isUndecided(key)).isFalse();
     }
 
     @Test
-    void anOutageDecidesWhyAKeyHasFailed() {
-        failUrgently(0, 1, 2, 3, 4);
+    void fiveKeysDecideWhyAKeyHasFailed() {
+        fail(0, 1, 2, 3, 4);
 
         assertThat(evidence.isUndecided(keys.get(0))).isFalse();
     }
@@ -160,34 +164,27 @@ class OutageEvidenceTest {
     @Test
     void onlyTheFirstRetryAfterAnOutageIsEarly() {
         Marks key = keys.get(0);
-        failUrgently(0, 1, 2, 3, 4);
-        assertThat(evidence.isEarly(key, true)).isFalse();
+        keepFailing(0, 1, 2, 3, 4);
+        assertThat(evidence.isEarly(key)).isFalse();
 
         succeed(1);
-        assertThat(evidence.isEarly(key, false)).isTrue();
+        assertThat(evidence.isEarly(key)).isTrue();
 
         fail(0);
-        assertThat(evidence.isEarly(key, true)).isFalse();
+        assertThat(evidence.isEarly(key)).isFalse();
     }
 
     @Test
-    void aFailureUnderAnEarlierLeaderAwaitsEvidenceForFiveSecondsOrUntilASuccess() {
+    void onlyASuccessBetweenTwoFailuresSpeaksAgainstAMessage() {
         Marks key = keys.get(0);
-        evidence.awaitsEvidence(key, true, now);
-        fail(0);
-
-        assertThat(evidence.awaitsEvidence(key, true, now + 4_999)).isTrue();
-        assertThat(evidence.awaitsEvidence(key, true, now + 5_000)).isFalse();
         succeed(1);
-        assertThat(evidence.awaitsEvidence(key, true, now)).isFalse();
-    }
+        assertThat(evidence.lacksSuccessSince(key)).isTrue();
 
-    @Test
-    void aFailureUnderThisLeaderAwaitsNoEvidence() {
-        Marks key = keys.get(0);
-        evidence.awaitsEvidence(key, false, now);
         fail(0);
+        succeed(1);
+        assertThat(evidence.lacksSuccessSince(key)).isFalse();
 
-        assertThat(evidence.awaitsEvidence(key, true, now)).isFalse();
+        fail(0);
+        assertThat(evidence.lacksSuccessSince(key)).isTrue();
     }
 }

@@ -101,6 +101,11 @@ public final class LineTable {
         return !lagging.isEmpty();
     }
 
+    /** Whether another tenant than this one has such messages. */
+    public boolean hasLagBeside(TenantBacklog tenant) {
+        return lagging.first(id -> id != tenant.id()) != IdHeap.NONE;
+    }
+
     /** The position of the oldest of those, or {@code PositionLine.NONE}. */
     public long firstLagPosition() {
         return lagging.firstKey();

@@ -82,6 +82,12 @@ public final class TenantBacklog extends TenantShare {
         sorted += count;
     }
 
+    /** Whether it may have messages of keys that are not parked in another bucket than this one. */
+    public boolean hasReadyOutside(BucketLine bucket) {
+        SharedLine line = lineIn(bucket);
+        return unsorted().count() > 0 || byAge.size() > (line != null && line.unparkedCount() > 0 ? 1 : 0);
+    }
+
     /** All lines that may have its messages. */
     public Stream<MessageLine> allLines() {
         return Stream.concat(lines.values().stream().flatMap(line -> line.parts().stream()), Stream.of(unsorted()));

@@ -36,7 +36,8 @@ public final class RankedLine {
         return id;
     }
 
-    @Nullable Lane lane() {
+    @Nullable
+    Lane lane() {
         return lane;
     }
 
@@ -89,7 +90,7 @@ public final class RankedLine {
         boolean isDue = dueRank != Turns.NOT_DUE;
         IdHeap next = own.heapFor(isDue || isPreferred, isInMemory);
         long nextKey = isDue ? dueRank : rank;
-        long nextNewestKey = isInMemory ? -newest : IdHeap.NO_KEY;
+        long nextNewestKey = !isInMemory ? IdHeap.NO_KEY : isDue ? dueRank : -newest;
         if (heap == next && key == nextKey && newestKey == nextNewestKey) {
             return;
         } else if (heap != null && heap != next) {
