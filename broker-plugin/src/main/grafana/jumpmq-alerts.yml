@@ -63,7 +63,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value | humanizePercentage }} of the keys of exchange {{ $labels.exchange }} in {{ $labels.vhost }} go to queues that are down"
-          description: "Their messages are nacked, or dropped if published without confirms. 'jumpmq ring show {{ $labels.exchange }}' names the queues: start their node, or set their weights to 0."
+          description: "Their messages are nacked, or dropped if published without confirms. 'jumpmq ring show {{ $labels.exchange }} --vhost {{ $labels.vhost }}' names the queues: start their node, or set their weights to 0."
       - alert: JumpMqRingIsEmpty
         expr: sum by (job, vhost, exchange) (increase(jumpmq_ring_unroutable_total[5m])) > 0
         labels:
@@ -80,7 +80,7 @@ groups:
           severity: critical
         annotations:
           summary: "Queue {{ $labels.queue }} of exchange {{ $labels.exchange }} in {{ $labels.vhost }} has {{ $value | humanize }} messages and no consumer"
-          description: "Start its consumer, or move its messages to the other queues with 'jumpmq ring drain {{ $labels.exchange }} {{ $labels.queue }} --move'."
+          description: "Start its consumer, or move its messages to the other queues with 'jumpmq ring drain {{ $labels.exchange }} {{ $labels.queue }} --move --vhost {{ $labels.vhost }}'."
       - alert: JumpMqOrderedRingTimedOut
         expr: sum by (job, vhost, exchange) (increase(jumpmq_ring_wait_timeouts_total[15m])) > 0
         labels:
@@ -95,7 +95,7 @@ groups:
           severity: warning
         annotations:
           summary: "Keys of exchange {{ $labels.exchange }} in {{ $labels.vhost }} are not distributed according to the weights"
-          description: "p = {{ $value }}. See 'jumpmq ring show {{ $labels.exchange }} --observed'; with algorithm rabbitmq this is expected beyond a million keys."
+          description: "p = {{ $value }}. See 'jumpmq ring show {{ $labels.exchange }} --observed --vhost {{ $labels.vhost }}'; with algorithm rabbitmq this is expected beyond a million keys."
       - alert: JumpMqHotKey
         # Each node and router reports its own share, so this weights them by their traffic.
         expr: |
@@ -108,7 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: "One key makes {{ $value | humanizePercentage }} of the messages of exchange {{ $labels.exchange }}"
-          description: "All of them go to one queue; more queues will not help. 'jumpmq ring show {{ $labels.exchange }} --observed' names it."
+          description: "All of them go to one queue; more queues will not help. 'jumpmq ring show {{ $labels.exchange }} --observed --vhost {{ $labels.vhost }}' names it."
       - alert: JumpMqQueueGetsMoreThanItsShare
         expr: |
           sum by (job, vhost, exchange, destination) (rate(jumpmq_ring_routed_total[15m]))
@@ -126,7 +126,7 @@ groups:
           severity: info
         annotations:
           summary: "{{ $value | humanizePercentage }} of all keys of exchange {{ $labels.exchange }} have just moved"
-          description: "'jumpmq ring history {{ $labels.exchange }}' shows the change."
+          description: "'jumpmq ring history {{ $labels.exchange }} --vhost {{ $labels.vhost }}' shows the change."
   - name: jumpmq-elastic-queues
     rules:
       - alert: JumpMqElasticQueueHasNoMembers
@@ -144,7 +144,7 @@ groups:
           severity: warning
         annotations:
           summary: "A consumer of queue {{ $labels.queue }} in {{ $labels.vhost }} has no prefetch limit, and delays {{ $value | humanize }} messages"
-          description: "No other consumer can get them. 'jumpmq queues members {{ $labels.queue }}' names it: set a prefetch limit, and close its connection if it hangs."
+          description: "No other consumer can get them. 'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names it: set a prefetch limit, and close its connection if it hangs."
       - alert: JumpMqConsumerPrefetchesTooMuch
         expr: max by (job, vhost, queue) (jumpmq_elastic_high_prefetch) > 0
         for: 5m
@@ -152,7 +152,7 @@ groups:
           severity: warning
         annotations:
           summary: "Consumers of queue {{ $labels.queue }} in {{ $labels.vhost }} are idle, because another has prefetched their messages"
-          description: "'jumpmq queues members {{ $labels.queue }}' names it: lower the prefetch limit."
+          description: "'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names it: lower the prefetch limit."
       - alert: JumpMqMemberFails
         expr: max by (job, vhost, queue) (jumpmq_elastic_failing_member) > 0
         for: 5m
@@ -160,7 +160,7 @@ groups:
           severity: warning
         annotations:
           summary: "A member of queue {{ $labels.queue }} in {{ $labels.vhost }} fails every message, while others succeed"
-          description: "'jumpmq queues members {{ $labels.queue }}' names it: repair or stop its consumer."
+          description: "'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names it: repair or stop its consumer."
       - alert: JumpMqManyMessagesFail
         expr: max by (job, vhost, queue) (jumpmq_elastic_frequent_failures) > 0
         for: 5m
@@ -168,14 +168,30 @@ groups:
           severity: warning
         annotations:
           summary: "At least a quarter of the messages of queue {{ $labels.queue }} in {{ $labels.vhost }} fail at their first attempt"
-          description: "Check the consumers and the service behind them. 'jumpmq queues stuck {{ $labels.queue }}' shows how the keys fail."
+          description: "Check the consumers and the service behind them. 'jumpmq queues stuck {{ $labels.queue }} --vhost {{ $labels.vhost }}' shows how the keys fail."
       - alert: JumpMqAllKeysFail
         expr: max by (job, vhost, queue) (jumpmq_elastic_outage_seconds) > 120
         labels:
           severity: critical
         annotations:
           summary: "All keys of queue {{ $labels.queue }} in {{ $labels.vhost }} have failed for {{ $value | humanizeDuration }}"
-          description: "Check the service behind its consumers. 'jumpmq queues stuck {{ $labels.queue }}' shows how the keys fail."
+          description: "Check the service behind its consumers. 'jumpmq queues stuck {{ $labels.queue }} --vhost {{ $labels.vhost }}' shows how the keys fail."
+      - alert: JumpMqQueueDropsMessages
+        expr: max by (job, vhost, queue) (jumpmq_queue_given_up_dropped_messages) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has dropped {{ $value | humanize }} failed messages"
+          description: "They were rejected or reached the delivery limit, and no dead-letter queue has them. 'jumpmq problems' names the reason and the remedy. 'jumpmq queues pause {{ $labels.queue }} --all --vhost {{ $labels.vhost }}' stops the loss meanwhile."
+      - alert: JumpMqQueueDeadLettersMessages
+        expr: |
+          max by (job, vhost, queue) (jumpmq_queue_given_up_messages) > 0
+            unless max by (job, vhost, queue) (jumpmq_queue_given_up_dropped_messages) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has dead-lettered {{ $value | humanize }} failed messages, a large share"
+          description: "They were rejected or reached the delivery limit. 'jumpmq problems' names the reason and the remedy. 'jumpmq queues pause {{ $labels.queue }} --all --vhost {{ $labels.vhost }}' keeps further messages in the queue meanwhile."
       - alert: JumpMqOutagesRecur
         expr: max by (job, vhost, queue) (changes(jumpmq_elastic_recovering[30m])) > 5
         labels:
@@ -196,7 +212,7 @@ groups:
           severity: warning
         annotations:
           summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has been paused for {{ $value | humanizeDuration }}"
-          description: "It delivers nothing, and its backlog grows. 'jumpmq queues resume {{ $labels.queue }} --all' resumes it."
+          description: "It delivers nothing, and its backlog grows. 'jumpmq queues resume {{ $labels.queue }} --all --vhost {{ $labels.vhost }}' resumes it."
       - alert: JumpMqMembersFlap
         expr: sum by (job, vhost, queue) (changes(jumpmq_elastic_buckets_moved_total[10m])) > 2
         for: 30m
@@ -211,14 +227,14 @@ groups:
           severity: warning
         annotations:
           summary: "A hand-over in queue {{ $labels.queue }} in {{ $labels.vhost }} has waited {{ $value | humanizeDuration }}"
-          description: "Its keys get no deliveries until their holder settles its messages. 'jumpmq queues members {{ $labels.queue }}' names the holder: close its connection if it is stuck."
+          description: "Its keys get no deliveries until their holder settles its messages. 'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the holder: close its connection if it is stuck."
       - alert: JumpMqKeyIsStuck
         expr: max by (job, vhost, queue) (jumpmq_stuck_oldest_seconds) > 600
         labels:
           severity: warning
         annotations:
           summary: "A key of queue {{ $labels.queue }} in {{ $labels.vhost }} has been stuck for {{ $value | humanizeDuration }}"
-          description: "Its message keeps failing, or it is paused. 'jumpmq queues stuck {{ $labels.queue }}' names the key: retry, resume or skip it."
+          description: "Its message keeps failing, or it is paused. 'jumpmq queues stuck {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the key: retry, resume or skip it."
       - alert: JumpMqElasticQueueSkewed
         expr: max by (job, vhost, queue) (jumpmq_elastic_skewed) == 1
         for: 10m
@@ -236,7 +252,7 @@ groups:
           severity: warning
         annotations:
           summary: "A member of queue {{ $labels.queue }} in {{ $labels.vhost }} has {{ $value | humanize }} ready messages"
-          description: "'jumpmq queues members {{ $labels.queue }}' names the member, the cause and the remedy."
+          description: "'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the member, the cause and the remedy."
   - name: jumpmq-replication
     rules:
       - alert: JumpMqQuorumQueuesDown

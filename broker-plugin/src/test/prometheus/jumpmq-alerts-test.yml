@@ -332,3 +332,29 @@ tests:
       - expr: *firing
         eval_time: 17m
         exp_samples: [{labels: '{alertname="JumpMqRingQueueIsAbandoned"}', value: 1}]
+  - name: a queue that gives up many messages has one alert, which is critical once it drops them
+    interval: 1m
+    input_series:
+      - series: jumpmq_queue_given_up_messages{job="mq", instance="n1", vhost="shop", queue="q"}
+        values: 0x4 200x9 0x4
+      - series: jumpmq_queue_given_up_dropped_messages{job="mq", instance="n1", vhost="shop", queue="q"}
+        values: 0x9 50x4 0x4
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="JumpMqQueueDeadLettersMessages"}', value: 1}]
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="JumpMqQueueDropsMessages"}', value: 1}]
+      - expr: *firing
+        eval_time: 15m
+    alert_rule_test:
+      - alertname: JumpMqQueueDropsMessages
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: mq, vhost: shop, queue: q}
+            exp_annotations:
+              summary: "Queue q in shop has dropped 50 failed messages"
+              description: "They were rejected or reached the delivery limit, and no dead-letter queue has them. 'jumpmq problems' names the reason and the remedy. 'jumpmq queues pause q --all --vhost shop' stops the loss meanwhile."

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.EmbeddedCluster;
 import io.jumpmq.app.JumpMq;
 import java.nio.file.Path;
@@ -88,6 +91,47 @@ class ClusterProblemsTest {
             JsonNode row = list.at("/problems/0");
             assertThat(row.path("severity").asText())
                     .isEqualTo(row.path("age_milliseconds").asLong() < 10_000 ? "warning" : "critical");
+        } finally {
+            nodes.forEach(JumpMq::close);
+        }
+    }
+
+    @Test
+    void everyNodeShowsThatAQueueDropsItsMessages(@TempDir Path folder) throws Exception {
+        List<JumpMq> nodes = start(folder);
+        try {
+            Api.of(nodes.get(0))
+                    .put("queues/%2F/jobs", "{\"durable\": true, \"arguments\": {\"x-queue-type\": \"elastic\"}}")
+                    .expect(201);
+            ConnectionFactory factory = new ConnectionFactory();
+            factory.setUri(nodes.get(1).uri());
+            try (Connection connection = factory.newConnection()) {
+                Channel worker = connection.createChannel();
+                worker.basicConsume(
+                        "jobs",
+                        false,
+                        (tag, got) -> worker.basicReject(got.getEnvelope().getDeliveryTag(), false),
+                        tag -> {});
+                Channel publisher = connection.createChannel();
+                for (int message = 0; message < 20; message++) {
+                    publisher.basicPublish("", "jobs", null, new byte[1]);
+                }
+                for (JumpMq node : nodes) {
+                    Api api = Api.of(node);
+                    await().untilAsserted(
+                                    () -> assertThat(api.get("problems").text()).contains("dropped 20 of 20"));
+                    awaitRows(api, "dropping jobs");
+                    assertThat(api.get("queues/%2F/jobs").json().path("verdict").asText())
+                            .isEqualTo("dropping");
+                    assertThat(api.get("queues").json().at("/0/verdict").asText())
+                            .isEqualTo("dropping");
+                    assertThat(api.get("queues/%2F/jobs/members")
+                                    .json()
+                                    .at("/verdict/kind")
+                                    .asText())
+                            .isEqualTo("dropping");
+                }
+            }
         } finally {
             nodes.forEach(JumpMq::close);
         }

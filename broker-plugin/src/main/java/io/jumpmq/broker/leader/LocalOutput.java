@@ -127,6 +127,7 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
                 || (failure == DropReason.DEAD_LETTER_UNREACHABLE && deletion.isOpen());
         if (!retries) {
             context.counters().drops().count(failure, queue, 1);
+            core.counters().countDroppedFailure();
         }
         return retries;
     }
@@ -199,6 +200,9 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     @Override
     public void dropped(DeathReason reason) {
         context.counters().drops().count(reason.dropReason(), queue, 1);
+        if (reason == DeathReason.REJECTED || reason == DeathReason.DELIVERY_LIMIT) {
+            core.counters().countDroppedFailure();
+        }
     }
 
     @Override

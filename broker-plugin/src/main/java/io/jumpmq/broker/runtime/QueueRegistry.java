@@ -217,7 +217,8 @@ public final class QueueRegistry {
     }
 
     /** Null unless the queue runs on this node. */
-    @Nullable RunningQueue running(QueueRecord queue) {
+    @Nullable
+    RunningQueue running(QueueRecord queue) {
         return local.get(queue.site().id());
     }
 
@@ -263,8 +264,8 @@ public final class QueueRegistry {
     // Operations on all local queues.
 
     /**
-     * Has the queues look for consumers that hang or limit their throughput. Call it every few seconds, from one thread
-     * at a time.
+     * Has the queues look for consumers that hang, limit their throughput or fail many messages. Call it every few
+     * seconds, from one thread at a time.
      *
      * @return the queues that were reviewed, which include all that have stuck keys
      */

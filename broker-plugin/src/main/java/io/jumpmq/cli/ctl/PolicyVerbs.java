@@ -41,13 +41,17 @@ final class PolicyVerbs {
         policy.put("apply-to", ctl.applyTo);
         String path = ManagementClient.path(operator ? "operator-policies" : "policies", ctl.vhost, arguments.get(0));
         ctl.client().put(path, policy);
-        warnOfConflicts(ctl, path);
+        printWarnings(ctl, path);
     }
 
-    private static void warnOfConflicts(CtlCommand ctl, String path) {
+    private static void printWarnings(CtlCommand ctl, String path) {
         ctl.console().flush();
         try {
-            for (JsonNode conflict : ctl.client().get(path).path("policy_conflicts")) {
+            JsonNode policy = ctl.client().get(path);
+            if (policy.has("warning")) {
+                ctl.console().printError("Warning: " + policy.path("warning").asText());
+            }
+            for (JsonNode conflict : policy.path("policy_conflicts")) {
                 ctl.console()
                         .err()
                         .println("Warning: " + conflict.path("message").asText());

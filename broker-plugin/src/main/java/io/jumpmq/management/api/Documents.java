@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.UnprotectedLimit;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.security.Permission;
@@ -132,7 +133,7 @@ public final class Documents {
         return map;
     }
 
-    /** Adds a queue's policies, the policy keys that are in effect, and the keys and arguments that are ignored. */
+    /** Adds a queue's policies, the policy keys that are in effect, and the warnings about its settings. */
     static void policies(Map<String, @Nullable Object> document, QueueRecord queue) {
         EffectivePolicy policy = queue.policy();
         List<IgnoredSetting> ignored = IgnoredSettings.of(queue);
@@ -148,6 +149,7 @@ public final class Documents {
         document.put("effective_policy_definition", effective);
         ignored(document, ignored);
         conflicts(document, PolicyConflict.of(queue));
+        UnprotectedLimit.warning(queue).ifPresent(warning -> document.put("warning", warning));
     }
 
     public static Map<String, @Nullable Object> user(User user) {

@@ -71,6 +71,11 @@ public final class MemberResources {
     private Object members(Call call, QueueRecord queue, ElasticSnapshot now) {
         Map<String, @Nullable Object> document = MemberDocuments.members(node.name(), queue, now);
         Map<String, @Nullable Object> verdict = VerdictDocument.of(now);
+        GiveUpDocument.insteadOf(now.figures().verdict(), node, queue).ifPresent(giveUps -> {
+            verdict.put("kind", giveUps.kind());
+            verdict.put("summary", giveUps.summary());
+            verdict.put("advice", giveUps.advice());
+        });
         TenantFigures tenants = now.figures().tenants();
         if (tenants != null) {
             TenantDocuments.addToVerdict(verdict, now.figures().verdict(), tenants, mayRead(call, queue));

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.RetirementPermissions;
+import io.jumpmq.broker.catalog.UnprotectedLimit;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
@@ -31,7 +32,7 @@ public final class PolicyResources {
      */
     private static final String MIRRORS = "ha-params";
 
-    private record InVhost(String vhost, Policy policy, List<PolicyConflict> conflicts) {}
+    private record InVhost(VirtualHost vhost, Policy policy, List<PolicyConflict> conflicts) {}
 
     void addTo(Routes routes) {
         addTo(routes, "/policies", false);
@@ -45,7 +46,7 @@ public final class PolicyResources {
                     Policy policy = one(call, operator);
                     List<PolicyConflict> conflicts =
                             conflicts(ManagedVhosts.require(call), operator).getOrDefault(policy.name(), List.of());
-                    return Listing.of(call, document(new InVhost(call.at("vhost"), policy, conflicts)));
+                    return Listing.of(call, document(new InVhost(ManagedVhosts.require(call), policy, conflicts)));
                 })
                 .put(path + "/{vhost}/{name}", call -> require(call, operator), call -> put(call, operator))
                 .delete(path + "/{vhost}/{name}", call -> {
@@ -91,13 +92,13 @@ public final class PolicyResources {
             Map<String, List<PolicyConflict>> conflicts = conflicts(vhost, operator);
             vhost.policies().stream()
                     .filter(policy -> policy.operator() == operator)
-                    .forEach(policy -> all.add(
-                            new InVhost(vhost.name(), policy, conflicts.getOrDefault(policy.name(), List.of()))));
+                    .forEach(policy ->
+                            all.add(new InVhost(vhost, policy, conflicts.getOrDefault(policy.name(), List.of()))));
         }
         return Listing.of(
                 call,
                 all,
-                Comparator.comparing(InVhost::vhost).thenComparing(one -> one.policy.name()),
+                Comparator.comparing((InVhost one) -> one.vhost.name()).thenComparing(one -> one.policy.name()),
                 one -> one.policy.name(),
                 PolicyResources::document);
     }
@@ -192,7 +193,8 @@ public final class PolicyResources {
     }
 
     private static Map<String, @Nullable Object> document(InVhost one) {
-        Map<String, @Nullable Object> document = Documents.policy(one.vhost, one.policy);
+        Map<String, @Nullable Object> document = Documents.policy(one.vhost.name(), one.policy);
+        UnprotectedLimit.warning(one.vhost, one.policy).ifPresent(warning -> document.put("warning", warning));
         return Documents.conflicts(Documents.ignored(document, IgnoredSettings.of(one.policy)), one.conflicts);
     }
 }

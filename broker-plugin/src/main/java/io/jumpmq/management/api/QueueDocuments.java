@@ -144,7 +144,8 @@ final class QueueDocuments {
     }
 
     /** The consumers of the request's queue, from all nodes. */
-    @Nullable Object consumers(Call call) {
+    @Nullable
+    Object consumers(Call call) {
         return consumers.apply(call.withoutQuery()).document();
     }
 
@@ -178,7 +179,7 @@ final class QueueDocuments {
         }
         replicas(health, queue).addTo(map);
         addState(map, queue, stat, figures);
-        addVerdict(map, stat == null ? null : queue.port().elasticFigures(), figures, isUnserved);
+        addVerdict(map, queue, stat == null ? null : queue.port().elasticFigures(), figures, isUnserved);
         StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
             map.put("stuck_keys", stuck.figures().stuckKeys());
             map.put("stuck_milliseconds", stuck.oldestMillis());
@@ -243,13 +244,18 @@ final class QueueDocuments {
      *
      * @param isUnserved whether it is a ring's queue that has messages and no consumer
      */
-    private static void addVerdict(
+    private void addVerdict(
             Map<String, @Nullable Object> map,
+            QueueRecord queue,
             @Nullable ElasticFigures elastic,
             QueueFigures figures,
             boolean isUnserved) {
         if (elastic != null) {
-            map.put("verdict", elastic.verdict().kind().text());
+            map.put(
+                    "verdict",
+                    GiveUpDocument.insteadOf(elastic.verdict(), node, queue)
+                            .map(GiveUpDocument::kind)
+                            .orElse(elastic.verdict().kind().text()));
             if (figures.ready() + figures.unacknowledged() > 0) {
                 map.put("oldest_message_milliseconds", elastic.oldestMillis());
             }

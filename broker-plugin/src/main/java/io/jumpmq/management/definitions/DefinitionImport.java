@@ -21,6 +21,7 @@ import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.ShovelArguments;
 import io.jumpmq.broker.catalog.ShovelSettings;
 import io.jumpmq.broker.catalog.TenantOverride;
+import io.jumpmq.broker.catalog.UnprotectedLimit;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
@@ -48,7 +49,6 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -141,7 +141,7 @@ final class DefinitionImport {
         }
         document.node().properties().forEach(section -> skipIfUnknown(section.getKey(), section.getValue()));
         commands.carryOut(node.broker().commands(), user);
-        policies.forEach(this::warnOfConflicts);
+        policies.forEach(this::warnOfPolicies);
         declaredShovels.forEach(
                 (element, shovel) -> ShovelParameters.warnings(node, shovel).forEach(element::warn));
         report.log();
@@ -149,12 +149,17 @@ final class DefinitionImport {
     }
 
     /**
-     * Warns of policies that match the same objects, so that only one of them applies. This runs after the import's
-     * commands, because only the catalog knows what the policies match.
+     * Warns of policies that match the same objects, so that only one of them applies, and of each {@link
+     * UnprotectedLimit}. This runs after the import's commands, because only the catalog knows what the policies match.
      */
-    private void warnOfConflicts(String name, Map<Policy, Element> elements) {
+    private void warnOfPolicies(String name, Map<Policy, Element> elements) {
         VirtualHost vhost = node.broker().catalog().vhost(name);
-        for (PolicyConflict conflict : vhost == null ? List.<PolicyConflict>of() : PolicyConflict.in(vhost)) {
+        if (vhost == null) {
+            return;
+        }
+        elements.forEach(
+                (policy, element) -> UnprotectedLimit.warning(vhost, policy).ifPresent(element::warn));
+        for (PolicyConflict conflict : PolicyConflict.in(vhost)) {
             Element element = elements.getOrDefault(conflict.displaced(), elements.get(conflict.applied()));
             if (element != null) {
                 element.warn(conflict.message());
@@ -445,7 +450,8 @@ final class DefinitionImport {
         Command.SetPolicy command =
                 PolicyResources.command(element.vhost(), element.fields.requiredText("name"), policy, operator);
         element.add(command);
-        policies.computeIfAbsent(command.vhost(), vhost -> new HashMap<>()).put(command.policy(), element);
+        policies.computeIfAbsent(command.vhost(), vhost -> new LinkedHashMap<>())
+                .put(command.policy(), element);
         if (Boolean.TRUE.equals(command.policy().definition().get("ordered"))) {
             ordering.add(command);
         }

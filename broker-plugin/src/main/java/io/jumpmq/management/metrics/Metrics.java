@@ -28,6 +28,7 @@ final class Metrics {
     private final RingMetrics rings;
     private final ElasticMetrics elastic;
     private final StuckMetrics stuck;
+    private final GiveUpMetrics giveUps;
     private final PauseMetrics pauses;
     private final DelayMetrics delays;
     private final ShovelMetrics shovels;
@@ -48,6 +49,7 @@ final class Metrics {
         this.rings = new RingMetrics(node);
         this.elastic = new ElasticMetrics(node);
         this.stuck = new StuckMetrics(node);
+        this.giveUps = new GiveUpMetrics(node);
         this.pauses = new PauseMetrics(node);
         this.delays = new DelayMetrics(node);
         this.shovels = new ShovelMetrics(node.broker());
@@ -110,6 +112,7 @@ final class Metrics {
         rings.addTo(own);
         elastic.addTo(own);
         stuck.addTo(own);
+        giveUps.addTo(own);
         pauses.addTo(own);
         delays.addTo(own);
         shovels.addTo(own);

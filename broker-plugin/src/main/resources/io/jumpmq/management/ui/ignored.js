@@ -1,4 +1,4 @@
-// Notes on settings and policies that have no effect.
+// Notes on settings and policies that have no effect, or a harmful one.
 
 import { warning } from "./parts.js";
 
@@ -10,12 +10,15 @@ export function ignoredNotes(object) {
     });
 }
 
-/** The text for an element of `policy_conflicts`. */
-export const conflictText = ({ message }) => `${message[0].toUpperCase()}${message.slice(1)}.`;
+/** One of the broker's warnings as a sentence. */
+export const sentence = message => `${message[0].toUpperCase()}${message.slice(1)}.`;
+
+/** The warning for a queue or a policy with a delivery limit and no outage detection. */
+export const limitNote = object => object.warning && warning("limit", "Warning:", sentence(object.warning));
 
 /** One warning for each pair of policies of which one displaces the other, for a queue, an exchange or a policy. */
 export function conflictNotes(object) {
-    return (object.policy_conflicts ?? []).map(conflict => warning(conflict.message, "Policies overlap.", conflictText(conflict)));
+    return (object.policy_conflicts ?? []).map(conflict => warning(conflict.message, "Policies overlap.", sentence(conflict.message)));
 }
 
 /** The warning for an elastic queue whose consumers do not acknowledge. */

@@ -147,6 +147,9 @@ export class Incident {
             case "outage":
             case "frequent_failures":
                 return [button("Retry all keys now…", () => this.#stuck.actions.onAll("retry")), pause];
+            case "dropping":
+            case "dead_lettering":
+                return [pause];
             case "no_consumers":
                 return this.#backlogButtons(queue, rings);
             case "limited":

@@ -3,6 +3,7 @@
 import { h, patch } from "./dom.js";
 import { count, duration } from "./format.js";
 import { actionButton, badge, card, confirm, field, notice, shortTable, textInput } from "./parts.js";
+import { pauseAfterAsking } from "./pause.js";
 import { moveLateMessages, retire } from "./ring-retirements.js";
 import { href } from "./routes.js";
 
@@ -40,6 +41,9 @@ function remedy(view, row) {
             return actionButton("Drain the queue…", async () => moveLateMessages(view, await ringOf(view, row), row.name));
         case "flood":
             return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row));
+        case "dropping":
+        case "dead_lettering":
+            return actionButton("Pause the queue…", () => pauseAfterAsking(view, row.vhost, row.name));
         case "paused":
             return actionButton("Resume the queue", () => send(view, "PUT", [...queuePath(row), "resume"], undefined, "The queue is resumed."));
         case "tenant_paused": {

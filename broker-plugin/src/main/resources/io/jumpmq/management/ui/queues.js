@@ -8,7 +8,7 @@ import { h, newId, patch } from "./dom.js";
 import { settingsCard } from "./effective-settings.js";
 import { ElasticMembers } from "./elastic.js";
 import { bytes, count, counted, duration, rate } from "./format.js";
-import { autoAckNote, conflictNotes, ignoredNotes } from "./ignored.js";
+import { autoAckNote, conflictNotes, ignoredNotes, limitNote } from "./ignored.js";
 import { Incident, ringsThatFeed, verdictBadge } from "./incident.js";
 import { keyBacklogForms } from "./key-backlog.js";
 import { QUEUE_ARGUMENTS } from "./keys.js";
@@ -68,6 +68,7 @@ function banners(queue) {
         waitNotes(queue),
         ignoredNotes(queue),
         conflictNotes(queue),
+        limitNote(queue),
         autoAckNote(queue),
     ];
 }

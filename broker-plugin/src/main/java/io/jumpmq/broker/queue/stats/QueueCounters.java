@@ -30,6 +30,9 @@ public final class QueueCounters {
     private long ids;
     private long windowMillis;
 
+    // Only the queue's leader has these.
+    private long droppedFailures;
+
     public QueueCounters() {}
 
     /** Restores the counters from another node's {@link #numbers}. An older node may send fewer. */
@@ -56,7 +59,7 @@ public final class QueueCounters {
         return counters;
     }
 
-    /** All counters as an array for {@link #of} on another node. A counter's index never changes. */
+    /** The counters as an array for {@link #of} on another node. A counter's index never changes. */
     public long[] numbers() {
         return new long[] {
             published,
@@ -147,6 +150,23 @@ public final class QueueCounters {
             case MAXLEN -> tooMany++;
             case DELIVERY_LIMIT -> deliveredTooOften++;
         }
+    }
+
+    public void countDroppedFailure() {
+        droppedFailures++;
+    }
+
+    /** The messages that consumers have rejected without requeue. */
+    long rejectedByConsumers() {
+        return rejected;
+    }
+
+    /**
+     * The messages that were dropped after a reject or at the delivery limit, and the dead letters that found no queue
+     * with room.
+     */
+    long droppedFailures() {
+        return droppedFailures;
     }
 
     /** The messages that the queue has accepted. */

@@ -1,0 +1,92 @@
+package io.jumpmq.management.api;
+
+import static io.jumpmq.management.api.Problem.counted;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.GiveUps;
+import io.jumpmq.broker.queue.stats.Verdict;
+import io.jumpmq.management.node.Node;
+import java.util.Locale;
+import java.util.Optional;
+
+/** What the list of problems and an elastic queue's verdict say about a queue that gives up many of its messages. */
+record GiveUpDocument(GiveUps giveUps, QueueSettings settings) {
+    /** What replaces the verdict that a queue keeps up; empty for any other verdict. Call it on the queue's leader. */
+    static Optional<GiveUpDocument> insteadOf(Verdict verdict, Node node, QueueRecord queue) {
+        return Optional.ofNullable(
+                        node.broker().queues().localQueue(queue.site().id()))
+                .filter(leader -> verdict.kind() == Verdict.Kind.KEEPS_UP)
+                .map(leader -> leader.giveUps(node.clock().nowMillis()))
+                .map(giveUps -> new GiveUpDocument(giveUps, queue.settings()));
+    }
+
+    boolean hasDrops() {
+        return giveUps.dropped() > 0;
+    }
+
+    String kind() {
+        return hasDrops() ? "dropping" : "dead_lettering";
+    }
+
+    String summary() {
+        boolean isMixed = hasDrops() && giveUps.dropped() < giveUps.messages();
+        return String.format(
+                Locale.ROOT,
+                "The queue has %s %,d of %s, the last at %s, because %s.%s",
+                isMixed ? "given up" : hasDrops() ? "dropped" : "dead-lettered",
+                giveUps.messages(),
+                counted(giveUps.finished(), "message"),
+                VerdictDocument.time(giveUps.lastMillis()),
+                reason(),
+                isMixed ? String.format(Locale.ROOT, " It has dropped %,d of them.", giveUps.dropped()) : "");
+    }
+
+    private String reason() {
+        if (giveUps.atLimit() == 0) {
+            return "consumers rejected them without requeue";
+        } else if (giveUps.rejected() == 0) {
+            return "they reached the delivery limit";
+        }
+        return String.format(
+                Locale.ROOT,
+                "consumers rejected %,d without requeue and %,d reached the delivery limit",
+                giveUps.rejected(),
+                giveUps.atLimit());
+    }
+
+    String advice() {
+        return VerdictDocument.sentences(
+                "Check the consumers and the service behind them, and pause the queue while they fail.",
+                retryAdvice(),
+                outageAdvice(),
+                deadLetterAdvice());
+    }
+
+    private String retryAdvice() {
+        if (giveUps.rejected() == 0) {
+            return "";
+        }
+        return settings.elastic() == null
+                ? "To retry a failed message, reject it with requeue."
+                : "To retry rejected messages, set the policy key on-reject to retry, or declare the queue with"
+                        + " x-on-reject=retry; see docs/retries.md.";
+    }
+
+    private String outageAdvice() {
+        boolean isUnprotected =
+                settings.elastic() != null && !settings.retry().incidents().probesOutages();
+        return giveUps.atLimit() > 0 && isUnprotected
+                ? "To keep messages during an outage, set the policy key outage-detection to true."
+                : "";
+    }
+
+    private String deadLetterAdvice() {
+        if (settings.deadLetterExchange() == null) {
+            return "To keep the messages that it gives up, set a dead-letter exchange.";
+        }
+        return hasDrops()
+                ? "Check that its dead-letter exchange leads to a queue that has room."
+                : "Afterwards, 'jumpmq queues redrive' returns the messages from the dead-letter queue.";
+    }
+}
