@@ -131,10 +131,17 @@ class GiveUpsTest extends KeyScenario {
         channel.queueDeclare("short", true, false, false, Map.of("x-max-length", 1));
         fill("expiring");
         fill("short");
+        declare("skipped", Map.of("x-elastic", true, "x-hash-header", "customer"));
+        fill("skipped");
+        for (int key = 0; key < MESSAGES; key++) {
+            queues(0, "pause skipped k" + key);
+            queues(0, "skip skipped k" + key + " --yes");
+        }
+        queues(0, "resume skipped --stuck-keys --yes");
 
         declare("work", Map.of()); // Its row shows that the queues have been reviewed since.
         failAll("work", false);
-        assertThat(awaitRow(".* 20 of 20 .*").path("name").asText()).isEqualTo("work");
-        assertMetrics(MESSAGES, 0);
+        await().until(() -> api.get("problems").text().contains("\"work\""));
+        assertThat(rows()).extracting(row -> row.path("name").asText()).containsExactly("work");
     }
 }

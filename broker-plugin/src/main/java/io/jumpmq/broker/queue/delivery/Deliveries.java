@@ -291,6 +291,9 @@ public final class Deliveries implements Claimable {
             holder.skipped();
         }
         if (entry != null) {
+            if (!entry.relayed()) {
+                counters.countSkip();
+            }
             reject(entry);
             deliverReady(nowMillis);
         }

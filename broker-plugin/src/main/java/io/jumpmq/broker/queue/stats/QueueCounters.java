@@ -31,6 +31,7 @@ public final class QueueCounters {
     private long windowMillis;
 
     // Only the queue's leader has these.
+    private long skipped;
     private long droppedFailures;
 
     public QueueCounters() {}
@@ -152,13 +153,18 @@ public final class QueueCounters {
         }
     }
 
+    /** Notes that one of the rejected messages was skipped by an operator. */
+    public void countSkip() {
+        skipped++;
+    }
+
     public void countDroppedFailure() {
         droppedFailures++;
     }
 
     /** The messages that consumers have rejected without requeue. */
     long rejectedByConsumers() {
-        return rejected;
+        return rejected - skipped;
     }
 
     /**
