@@ -408,6 +408,38 @@ class RetirementRelayTest extends SimulatedRing {
         assertThat(node.vhost().ringWaits().lostOrders(RING)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRelayedMessagesOwnQueueDecidesWhetherARejectIsRetried(boolean retries) throws IOException {
+        Map<String, Object> retrying = Map.of(
+                "x-elastic", true, "x-on-reject", "retry", "x-delayed-retry-type", "all", "x-delayed-retry-min", 2_000);
+        start(Map.of(), retries ? retrying : Map.of(), retries ? Map.of() : retrying);
+        RingClient consumer = relay("first", "second");
+
+        consumer.reject();
+        run(1_000);
+        if (retries) {
+            assertThat(consumer.held()).isEmpty();
+            run(3_000);
+            assertThat(consumer.ack()).isEqualTo("first");
+            run(1_000);
+        }
+        assertThat(consumer.held()).containsExactly("second");
+    }
+
+    /** Lets queue a retire with these messages of one key, and returns the consumer of c, which holds the first. */
+    private RingClient relay(String... bodies) {
+        moveTo("a");
+        List.of(bodies).forEach(body -> publisher.publish("key", body));
+        run(200);
+        moveTo("c");
+        command(RingCommands.retire("a"));
+        RingClient consumer = connect().consume("c", 5);
+        run(500);
+        assertThat(consumer.held()).containsExactly(bodies[0]);
+        return consumer;
+    }
+
     @Test
     void theObstacleNamesAConsumerThatHangsAndClosingItKeepsTheOrder() throws IOException {
         start(Map.of(), Map.of(), Map.of());

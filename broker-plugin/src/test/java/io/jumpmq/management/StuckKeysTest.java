@@ -209,6 +209,26 @@ class StuckKeysTest extends KeyScenario {
         awaitProcessed("2", "3");
     }
 
+    @Test
+    void aQueueThatRetriesRejectsDoesSoForAGetButNotForAnOperator() throws Exception {
+        Map<String, Object> arguments = new HashMap<>(RETRY);
+        arguments.put("x-on-reject", "retry");
+        declare("work", arguments);
+        publish("", "work", Map.of(), "1", "2");
+        channel.basicReject(channel.basicGet("work", false).getEnvelope().getDeliveryTag(), false);
+        await().until(() -> queues(0, "stuck work").contains("retrying"));
+
+        String rejecting = "{\"count\":1,\"ackmode\":\"reject_requeue_false\",\"encoding\":\"auto\"}";
+        assertThat(api.post("queues/%2F/work/get", rejecting)
+                        .json()
+                        .path("reason")
+                        .asText())
+                .contains("on-reject", "skip");
+        assertThat(queues(0, "skip work work")).contains("dead-lettered");
+        assertThat(drain("dead")).containsExactly("1");
+        assertThat(drain("work")).containsExactly("2");
+    }
+
     private void declareFullTarget(String limit) throws Exception {
         channel.queueDeclare("target", true, false, false, Map.of(limit, 1, "x-overflow", "reject-publish"));
         publish("", "target", Map.of(), "x");

@@ -37,7 +37,7 @@ public final class ClusterRecord {
      * The highest catalog version that this software supports. Catalog versions act like RabbitMQ's feature flags: a
      * version's features are enabled only when all nodes support it.
      */
-    public static final int CATALOG_VERSION = 7;
+    public static final int CATALOG_VERSION = 8;
 
     /**
      * From this catalog version on, an unreachable node's connections lose their exclusive queues, a node's shutdown

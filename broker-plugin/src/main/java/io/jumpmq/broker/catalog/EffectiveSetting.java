@@ -89,6 +89,7 @@ public record EffectiveSetting(
         }
 
         void addGivingUp(QueueSettings settings, int defaultLimit) {
+            add(QueueOption.ON_REJECT.key(), settings.retriesRejects() ? "retry" : "dead-letter");
             int limit = settings.deliveryLimit().orElse(defaultLimit);
             add(Policy.DELIVERY_LIMIT, limit == Integer.MAX_VALUE ? null : limit);
             if (limit < Integer.MAX_VALUE) {

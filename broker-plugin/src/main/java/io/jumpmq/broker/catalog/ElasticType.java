@@ -44,7 +44,7 @@ public final class ElasticType {
             case RETRY_TYPE -> "all";
             case RETRY_MIN -> FIRST_DELAY_MILLIS;
             case RETRY_MULTIPLIER -> DELAY_MULTIPLIER;
-            case RETRY_MAX, ON_DELIVERY_LIMIT, OUTAGE_DETECTION -> null;
+            case RETRY_MAX, ON_DELIVERY_LIMIT, ON_REJECT, OUTAGE_DETECTION -> null;
             case DELIVERY_RATE,
                     MAX_UNACKED,
                     TENANT_HEADER,

@@ -55,7 +55,8 @@ public final class IgnoredSettings {
             Set.of("direct", "fanout", "topic", "headers", "x-random", "x-modulus-hash", ConsistentHashExchange.NAME);
 
     private interface Rule {
-        @Nullable String whyIgnored(String key);
+        @Nullable
+        String whyIgnored(String key);
     }
 
     private IgnoredSettings() {}
@@ -226,6 +227,10 @@ public final class IgnoredSettings {
             return "it applies only to quorum queues and elastic queues";
         } else if (key.startsWith("delayed-retry-") && RetryArguments.isIncomplete(queue)) {
             return "delayed retry needs delayed-retry-type and a delayed-retry-min above 0";
+        } else if (option == QueueOption.ON_REJECT
+                && settings.onReject() == QueueSettings.OnReject.RETRY
+                && !settings.retriesRejects()) {
+            return "retry needs delayed retry for failures: set delayed-retry-type to all or failed, and a delayed-retry-min above 0";
         } else if (option == QueueOption.RETRY_MIN && RetryArguments.isMaximumBelowMinimum(queue)) {
             return "delayed-retry-max is lower, so every delay is "
                     + settings.retry().maxMillis() + " ms";

@@ -5,6 +5,7 @@ import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
 import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings.OnReject;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -151,6 +152,7 @@ public final class QueueArguments {
                 consumerTimeout(),
                 declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights, tenants) : null,
                 RetryArguments.settings(declared, policy, exchange != null, ownLimit),
+                "retry".equals(QueueOption.ON_REJECT.value(arguments, policy)) ? OnReject.RETRY : OnReject.DEAD_LETTER,
                 deduplication(),
                 LimitArguments.ofQueue(arguments, policy));
     }

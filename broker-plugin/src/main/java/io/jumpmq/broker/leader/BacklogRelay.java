@@ -191,11 +191,12 @@ final class BacklogRelay implements BacklogDrain {
         Delivery delivery = lineOf(key).remove();
         forget(delivery);
         core.settle(how, List.of(delivery), loop.nowMillis());
-        if (how.isFinal()) {
+        boolean hasLeft = how.removesFrom(core.settings());
+        if (hasLeft) {
             relayed++;
             ring.retiredMessages().increment();
         }
-        if (how.isFinal() && !lineOf(key).isEmpty()) {
+        if (hasLeft && !lineOf(key).isEmpty()) {
             send(key);
         } else {
             release(key);

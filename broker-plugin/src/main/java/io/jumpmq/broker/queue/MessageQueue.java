@@ -191,7 +191,13 @@ public final class MessageQueue {
     public void settle(Settlement how, List<Delivery> settled, long nowMillis) {
         switch (how) {
             case ACK -> settled.forEach(delivery -> deliveries.acknowledge(delivery, nowMillis));
-            case REJECT -> deliveries.reject(settled, nowMillis);
+            case REJECT -> {
+                if (settings().retriesRejects()) {
+                    deliveries.requeue(settled, how, deliveryLimit(), nowMillis);
+                } else {
+                    deliveries.reject(settled, nowMillis);
+                }
+            }
             case REQUEUE, RELEASE, NACK, RETURN, DEPARTURE, BUSY_DEPARTURE, SHARED_DEPARTURE, TIMEOUT ->
                 deliveries.requeue(settled, how, deliveryLimit(), nowMillis);
             case DEFER -> settled.forEach(delivery -> deliveries.defer(delivery, nowMillis));

@@ -191,7 +191,7 @@ final class Settlements {
         }
         // A requeued message keeps counting against its consumer's prefetch limit until a leader has received the
         // requeue. Otherwise a new leader would deliver the next message before the requeued one.
-        held.consumer = isDeferred || how.isFinal() ? null : held.consumer;
+        held.consumer = isDeferred || removes(how) ? null : held.consumer;
         if (isDeferred) {
             return held.isVoid ? null : held;
         }
@@ -206,6 +206,10 @@ final class Settlements {
             sent(held, how);
         }
         return held;
+    }
+
+    private boolean removes(Settlement how) {
+        return how.removesFrom(owner.queue.record().settings());
     }
 
     /** Forgets the deliveries of a channel that closes, and returns them with the last leader's attempt numbers. */
@@ -226,8 +230,10 @@ final class Settlements {
     // Waiting until settlements are safe.
 
     private void sent(Held held, Settlement how) {
-        if (!how.isFinal() || held.holdsBucketOnly) {
-            report(held, false);
+        if (!removes(how) || held.holdsBucketOnly) {
+            // A requeue is never sent twice, because its message may have been delivered again. A reject that the
+            // queue retries leaves the message in the log, so a transaction has nothing to wait for.
+            report(held, how == Settlement.REJECT && !held.holdsBucketOnly);
             return;
         }
         held.wasSent = true;

@@ -197,6 +197,11 @@ final class QueueResources {
             throw HttpError.badRequest("truncate must be a number of bytes, not " + truncate);
         }
         QueueRecord queue = queue(call, call.vhost(), Operation.READ);
+        if (asked == Settlement.REJECT && queue.settings().retriesRejects()) {
+            throw HttpError.badRequest(
+                    queue + " has on-reject set to retry, so reject_requeue_false would not remove a message:"
+                            + " skip the message to dead-letter it, or use ack_requeue_false to drop it");
+        }
         // In an elastic queue, or one with delayed retries, a requeue over HTTP does not count as a failed delivery. In
         // other queues it counts, as in RabbitMQ.
         Settlement settlement =

@@ -215,6 +215,14 @@ class EffectsTest {
         effects.put("x-delayed-retry-multiplier", retry(1.5, RetrySettings::multiplier, 1.5));
         effects.put("x-on-delivery-limit", retry("pause", RetrySettings::pausesAtLimit, true));
         effects.put(
+                "x-on-reject",
+                new Effect(
+                        "retry",
+                        Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 5),
+                        QueueSettings::retriesRejects,
+                        true,
+                        "cluster.failover.RetriedRejectTest#*"));
+        effects.put(
                 "x-outage-detection",
                 new Effect(
                         true,

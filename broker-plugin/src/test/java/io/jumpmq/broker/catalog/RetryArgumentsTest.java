@@ -39,6 +39,7 @@ class RetryArgumentsTest {
             delayed-retry-multiplier | 0.5          | a number from 1 to 1000
             delayed-retry-multiplier | NaN          | a number from 1 to 1000
             on-delivery-limit        | drop         | one of dead-letter, pause
+            on-reject                | requeue      | one of dead-letter, retry
             """)
     void anInvalidValueIsRefusedWithTheAllowedRange(String key, String value, String range) {
         assertThatThrownBy(() -> catalog.queue("q", Map.of("x-" + key, value))).hasMessageContaining(range);
@@ -92,6 +93,45 @@ class RetryArgumentsTest {
 
         catalog.run(policy(Map.of("delayed-retry-max", 10)));
         assertThat(IgnoredSettings.of(queue)).singleElement().asString().contains("every delay is 10 ms");
+    }
+
+    @Test
+    void aRejectIsRetriedOnlyOnRequestAndThePolicyWins() {
+        QueueRecord unset = catalog.queue("unset", Map.of("x-queue-type", "elastic"));
+        QueueRecord set = catalog.queue("set", Map.of("x-queue-type", "elastic", "x-on-reject", "retry"));
+        assertThat(unset.settings().retriesRejects()).isFalse();
+        assertThat(set.settings().retriesRejects()).isTrue();
+        assertThat(IgnoredSettings.of(set)).isEmpty();
+
+        catalog.run(policy(Map.of("on-reject", "dead-letter")));
+        assertThat(set.settings().retriesRejects()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"disabled, 100", "returned, 100", "all, 0"})
+    void retryingRejectsIsIgnoredAndReportedUnlessFailuresAreDelayed(String type, int min) {
+        QueueRecord queue = catalog.queue(
+                "q", Map.of("x-on-reject", "retry", "x-delayed-retry-type", type, "x-delayed-retry-min", min));
+
+        assertThat(queue.settings().retriesRejects()).isFalse();
+        assertThat(IgnoredSettings.of(queue).toString()).contains("x-on-reject", "needs delayed retry for failures");
+    }
+
+    @Test
+    void onRejectIsUncheckedAsAnArgumentAndRefusedInAPolicyBesideANodeOfTheLastRelease() {
+        Map<String, Object> arguments = Map.of("x-queue-type", "elastic", "x-on-reject", "ignore");
+        Command policy = policy(Map.of("on-reject", "retry"));
+        foundCluster();
+        catalog.run(new Command.AdmitMember(SECOND, 7));
+        catalog.queue("q", arguments);
+        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog))
+                .hasMessageContaining("finish the upgrade");
+
+        catalog.run(new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION));
+        OptionUpgrade.requireProposable(policy, catalog.catalog);
+        QueueRecord queue = catalog.queue("q", arguments);
+        assertThat(queue.settings().retriesRejects()).isFalse();
+        assertThat(IgnoredSettings.of(queue)).singleElement().asString().contains("got ignore");
     }
 
     @Test

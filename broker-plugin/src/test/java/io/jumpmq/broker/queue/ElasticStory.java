@@ -27,6 +27,7 @@ import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.broker.queue.settings.QueueSettings.OnReject;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.settings.TenantSettings;
@@ -80,6 +81,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             MAX_DELAY_MILLIS,
             RetrySettings.LINEAR,
             random.nextBoolean());
+    private final OnReject onReject = oneOf(List.of(OnReject.values()));
     private final boolean deduplicates = random.nextBoolean();
     private final ResendModel resends = new ResendModel();
     private final Rules rules = (isQuorum
@@ -88,6 +90,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             .deadLettering()
             .maxLength(maxLength)
             .retry(retry)
+            .onReject(onReject)
             .deduplicating(deduplicates ? 3_600_000 : 0)
             .deliveryLimit(deliveryLimit);
     private final ElasticModel model = new ElasticModel(
@@ -534,7 +537,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
      * deliveries after each rejection, which the model could not follow. After several requeues, it makes them only at
      * the end.
      */
-    private void settle(Settlement how, List<Unsettled> settled) {
+    private void settle(Settlement said, List<Unsettled> settled) {
+        boolean isRetried = said == Settlement.REJECT && onReject == OnReject.RETRY && retry.delays(true);
+        Settlement how = isRetried ? Settlement.REQUEUE : said;
+        counts.add("retried rejects", isRetried ? 1 : 0);
         List<Unsettled> some = switch (how) {
             case REJECT -> settled.subList(0, 1);
             case DEPARTURE ->
@@ -547,8 +553,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             tenantRecordBeforeAcknowledgement = log.highestTenantRecord;
         }
         some.stream().filter(one -> !one.holdsBucketOnly()).forEach(one -> countFailures(one.consumer(), how));
-        queue.settle(how, settleInModel(how, some), now);
-        afterCall(how + " of " + some.stream().map(one -> one.item().position).toList());
+        queue.settle(said, settleInModel(how, some), now);
+        afterCall(said + " of " + some.stream().map(one -> one.item().position).toList());
     }
 
     private void countFailures(QueueConsumer consumer, Settlement how) {

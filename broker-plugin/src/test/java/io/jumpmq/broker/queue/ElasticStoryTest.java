@@ -64,6 +64,7 @@ class ElasticStoryTest {
                     "deliveries by free",
                     "deliveries of tenants after a change of leader",
                     "due retries",
+                    "retried rejects",
                     "deaths without a body",
                     "trials",
                     "failed trials",

@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings.OnReject;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.broker.queue.settings.RetrySettings;
@@ -29,6 +30,7 @@ final class Rules {
     private boolean singleActiveConsumer;
     private @Nullable ElasticSettings elastic;
     private RetrySettings retry = RetrySettings.NONE;
+    private OnReject onReject = OnReject.DEAD_LETTER;
     private DeduplicationSettings deduplication = DeduplicationSettings.NONE;
     DeliveryLimits limits = DeliveryLimits.NONE;
 
@@ -129,6 +131,11 @@ final class Rules {
         return this;
     }
 
+    Rules onReject(OnReject meaning) {
+        onReject = meaning;
+        return this;
+    }
+
     Rules deduplicating(long windowMillis) {
         deduplication = new DeduplicationSettings(windowMillis, IdSource.DEFAULT);
         return this;
@@ -158,6 +165,7 @@ final class Rules {
                 OptionalLong.empty(),
                 elastic,
                 retry,
+                onReject,
                 deduplication,
                 limits);
     }

@@ -61,6 +61,7 @@ final class DefinitionsStory extends Story {
             "delayed-retry-min':100",
             "delayed-retry-multiplier':1.5",
             "on-delivery-limit':'pause'",
+            "on-reject':'retry'",
             "bucket-prefetch':2");
 
     private static final List<String> POLICY_KEYS = List.of(

@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp10;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.session.amqp10.message.BrokerAnnotations;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
@@ -74,6 +75,20 @@ class DeliveryCountTest {
         expectCounts(after(Released.getInstance()), 1, 0);
         expectCounts(after(new Modified()), 2, 0);
         expectCounts(after(failed()), 3, 1);
+    }
+
+    @Test
+    void aRejectedMessageReturnsAsFailedIfThePolicySaysSo() {
+        Map<String, Object> retrying =
+                Map.of("on-reject", "retry", "delayed-retry-type", "all", "delayed-retry-min", 1_000);
+        talk.administer(new Command.SetPolicy(
+                SimulatedNode.VHOST, Policy.of("p", "quorum", Policy.Target.QUEUES, 0, retrying, false)));
+        talk.settle(0, 0, new Rejected());
+        assertThat(talk.received()).hasSize(1);
+
+        talk.node.advance(1_000);
+        talk.grant(1, 10);
+        expectCounts(talk.received().get(1), 1, 1);
     }
 
     @ParameterizedTest

@@ -5,18 +5,19 @@ import io.jumpmq.broker.catalog.QueueOption;
 import io.jumpmq.broker.catalog.codec.FieldCodecs.StoredPolicy;
 import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
- * Encodes the policy at the end of a change so that a router of release 0.3.0 can read it. Such a router refuses a key
- * that it does not know, but ignores trailing bytes. So a policy with newer keys is written twice: first without them,
- * and then whole. Routing depends on none of those keys.
+ * Encodes the policy at the end of a change so that routers of earlier releases can read it. Such a router refuses a key
+ * that it does not know, but ignores trailing bytes. So a policy with newer keys is written several times: for each
+ * earlier release without the keys that it lacks, and then whole. Routing depends on none of those keys.
  */
 final class PolicyCodec {
     static final Codec<Policy> IN_CHANGE = new Codec<>(PolicyCodec::write, PolicyCodec::read);
 
-    /** The catalog version of release 0.3.0. */
-    private static final int OLDER_VERSION = 6;
+    /** The catalog versions of release 0.3.0, which reads the first copy, and of 0.4.0, which reads up to two. */
+    private static final List<Integer> OLDER_VERSIONS = List.of(6, 7);
 
     /** A policy must have a key, and must still displace those of lower priority. This key has no effect. */
     private static final Map<String, Object> NO_EFFECT = Map.of("queue-mode", "default");
@@ -24,9 +25,15 @@ final class PolicyCodec {
     private PolicyCodec() {}
 
     private static void write(ByteBuf out, Policy policy) {
+        OLDER_VERSIONS.forEach(version -> writeOlder(out, policy, version));
+        StoredPolicy.CODEC.write(out, policy);
+    }
+
+    /** Writes a copy for a catalog version, unless that version knows all keys. */
+    private static void writeOlder(ByteBuf out, Policy policy, int version) {
         Map<String, Object> older = new HashMap<>(policy.definition());
         for (QueueOption option : QueueOption.values()) {
-            if (option.version() > OLDER_VERSION) {
+            if (option.version() > version) {
                 older.remove(option.key());
             }
         }
@@ -43,11 +50,13 @@ final class PolicyCodec {
                             policy.operator()));
             out.writeBoolean(true);
         }
-        StoredPolicy.CODEC.write(out, policy);
     }
 
     private static Policy read(ByteBuf in) {
-        Policy first = StoredPolicy.CODEC.read(in);
-        return in.isReadable() && in.readBoolean() ? StoredPolicy.CODEC.read(in) : first;
+        Policy copy = StoredPolicy.CODEC.read(in);
+        while (in.isReadable() && in.readBoolean()) {
+            copy = StoredPolicy.CODEC.read(in);
+        }
+        return copy;
     }
 }

@@ -300,8 +300,14 @@ public final class Deliveries implements Claimable {
         return entry != null;
     }
 
-    /** Puts messages back in their places, and resumes deliveries only after all of them are back. */
-    public void requeue(List<Delivery> deliveries, Settlement how, long deliveryLimit, long nowMillis) {
+    /**
+     * Puts messages back in their places, and resumes deliveries only after all of them are back.
+     *
+     * @param said the client's settlement. A reject counts as one with requeue, but a relayed message's own queue gets
+     *     it unchanged, and applies its own settings
+     */
+    public void requeue(List<Delivery> deliveries, Settlement said, long deliveryLimit, long nowMillis) {
+        Settlement how = said == Settlement.REJECT ? Settlement.REQUEUE : said;
         int older = 0;
         for (Delivery delivery : deliveries) {
             QueueEntry held = unacked.get(delivery.position(), delivery.attempt());
@@ -311,7 +317,7 @@ public final class Deliveries implements Claimable {
             Recipient recipient = recipientOf(held);
             QueueEntry entry = take(delivery);
             Requeue requeue = new Requeue(how, recipient, older++, deliveries.size(), deliveryLimit);
-            if (entry != null && !passesBack(entry, how) && !retries.restore(entry, requeue, nowMillis)) {
+            if (entry != null && !passesBack(entry, said) && !retries.restore(entry, requeue, nowMillis)) {
                 deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);
             }
         }

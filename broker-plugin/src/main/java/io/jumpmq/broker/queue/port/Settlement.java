@@ -10,7 +10,7 @@ import io.jumpmq.broker.queue.settings.RetrySettings;
 public enum Settlement {
     /** The message is acknowledged and removed. */
     ACK,
-    /** It is dead-lettered, or dropped. */
+    /** It is dead-lettered or dropped, unless its queue {@linkplain QueueSettings#retriesRejects retries rejects}. */
     REJECT,
     /**
      * The consumer reports that processing has failed. The message returns to its place, and is delivered again.
@@ -55,8 +55,13 @@ public enum Settlement {
         return (this == NACK || this == TIMEOUT) ? retry.countsNacks() : (this == REQUEUE || isDeparture());
     }
 
-    /** Whether the message leaves its queue. */
+    /** Whether the client asks for the message to leave its queue. */
     public boolean isFinal() {
         return this == ACK || this == REJECT;
+    }
+
+    /** Whether the message leaves a queue with these settings. */
+    public boolean removesFrom(QueueSettings settings) {
+        return this == ACK || (this == REJECT && !settings.retriesRejects());
     }
 }

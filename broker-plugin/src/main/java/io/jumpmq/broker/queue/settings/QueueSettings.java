@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery; empty for the server's default,
  *     0 for no limit
  * @param elastic null unless the queue is elastic
+ * @param onReject what the argument or the policy asks for; {@link #retriesRejects} says what applies
  * @param limits the limits on the deliveries to all consumers together
  */
 public record QueueSettings(
@@ -46,6 +47,7 @@ public record QueueSettings(
         OptionalLong consumerTimeoutMillis,
         @Nullable ElasticSettings elastic,
         RetrySettings retry,
+        OnReject onReject,
         DeduplicationSettings deduplication,
         DeliveryLimits limits) {
 
@@ -84,6 +86,7 @@ public record QueueSettings(
                 consumerTimeoutMillis,
                 null,
                 RetrySettings.NONE,
+                OnReject.DEAD_LETTER,
                 DeduplicationSettings.NONE,
                 DeliveryLimits.NONE);
     }
@@ -96,6 +99,19 @@ public record QueueSettings(
         REJECT_PUBLISH,
         /** As {@link #REJECT_PUBLISH}, and the new message is dead-lettered. */
         REJECT_PUBLISH_DLX
+    }
+
+    /** What a reject without requeue means. */
+    public enum OnReject {
+        /** The message is dead-lettered, or dropped. */
+        DEAD_LETTER,
+        /** The message has failed, as after a reject with requeue. */
+        RETRY
+    }
+
+    /** Whether a reject without requeue is a failure to retry. That needs a delay, or the message would loop at full speed. */
+    public boolean retriesRejects() {
+        return onReject == OnReject.RETRY && retry.delays(true);
     }
 
     /** Whether a length limit may refuse a new message. */
