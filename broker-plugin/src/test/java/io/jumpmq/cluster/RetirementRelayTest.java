@@ -427,6 +427,19 @@ class RetirementRelayTest extends SimulatedRing {
         assertThat(consumer.held()).containsExactly("second");
     }
 
+    @Test
+    void aRelayedMessageIsSkippedOnlyInItsOwnQueue() throws IOException {
+        start(Map.of(), Map.of(), Map.of("x-elastic", true));
+        relay("first");
+
+        act("c", KeyOperations.Action.SKIP, "key");
+        assertThat(leaderOf("c").figures().unacknowledged()).isOne();
+        assertThat(leaderOf("a").figures().unacknowledged()).isOne();
+        run(30_000);
+        act("a", KeyOperations.Action.SKIP, "key");
+        assertThat(leaderOf("a").figures().unacknowledged()).isZero();
+    }
+
     /** Lets queue a retire with these messages of one key, and returns the consumer of c, which holds the first. */
     private RingClient relay(String... bodies) {
         moveTo("a");

@@ -103,7 +103,6 @@ class StuckKeysTest extends KeyScenario {
         assertThat(queues(0, "stuck work")).isEqualTo("Stuck keys: 0\n");
 
         isRepaired = true;
-        await().until(() -> channel.messageCount("dead") == 1);
         assertThat(queues(0, "peek dead --key a&b+é")).contains("payload\tpoison");
         queues(0, "redrive dead");
         awaitProcessed("2", "3", "poison");
@@ -236,7 +235,7 @@ class StuckKeysTest extends KeyScenario {
 
     @ParameterizedTest
     @CsvSource({"false, k", "true, k", "false, --stuck-keys --yes", "true, --stuck-keys --yes"})
-    void aSkipSaysThatItsDeadLetterWaitsForAMissingOrFullTarget(boolean exists, String keys) throws Exception {
+    void aSkipFailsIfItsDeadLetterWaitsForAMissingOrFullTarget(boolean exists, String keys) throws Exception {
         if (exists) {
             declareFullTarget("x-max-length");
         }
@@ -247,8 +246,8 @@ class StuckKeysTest extends KeyScenario {
         declare("work", arguments);
         stick("k");
 
-        assertThat(queues(0, "skip work " + keys))
-                .contains("skipped", "The queue still holds 1 dead letter ")
+        assertThat(queues(keys.equals("k") ? 75 : 69, "skip work " + keys))
+                .contains("skipped", "dead letter is not confirmed")
                 .doesNotContain("dead-lettered");
 
         awaitProcessed("2", "3");
@@ -270,6 +269,21 @@ class StuckKeysTest extends KeyScenario {
         assertThat(queues(64, "skip work k")).contains("--yes");
         assertThat(queues(0, "skip work k --yes")).contains("dropped");
         assertThat(drain("work")).containsExactly("2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"k, 69, it is lost", "k --yes, 0, was dropped", "--stuck-keys --yes, 0, 1 dropped"})
+    void aSkipReportsADropThatItCouldNotForesee(String keys, int code, String report) throws Exception {
+        channel.queueDeclare(
+                "target", true, false, false, Map.of("x-max-length", 1, "x-overflow", "reject-publish-dlx"));
+        publish("", "target", Map.of(), "x");
+        Map<String, Object> arguments = new HashMap<>(ELASTIC);
+        arguments.putAll(RETRY);
+        arguments.put("x-dead-letter-routing-key", "target");
+        declare("work", arguments);
+        stick("k");
+
+        assertThat(queues(code, "skip work " + keys)).contains(report);
     }
 
     @ParameterizedTest

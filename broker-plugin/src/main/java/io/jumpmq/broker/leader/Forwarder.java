@@ -125,7 +125,7 @@ final class Forwarder {
                         case ACCEPTED -> Result.DONE;
                         case DELETED -> Result.DELETED;
                         case UNROUTABLE, REFUSED, UNREACHABLE, STALE, UNKNOWN ->
-                            failures.retries(outcome, queue) ? Result.FAILED : Result.DONE;
+                            failures.retries(outcome, queue) ? Result.FAILED : Result.DROPPED;
                     };
                     answer.answered(result, loop.nowMillis());
                     countAnswer();
@@ -181,7 +181,8 @@ final class Forwarder {
     }
 
     /** See {@link io.jumpmq.broker.queue.port.QueueLeader#permitMove}. */
-    @Nullable MovePermit permitMove() {
+    @Nullable
+    MovePermit permitMove() {
         if (isMoving) {
             return null;
         }

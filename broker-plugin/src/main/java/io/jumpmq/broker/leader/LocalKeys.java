@@ -2,6 +2,7 @@ package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.KeyBacklog;
 import io.jumpmq.broker.queue.KeyControl;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -14,6 +15,7 @@ import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKeys;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
@@ -105,9 +107,34 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer
                 case RETRY -> done.receive(keys.retry(key, loop.nowMillis()));
                 case PAUSE -> done.receive(keys.pause(key, loop.nowMillis()));
                 case RESUME -> done.receive(keys.resume(key, loop.nowMillis()));
-                case SKIP ->
-                    find(from, key, ifPosition, answer, found -> done.receive(keys.skip(found, loop.nowMillis())));
+                case SKIP -> find(from, key, ifPosition, answer, found -> skip(from, found, answer));
             }
+        });
+    }
+
+    /** Skips a message, and answers once its dead letter is confirmed or dropped, or the wait for that has ended. */
+    private void skip(Loop from, KeyControl.Found found, Receiver<QueueReply<Outcome>> answer) {
+        Receiver<Outcome> done = outcome -> requests.mailbox()
+                .send(
+                        loop,
+                        () -> requests.answerWhenSafe(from, answer, () -> outcome),
+                        () -> loop.send(from, answer, new QueueReply.Unreachable<>()));
+        Outcome outcome = keys.skip(found, loop.nowMillis());
+        if (outcome != Outcome.DONE) {
+            done.receive(outcome);
+            return;
+        }
+        long position = Objects.requireNonNull(found.message()).position();
+        // The timer is not the mailbox's, because the request needs an answer also if the leader resigns.
+        Timer timer = loop.schedule(
+                () -> {
+                    keys.deadLetters().unwatch(position);
+                    done.receive(Outcome.DEAD_LETTER_UNCONFIRMED);
+                },
+                DEAD_LETTER_WAIT_MILLIS);
+        keys.deadLetters().watch(position, isAccepted -> {
+            timer.cancel();
+            done.receive(isAccepted ? Outcome.DONE : Outcome.DEAD_LETTER_DROPPED);
         });
     }
 

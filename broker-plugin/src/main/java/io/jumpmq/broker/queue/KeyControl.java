@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.BucketBacklog;
 import io.jumpmq.broker.queue.elastic.KeyLookup;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
+import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Action;
@@ -40,6 +41,7 @@ public final class KeyControl {
     private final Backlog ready;
     private final UnackedMessages unacked;
     private final Deliveries deliveries;
+    private final DeadLettering deadLetters;
     private final Retries retries;
     private final OverdueDeliveries overdue;
     private final QueueStorage storage;
@@ -54,12 +56,14 @@ public final class KeyControl {
             Backlog ready,
             UnackedMessages unacked,
             Deliveries deliveries,
+            DeadLettering deadLetters,
             Retries retries,
             OverdueDeliveries overdue,
             QueueStorage storage) {
         this.ready = ready;
         this.unacked = unacked;
         this.deliveries = deliveries;
+        this.deadLetters = deadLetters;
         this.retries = retries;
         this.overdue = overdue;
         this.storage = storage;
@@ -71,6 +75,7 @@ public final class KeyControl {
         this.ready = all.ready;
         this.unacked = all.unacked;
         this.deliveries = all.deliveries;
+        this.deadLetters = all.deadLetters;
         this.retries = all.retries;
         this.overdue = all.overdue;
         this.storage = all.storage;
@@ -155,11 +160,25 @@ public final class KeyControl {
         return new KeyBacklog(ready, unacked, deliveries, retries, storage, range, elastic, id);
     }
 
-    /** Rejects the message that {@link #find} has found, so that the key's later messages can be delivered. */
+    /**
+     * Dead-letters the message that {@link #find} has found, so that the key's later messages can be delivered. The
+     * dead letter is not yet safe when this returns; see {@link #deadLetters}.
+     */
     public Outcome skip(Found found, long nowMillis) {
-        return found.message == null || deliveries.skip(found.message, nowMillis)
-                ? found.outcome
-                : Outcome.OTHER_POSITION;
+        if (found.message == null) {
+            return found.outcome;
+        }
+        long position = found.message.position();
+        QueueEntry held = unacked.get(position, unacked.attemptAt(position));
+        if (held != null && held.relayed()) {
+            return Outcome.RELAYED;
+        }
+        return deliveries.skip(found.message, nowMillis) ? Outcome.DONE : Outcome.OTHER_POSITION;
+    }
+
+    /** The part that tells what becomes of a skipped message. */
+    public DeadLettering deadLetters() {
+        return deadLetters;
     }
 
     /**

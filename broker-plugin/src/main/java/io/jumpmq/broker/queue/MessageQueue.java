@@ -216,7 +216,14 @@ public final class MessageQueue {
 
     /** The operations that operators apply to the queue's keys. */
     public KeyControl keys() {
-        return new KeyControl(parts.ready(), parts.unacked(), deliveries, parts.retries(), parts.overdue(), storage);
+        return new KeyControl(
+                parts.ready(),
+                parts.unacked(),
+                deliveries,
+                parts.deadLetters(),
+                parts.retries(),
+                parts.overdue(),
+                storage);
     }
 
     /** The operations by which single messages are read, or move to and from other queues. */

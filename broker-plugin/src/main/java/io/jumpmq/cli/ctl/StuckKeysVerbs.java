@@ -23,6 +23,7 @@ final class StuckKeysVerbs {
     private static final int SKIPPED_PER_REQUEST = 100;
     private static final String NO_TARGET = "no_dead_letter_target";
     private static final List<String> SKIPPED = List.of("dead_lettered", "dropped");
+    private static final List<String> UNSAFE = List.of("dead_letter_dropped", "dead_letter_unconfirmed");
 
     /** What the broker's results for a skip mean. */
     private static final Map<String, String> RESULTS = Map.of(
@@ -30,6 +31,12 @@ final class StuckKeysVerbs {
             "dead-lettered",
             "dropped",
             "dropped, because no queue would receive the dead letter",
+            "dead_letter_dropped",
+            "dropped, because no queue took the dead letter",
+            "dead_letter_unconfirmed",
+            "skipped, but the dead letter is not confirmed: the queue keeps it until its target takes it",
+            "relayed",
+            "not skipped, because the message belongs to a retiring queue; skip it there",
             NO_TARGET,
             "not skipped, because no queue would receive the dead letter; use --yes to drop them",
             "other_position",
@@ -120,7 +127,11 @@ final class StuckKeysVerbs {
             throw e;
         }
         report();
-        if (total > keys.size() || !SKIPPED.containsAll(results.keySet())) {
+        if (results.keySet().stream().anyMatch(UNSAFE::contains)) {
+            throw new CtlException(
+                    CtlException.UNAVAILABLE,
+                    "Error:\nnot all dead letters are safe; check the dead-letter exchange and its queues");
+        } else if (total > keys.size() || !SKIPPED.containsAll(results.keySet())) {
             throw new CtlException(
                     CtlException.UNAVAILABLE, "Error:\nnot all keys were skipped; run it again for a new preview");
         }

@@ -78,7 +78,7 @@ final class BulkKeyResources {
 
     /**
      * Skips the named messages in order, until the batch's time is up or the leader changes. It answers with a result
-     * for each message that it has examined. The skips wait for the disk together.
+     * for each message that it has examined. The skips wait for the disk and for their dead letters together.
      */
     private Answer skip(Call call, QueueRecord queue) {
         Fields body = call.json().only("keys", "drop");
@@ -97,8 +97,8 @@ final class BulkKeyResources {
             }
         }
         List<String> finished = results.stream().map(Supplier::get).toList();
-        return Answer.of(Map.of(
-                "results", finished, DeadLetterOutlook.WAITING, DeadLetterOutlook.countWaiting(leaders, leader)));
+        return Answer.of(
+                Map.of("results", finished, DeadLetterOutlook.WAITING, DeadLetterOutlook.countWaiting(leader)));
     }
 
     private static List<Seen> seen(QueueRecord queue, Fields body) {
@@ -126,8 +126,7 @@ final class BulkKeyResources {
         if (first == null) {
             return () -> name(peeked.outcome());
         }
-        boolean isKept = DeadLetterOutlook.isKept(call.vhost(), queue, first.message());
-        if (!isKept && !mayDrop) {
+        if (!mayDrop && !DeadLetterOutlook.isKept(call.vhost(), queue, first.message())) {
             return () -> "no_dead_letter_target";
         }
         Supplier<QueueReply<Outcome>> skip = leaders.send(
@@ -136,7 +135,11 @@ final class BulkKeyResources {
             if (!(skip.get() instanceof QueueReply.Answered<Outcome> answer)) {
                 return "unknown";
             }
-            return answer.value() != Outcome.DONE ? name(answer.value()) : isKept ? "dead_lettered" : "dropped";
+            Outcome outcome = answer.value();
+            if (outcome == Outcome.DONE) {
+                return "dead_lettered";
+            }
+            return mayDrop && outcome == Outcome.DEAD_LETTER_DROPPED ? "dropped" : name(outcome);
         };
     }
 

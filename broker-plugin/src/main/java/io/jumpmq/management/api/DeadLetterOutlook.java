@@ -15,9 +15,6 @@ final class DeadLetterOutlook {
     /** The field of a skip's answer that has the result of {@link #countWaiting}. */
     static final String WAITING = "dead_letters_waiting";
 
-    /** How long a skip waits for the targets: well below the time that a forwarding node waits for the response. */
-    private static final long WAIT_MILLIS = 1_000;
-
     private DeadLetterOutlook() {}
 
     /** Whether a queue would receive a message's dead letter now, or the dead letter would wait until one does. */
@@ -48,12 +45,10 @@ final class DeadLetterOutlook {
                                 > settings.maxLengthBytes().orElse(Long.MAX_VALUE));
     }
 
-    /** Waits briefly until a queue's dead letters have left or a target has failed, and counts those that are left. */
-    static int countWaiting(LeaderRequests leaders, QueueLeader leader) {
-        return leaders.retry(
-                leader.figures().dead(),
-                () -> leader.figures().dead(),
-                waiting -> waiting == 0 || leader.deadLettersFailSinceMillis() != Long.MAX_VALUE,
-                WAIT_MILLIS);
+    /** Counts the dead letters that a queue holds, if one of their targets fails. Otherwise they are merely in flight. */
+    static int countWaiting(QueueLeader leader) {
+        return leader.deadLettersFailSinceMillis() == Long.MAX_VALUE
+                ? 0
+                : leader.figures().dead();
     }
 }

@@ -139,7 +139,7 @@ final class KeyResources {
                     leaders.ask(queue, (leader, loop, reply) -> leader.keys().pauseFor(loop, key, millis, reply)),
                     queue);
         } else {
-            carryOut(queue, action, key, KeyOperations.ANY_POSITION);
+            requireDone(carryOut(queue, action, key, KeyOperations.ANY_POSITION), queue);
         }
         return Answer.done();
     }
@@ -148,8 +148,8 @@ final class KeyResources {
         KeyOperations.Peeked peeked = leaders.peek(queue, key);
         requireDone(peeked.outcome(), queue);
         Delivery first = Objects.requireNonNull(peeked.first());
-        boolean isKept = DeadLetterOutlook.isKept(call.vhost(), queue, first.message());
-        if (!isKept && !body.truth("drop", false)) {
+        boolean mayDrop = body.truth("drop", false);
+        if (!mayDrop && !DeadLetterOutlook.isKept(call.vhost(), queue, first.message())) {
             throw new HttpError(
                     409,
                     "no_dead_letter_target",
@@ -158,21 +158,32 @@ final class KeyResources {
         long position =
                 body.has("if_sequence") ? Sequences.position(queue, body.number("if_sequence", 0)) : first.position();
         QueueLeader leader = leaders.leaderOf(queue);
-        carryOut(queue, Action.SKIP, key, position);
+        Outcome outcome = carryOut(queue, Action.SKIP, key, position);
+        if (!mayDrop || outcome != Outcome.DEAD_LETTER_DROPPED) {
+            requireDone(outcome, queue);
+        }
         return Answer.of(Map.of(
-                "dead_lettered", isKept, DeadLetterOutlook.WAITING, DeadLetterOutlook.countWaiting(leaders, leader)));
+                "dead_lettered",
+                outcome == Outcome.DONE,
+                DeadLetterOutlook.WAITING,
+                DeadLetterOutlook.countWaiting(leader)));
     }
 
-    private void carryOut(QueueRecord queue, Action action, byte[] key, long position) {
-        requireDone(
-                leaders.ask(queue, (leader, loop, reply) -> leader.keys().act(loop, action, key, position, reply)),
-                queue);
+    private Outcome carryOut(QueueRecord queue, Action action, byte[] key, long position) {
+        return leaders.ask(queue, (leader, loop, reply) -> leader.keys().act(loop, action, key, position, reply));
     }
 
     /** Throws the matching HTTP error unless the outcome is {@code DONE}. */
     static void requireDone(Outcome outcome, QueueRecord queue) {
         String problem = switch (outcome) {
             case DONE -> null;
+            case DEAD_LETTER_DROPPED ->
+                "the message was skipped, but no queue took its dead letter, so it is lost. Check the dead-letter exchange and its queues";
+            case DEAD_LETTER_UNCONFIRMED ->
+                "the message was skipped, but its dead letter is not confirmed after "
+                        + KeyOperations.DEAD_LETTER_WAIT_MILLIS / 1_000
+                        + " s. The queue keeps it for a target that is missing, full, down or slow. Do not skip again; check the dead-letter exchange and its queues";
+            case RELAYED -> "the message belongs to a retiring queue of its ring: skip it there";
             case NO_MESSAGE -> "no " + (queue.isElastic() ? "" : "failing ") + "message has this key";
             case SEARCH_LIMIT -> "the key is not among the " + KeyOperations.MAX_SEARCHED + " oldest messages searched";
             case UNREADABLE -> "a message that may be the key's first is damaged";
@@ -183,10 +194,12 @@ final class KeyResources {
             case NOT_ELASTIC -> "only an elastic queue can pause a key; any queue can be paused as a whole";
         };
         if (problem != null) {
-            throw new HttpError(
-                    outcome == Outcome.NO_MESSAGE ? 404 : 409,
-                    outcome.name().toLowerCase(Locale.ROOT),
-                    queue + ": " + problem);
+            int status = switch (outcome) {
+                case NO_MESSAGE -> 404;
+                case DEAD_LETTER_UNCONFIRMED -> 504;
+                default -> 409;
+            };
+            throw new HttpError(status, outcome.name().toLowerCase(Locale.ROOT), queue + ": " + problem);
         }
     }
 }

@@ -78,7 +78,22 @@ class RetryFailoverTest extends FailoverScenario {
         ask((keys, loop, answer) -> keys.pauseFor(loop, key.getBytes(UTF_8), millis, answer));
     }
 
+    private static Request skip(String key) {
+        return (keys, loop, answer) ->
+                keys.act(loop, Action.SKIP, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, answer);
+    }
+
     private void ask(Request request) {
+        expect(Outcome.DONE, send(request));
+    }
+
+    private void expect(Outcome outcome, List<QueueReply<Outcome>> replies) {
+        cluster.await("the answer", () -> !replies.isEmpty());
+        assertThat(replies).containsExactly(new QueueReply.Answered<>(outcome));
+    }
+
+    /** Sends a request to the leader, and returns the list that receives its reply. */
+    private List<QueueReply<Outcome>> send(Request request) {
         long site = cluster.queue(STABLE, Q).site().id();
         SimulatedNode leader = IntStream.of(STABLE, THIRD, LEADER)
                 .mapToObj(cluster::node)
@@ -89,8 +104,42 @@ class RetryFailoverTest extends FailoverScenario {
         Loop loop = leader.loops().get(0);
         List<QueueReply<Outcome>> replies = new ArrayList<>();
         loop.run(() -> request.send(keys, loop, replies::add));
-        cluster.await("the answer", () -> !replies.isEmpty());
-        assertThat(replies).containsExactly(new QueueReply.Answered<>(Outcome.DONE));
+        return replies;
+    }
+
+    /** Skips a message while the node of the dead-letter queue is frozen. */
+    private List<QueueReply<Outcome>> skipToAFrozenTarget() {
+        cluster.declare(THIRD, "dead", false, Map.of());
+        Map<String, Object> arguments = new HashMap<>(RETRYING);
+        arguments.putAll(Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
+        cluster.declare(LEADER, Q, false, arguments);
+        publish("a1");
+        cluster.freeze(THIRD);
+        List<QueueReply<Outcome>> replies = send(skip("a"));
+        cluster.run(500);
+        assertThat(replies).isEmpty();
+        return replies;
+    }
+
+    @Test
+    void aSkipIsAnsweredWhenTheTargetHasConfirmedTheDeadLetter() {
+        List<QueueReply<Outcome>> replies = skipToAFrozenTarget();
+        cluster.thaw(THIRD);
+        expect(Outcome.DONE, replies);
+
+        cluster.run(KeyOperations.DEAD_LETTER_WAIT_MILLIS);
+        assertThat(replies).hasSize(1);
+    }
+
+    @Test
+    void aSkipStopsWaitingForATargetThatDoesNotAnswerButKeepsTheDeadLetter() {
+        List<QueueReply<Outcome>> replies = skipToAFrozenTarget();
+        expect(Outcome.DEAD_LETTER_UNCONFIRMED, replies);
+
+        cluster.thaw(THIRD);
+        cluster.run(10_000);
+        assertThat(drain("dead")).contains("a1");
+        assertThat(replies).hasSize(1);
     }
 
     @Test
@@ -187,7 +236,7 @@ class RetryFailoverTest extends FailoverScenario {
         publish("c1");
         receive("c1");
         expectNothing(3_000);
-        act(Action.SKIP, "a");
+        expect(Outcome.DEAD_LETTER_DROPPED, send(skip("a")));
         receive("a2");
         act(Action.RESUME, "b");
         receive("b1");

@@ -40,8 +40,10 @@ public interface ForwardOutput {
 
     /** The result of sending a message to one target. */
     enum Result {
-        /** The target has the message safely, or the message was dropped and counted. */
+        /** The target has the message safely. */
         DONE,
+        /** The target has not taken the message, and it is not sent again. The drop was counted. */
+        DROPPED,
         /** The message must be sent again after a pause. */
         FAILED,
         /** The target was deleted, so the message needs a new route. */
@@ -64,6 +66,6 @@ public interface ForwardOutput {
         return true;
     }
 
-    /** Called when all targets of a message have answered {@link Result#DONE}. */
+    /** Called when all targets of a message have answered {@link Result#DONE} or {@link Result#DROPPED}. */
     default void forwarded() {}
 }

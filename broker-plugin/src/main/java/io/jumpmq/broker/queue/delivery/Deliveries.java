@@ -145,12 +145,6 @@ public final class Deliveries implements Claimable {
         return entry.relayed();
     }
 
-    private void reject(QueueEntry entry) {
-        if (!passesBack(entry, Settlement.REJECT)) {
-            deadLetters.die(entry, DeathReason.REJECTED);
-        }
-    }
-
     /**
      * Keeps an entry until it is settled, and returns the delivery's attempt number. The consumer is null if the
      * delivery counts against no prefetch limit.
@@ -273,13 +267,15 @@ public final class Deliveries implements Claimable {
             QueueEntry entry = take(delivery);
             if (entry != null) {
                 retries.rejected(entry, nowMillis);
-                reject(entry);
+                if (!passesBack(entry, Settlement.REJECT)) {
+                    deadLetters.die(entry, DeathReason.REJECTED);
+                }
             }
             deliverAfter(delivery, entry, nowMillis);
         }
     }
 
-    /** Rejects a message that is ready or unsettled. Returns false if it is neither. */
+    /** Dead-letters one of this queue's own messages that is ready or unsettled. Returns false if it is neither. */
     public boolean skip(LogListener.Stored stored, long nowMillis) {
         int attempt = unacked.attemptAt(stored.position());
         QueueEntry held = unacked.get(stored.position(), attempt);
@@ -291,10 +287,8 @@ public final class Deliveries implements Claimable {
             holder.skipped();
         }
         if (entry != null) {
-            if (!entry.relayed()) {
-                counters.countSkip();
-            }
-            reject(entry);
+            counters.countSkip();
+            deadLetters.die(entry, DeathReason.REJECTED);
             deliverReady(nowMillis);
         }
         return entry != null;

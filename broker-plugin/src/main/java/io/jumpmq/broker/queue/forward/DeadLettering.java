@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.forward;
 
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.backlog.Pager;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
@@ -137,6 +138,22 @@ public final class DeadLettering {
         if (isBehind()) {
             storage.noteMayPageOut();
         }
+    }
+
+    /**
+     * Reports whether a queue has taken the dead letter of a message that has just died, once all its targets have
+     * answered for good. That may never happen, so the caller must end the wait with {@link #unwatch}.
+     */
+    public void watch(long position, Receiver<Boolean> isAccepted) {
+        if (hasExchange) {
+            forwarding.watch(position, isAccepted);
+        } else {
+            isAccepted.receive(false);
+        }
+    }
+
+    public void unwatch(long position) {
+        forwarding.unwatch(position);
     }
 
     /** Sends the waiting dead letters, as far as there is credit. */

@@ -23,7 +23,8 @@ final class ForwardedMessage {
     final long position;
 
     /** Null while it is paged out. */
-    @Nullable QueueEntry entry;
+    @Nullable
+    QueueEntry entry;
 
     /** The targets that have it, or will get it. */
     List<ForwardOutput.Target> targets;
@@ -35,13 +36,17 @@ final class ForwardedMessage {
      * The targets that have confirmed it, but are not yet recorded in its {@link ForwardReceipts}; null if there are
      * none.
      */
-    @Nullable List<ForwardOutput.Target> unrecorded;
+    @Nullable
+    List<ForwardOutput.Target> unrecorded;
 
     /** How many targets have a copy in flight. */
     int inFlight;
 
     /** Whether it counts among its queue's messages. */
     boolean isCounted;
+
+    /** Whether a target has taken it. */
+    boolean isAccepted;
 
     /** Whether all targets have confirmed it, or it was purged or is unreadable. */
     boolean isGone;

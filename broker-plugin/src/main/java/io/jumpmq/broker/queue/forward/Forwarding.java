@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.forward;
 
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
 import io.jumpmq.broker.queue.backlog.ForwardOutput;
@@ -74,6 +75,9 @@ public final class Forwarding {
 
     /** The destinations that have taken no message since a failure, with the time of that failure, the oldest first. */
     private final Map<Destination, Long> failing = new LinkedHashMap<>();
+
+    /** The receivers of {@link #watch}, by position. */
+    private final Map<Long, Receiver<Boolean>> watchers = new HashMap<>(0);
 
     private volatile long failingSinceMillis = QueueEntry.NEVER;
 
@@ -174,7 +178,8 @@ public final class Forwarding {
         if (message.isGone) {
             return;
         }
-        if (result == Result.DONE) {
+        if (result == Result.DONE || result == Result.DROPPED) {
+            message.isAccepted |= result == Result.DONE;
             message.done(destination.target);
             destination.window = Math.min(Pager.MAX_LOAD_MESSAGES, destination.window + 1);
             endFailure(destination);
@@ -200,7 +205,20 @@ public final class Forwarding {
         paging.update(message);
         if (message.isGone) {
             output.forwarded();
+            Receiver<Boolean> watcher = watchers.isEmpty() ? null : watchers.remove(message.position);
+            if (watcher != null) {
+                watcher.receive(message.isAccepted);
+            }
         }
+    }
+
+    /** Reports whether any target has taken the message at a position, once none is left to try. */
+    void watch(long position, Receiver<Boolean> isAccepted) {
+        watchers.put(position, isAccepted);
+    }
+
+    void unwatch(long position) {
+        watchers.remove(position);
     }
 
     private void schedule(Destination destination, long nowMillis) {

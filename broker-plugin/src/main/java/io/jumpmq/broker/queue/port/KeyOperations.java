@@ -28,6 +28,9 @@ public interface KeyOperations {
     /** The most paged-out messages that are read to find a key's first one. */
     int MAX_SEARCHED = 10_000;
 
+    /** How long a skip waits for its dead letter's targets: well below the time that a forwarding node waits for the response. */
+    int DEAD_LETTER_WAIT_MILLIS = 2_000;
+
     /** What an operator does to a key. */
     enum Action {
         /** Ends the key's retry delay, or its pause at the delivery limit. */
@@ -36,13 +39,22 @@ public interface KeyOperations {
         PAUSE,
         /** Ends any pause. */
         RESUME,
-        /** Rejects the first message, even if a consumer has it. The key continues, unless an operator paused it. */
+        /**
+         * Dead-letters the first message, even if a consumer has it. The key continues, unless an operator paused it. It
+         * is {@link Outcome#DONE} only once the targets have confirmed the dead letter.
+         */
         SKIP
     }
 
-    /** The result of a request. Only {@link #DONE} has changed anything. */
+    /** The result of a request. Only the first three have changed anything. */
     enum Outcome {
         DONE,
+        /** The message was skipped, but no queue has taken its dead letter, which is lost. */
+        DEAD_LETTER_DROPPED,
+        /** The message was skipped, but its dead letter is not confirmed after {@link #DEAD_LETTER_WAIT_MILLIS}. */
+        DEAD_LETTER_UNCONFIRMED,
+        /** For {@link Action#SKIP}: the message belongs to a retiring queue, which alone can dead-letter it. */
+        RELAYED,
         /** The key has no message. */
         NO_MESSAGE,
         /** The key is not among the first {@link #MAX_SEARCHED} paged-out messages of its bucket. */
