@@ -66,6 +66,7 @@ final class LocalConsumers {
      * {@link Resumed#REFUSED}.
      */
     long join(LocalConsumer consumer) {
+        consumer.consumer().notePossibleSkip(); // This leader does not know what the earlier one has skipped.
         return core.join(consumer.consumer(), loop.nowMillis()) == ConsumeOutcome.ACCEPTED
                 ? register(consumer)
                 : Resumed.REFUSED;
@@ -91,7 +92,8 @@ final class LocalConsumers {
     }
 
     /** The consumer with this number; null if it has left. */
-    @Nullable LocalConsumer get(long number) {
+    @Nullable
+    LocalConsumer get(long number) {
         return byNumber.get(number);
     }
 

@@ -362,20 +362,20 @@ public final class KeyControl {
                 .forEach(entry -> unsettled.merge(idOf(entry), entry, (a, b) -> a.position() < b.position() ? a : b));
         Map<Long, KeyState> failing = retries.stuck();
         Map<Long, Integer> counts = elastic == null ? Map.of() : elastic.countReady(ids);
-        Predicate<QueueEntry> mayBeUnstarted = overdue.mayBeUnstarted(nowMillis);
+        Predicate<QueueEntry> mayBeBlameless = overdue.mayBeBlameless(nowMillis);
         return ids.stream()
                 .map(id -> describe(
-                        id, failing.get(id), unsettled.get(id), mayBeUnstarted, counts.getOrDefault(id, 0), nowMillis));
+                        id, failing.get(id), unsettled.get(id), mayBeBlameless, counts.getOrDefault(id, 0), nowMillis));
     }
 
     private StuckKey describe(
             long id,
             @Nullable KeyState state,
             @Nullable QueueEntry unsettled,
-            Predicate<QueueEntry> mayBeUnstarted,
+            Predicate<QueueEntry> mayBeBlameless,
             int readyCount,
             long nowMillis) {
-        boolean mayWait = unsettled != null && mayBeUnstarted.test(unsettled);
+        boolean hasOtherCause = unsettled != null && mayBeBlameless.test(unsettled);
         String holder =
                 unsettled == null || unsettled.consumer() == null ? null : KeyLookup.nameOf(unsettled.consumer());
         byte[] key = state != null
@@ -387,7 +387,7 @@ public final class KeyControl {
             boolean isReady = state.position() != KeyState.NO_MESSAGE && unacked.attemptAt(state.position()) == 0;
             int first = isReady ? 1 : 0;
             return state.describe(
-                    holder, mayWait, Math.max(0, readyCount - first), Math.max(0, atMost - first), nowMillis);
+                    holder, hasOtherCause, Math.max(0, readyCount - first), Math.max(0, atMost - first), nowMillis);
         }
         QueueEntry entry = Objects.requireNonNull(unsettled);
         return new StuckKey(
@@ -401,7 +401,7 @@ public final class KeyControl {
                 false,
                 -1,
                 holder,
-                mayWait,
+                hasOtherCause,
                 readyCount,
                 atMost);
     }

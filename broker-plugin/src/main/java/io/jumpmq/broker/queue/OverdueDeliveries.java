@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -25,6 +26,9 @@ import java.util.stream.Stream;
  * head (the oldest unacknowledged message) has an age, which counts from the first review that saw it.
  */
 final class OverdueDeliveries {
+    /** Workers that wait for one service stop at different times, so one counts as stalled before it is listed. */
+    private static final long STALL_MILLIS = KeyOperations.OVERDUE_MILLIS / 2;
+
     private final Backlog ready;
     private final UnackedMessages unacked;
     private final Retries retries;
@@ -50,7 +54,7 @@ final class OverdueDeliveries {
             List<QueueEntry> overdue = find(KeyOperations.OVERDUE_MILLIS, nowMillis);
             oldestSinceMillis = overdue.isEmpty() ? QueueEntry.NEVER : nowMillis - ageMillis(overdue.get(0), nowMillis);
             keys = overdue.size();
-            hasStartedKey = !overdue.isEmpty() && !overdue.stream().allMatch(mayBeUnstarted(nowMillis));
+            hasStartedKey = !overdue.isEmpty() && !overdue.stream().allMatch(mayBeBlameless(nowMillis));
         } else if (!isHeadHeld()) {
             headPosition =
                     unacked.entries().mapToLong(QueueEntry::position).min().orElse(-1);
@@ -77,9 +81,7 @@ final class OverdueDeliveries {
      */
     List<QueueEntry> find(long minAgeMillis, long nowMillis) {
         Set<Long> seen = new HashSet<>();
-        return (ready instanceof BucketBacklog ? unacked.entries() : head())
-                .filter(entry -> ageMillis(entry, nowMillis) >= minAgeMillis)
-                .filter(entry -> !KeyLookup.waitsInPrefetch(entry, minAgeMillis, nowMillis))
+        return heldFor(minAgeMillis, nowMillis)
                 .sorted(orderOfDelivery(nowMillis))
                 .filter(entry -> {
                     long id = ready.keyId(entry.message(), entry.position());
@@ -88,21 +90,34 @@ final class OverdueDeliveries {
                 .toList();
     }
 
+    private Stream<QueueEntry> heldFor(long minAgeMillis, long nowMillis) {
+        return (ready instanceof BucketBacklog ? unacked.entries() : head())
+                .filter(entry -> ageMillis(entry, nowMillis) >= minAgeMillis)
+                .filter(entry -> !KeyLookup.waitsInPrefetch(entry, minAgeMillis, nowMillis));
+    }
+
     private Comparator<QueueEntry> orderOfDelivery(long nowMillis) {
         return Comparator.comparingLong((QueueEntry entry) -> -ageMillis(entry, nowMillis))
                 .thenComparingInt(entry -> unacked.attemptAt(entry.position()));
     }
 
     /**
-     * Returns a test of whether an unsettled delivery may not have reached a handler. A consumer has surely begun only
-     * those that it has passed, and its first one, unless it still hangs on a message that was skipped.
+     * Returns a test of whether something else than its message may keep a delivery unsettled. The message is to blame
+     * if its consumer has passed it. So is a consumer's first, unless the consumer may hang on a message that is gone, or
+     * another consumer has stalled too, which points to their service.
      */
-    Predicate<QueueEntry> mayBeUnstarted(long nowMillis) {
+    Predicate<QueueEntry> mayBeBlameless(long nowMillis) {
+        Set<QueueConsumer> stalled = heldFor(STALL_MILLIS, nowMillis)
+                .filter(entry -> !ElasticMember.isPassed(entry))
+                .flatMap(entry -> Stream.ofNullable(entry.consumer()))
+                .collect(Collectors.toSet());
         Map<QueueConsumer, QueueEntry> firsts = new HashMap<>();
         BinaryOperator<QueueEntry> earlier = BinaryOperator.minBy(orderOfDelivery(nowMillis));
         unacked.entries().forEach(entry -> {
             QueueConsumer consumer = entry.consumer();
-            if (consumer != null && !consumer.mayHangOnSkipped()) {
+            if (consumer != null
+                    && !consumer.mayHangOnSkipped()
+                    && stalled.stream().allMatch(consumer::equals)) {
                 firsts.merge(consumer, entry, earlier);
             }
         });

@@ -117,7 +117,8 @@ final class KeyResources {
             sentences.add("It waits for its trial, in which a consumer gets it alone.");
         }
         if (key.mayBeHealthy()) {
-            sentences.add("Its message may be healthy, and wait behind one that hangs. Restart its consumer.");
+            sentences.add(
+                    "Its message may be healthy, and wait behind one that hangs, or for the consumer's service. Check that service, and restart the consumer.");
         }
         return sentences.isEmpty() ? null : String.join(" ", sentences);
     }

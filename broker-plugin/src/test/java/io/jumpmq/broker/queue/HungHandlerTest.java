@@ -94,6 +94,35 @@ class HungHandlerTest {
         assertThat(skippable()).hasSize(27);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 10_000})
+    void noMessageIsBlamedWhileSeveralWorkersHang(int laterMillis) {
+        test.consume("first", 1);
+        publish();
+        test.pass(laterMillis);
+        QueueConsumer second = test.consume("second", 1);
+        test.pass(KeyOperations.OVERDUE_MILLIS - laterMillis);
+        test.queue.reviewConsumers(test.now);
+
+        assertThat(second.unacknowledged()).isOne();
+        assertThat(stuck()).isNotEmpty().allMatch(StuckKey::mayBeHealthy);
+        assertThat(skippable()).isEmpty();
+        assertThat(test.queue.keys().figures().hasStartedKey()).isFalse();
+    }
+
+    @Test
+    void aWorkerThatHangsAloneHasItsFirstMessageBlamed() {
+        test.consume("hangs", 1);
+        publish();
+        test.channel.taken();
+        test.pass(KeyOperations.OVERDUE_MILLIS);
+        test.consume("works", 1);
+        test.acknowledge(test.channel.taken().get(0));
+        test.pass(1_000);
+
+        assertThat(skippable()).containsExactly("healthy-0");
+    }
+
     private void publish() {
         for (int i = 0; i < 30; i++) {
             test.publish(Letter.of("m").key(i == HEALTHY_BEFORE ? "hangs" : "healthy-" + i));

@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Action;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.stats.StuckKeys;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
@@ -66,8 +67,8 @@ class RetryFailoverTest extends FailoverScenario {
         assertThat(consumer.bodies()).isEmpty();
     }
 
-    private interface Request {
-        void send(KeyOperations keys, Loop loop, Receiver<QueueReply<Outcome>> answer);
+    private interface Request<R> {
+        void send(KeyOperations keys, Loop loop, Receiver<QueueReply<R>> answer);
     }
 
     private void act(Action action, String key) {
@@ -78,12 +79,12 @@ class RetryFailoverTest extends FailoverScenario {
         ask((keys, loop, answer) -> keys.pauseFor(loop, key.getBytes(UTF_8), millis, answer));
     }
 
-    private static Request skip(String key) {
+    private static Request<Outcome> skip(String key) {
         return (keys, loop, answer) ->
                 keys.act(loop, Action.SKIP, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, answer);
     }
 
-    private void ask(Request request) {
+    private void ask(Request<Outcome> request) {
         expect(Outcome.DONE, send(request));
     }
 
@@ -93,7 +94,7 @@ class RetryFailoverTest extends FailoverScenario {
     }
 
     /** Sends a request to the leader, and returns the list that receives its reply. */
-    private List<QueueReply<Outcome>> send(Request request) {
+    private <R> List<QueueReply<R>> send(Request<R> request) {
         long site = cluster.queue(STABLE, Q).site().id();
         SimulatedNode leader = IntStream.of(STABLE, THIRD, LEADER)
                 .mapToObj(cluster::node)
@@ -102,9 +103,35 @@ class RetryFailoverTest extends FailoverScenario {
                 .orElseThrow();
         KeyOperations keys = leader.broker().queues().localQueue(site).keys();
         Loop loop = leader.loops().get(0);
-        List<QueueReply<Outcome>> replies = new ArrayList<>();
+        List<QueueReply<R>> replies = new ArrayList<>();
         loop.run(() -> request.send(keys, loop, replies::add));
         return replies;
+    }
+
+    /** The keys that a skip of all stuck keys would take, once their deliveries are overdue. */
+    private List<String> skippable() {
+        cluster.run(KeyOperations.OVERDUE_MILLIS + 1_000);
+        List<QueueReply<StuckKeys>> replies =
+                send((keys, loop, answer) -> keys.affected(loop, Action.SKIP, 0, 10, answer));
+        cluster.await("the answer", () -> !replies.isEmpty());
+        return replies.get(0).orThrow(cluster.queue(STABLE, Q)).oldestFirst().stream()
+                .map(key -> new String(key.key(), UTF_8))
+                .toList();
+    }
+
+    @Test
+    void aNewLeaderDoesNotBlameTheMessageBehindOneThatWasSkipped() throws IOException {
+        cluster.declareQuorum(Q, RETRYING);
+        consumer = connect().consume(Q, 10, false);
+        publish("a1", "b1", "c1");
+        assertThat(skippable()).containsExactly("a");
+        expect(Outcome.DEAD_LETTER_DROPPED, send(skip("a")));
+
+        changeLeader("failover");
+        assertThat(skippable()).isEmpty();
+
+        consumer.send(new Method.BasicAck(consumer.deliveries.get(1).tag(), true));
+        assertThat(skippable()).containsExactly("c");
     }
 
     /** Skips a message while the node of the dead-letter queue is frozen. */

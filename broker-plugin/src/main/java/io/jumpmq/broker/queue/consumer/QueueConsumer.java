@@ -72,9 +72,11 @@ public final class QueueConsumer {
     // Only RoundRobin changes the next four fields, with which it links the consumers into lists.
     RoundRobin.@Nullable Rank rank;
 
-    @Nullable QueueConsumer previous;
+    @Nullable
+    QueueConsumer previous;
 
-    @Nullable QueueConsumer next;
+    @Nullable
+    QueueConsumer next;
 
     boolean inRotation;
 
@@ -251,12 +253,12 @@ public final class QueueConsumer {
         mayHangOnSkipped = false;
     }
 
-    /** Notes that an operator has skipped one of its deliveries, which does not interrupt its handler. */
-    public void skipped() {
+    /** Notes that an operator may have skipped one of its deliveries, which does not interrupt its handler. */
+    public void notePossibleSkip() {
         mayHangOnSkipped = true;
     }
 
-    /** Whether it has settled nothing since an operator skipped one of its deliveries. */
+    /** Whether it has settled nothing since {@link #notePossibleSkip}. */
     public boolean mayHangOnSkipped() {
         return mayHangOnSkipped;
     }

@@ -284,7 +284,7 @@ public final class Deliveries implements Claimable {
                 ? ready.remove(stored)
                 : take(new Delivery(stored.message(), stored.position(), attempt, 0, 0));
         if (holder != null) {
-            holder.skipped();
+            holder.notePossibleSkip();
         }
         if (entry != null) {
             counters.countSkip();

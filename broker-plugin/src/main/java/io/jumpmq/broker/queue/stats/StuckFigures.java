@@ -5,7 +5,7 @@ package io.jumpmq.broker.queue.stats;
  *
  * @param stuckKeys the keys that are retrying, paused, redelivered or, in an elastic queue, unacknowledged for too long
  * @param overdueKeys those of them that are unacknowledged for too long
- * @param hasStartedKey whether a consumer has surely begun the message of one of the overdue keys
+ * @param hasStartedKey whether one of the overdue keys has a message that is to blame for the hang
  * @param crashingKeys those of them whose last attempt was a trial in which the consumer went away
  * @param parkedKeys the keys that wait for a retry or an operator while other keys pass them
  * @param parkedMessages the ready messages that are known to belong to parked keys

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param awaitsEndOfOutage whether its retry waits for the end of an outage, or for its turn as a probe
  * @param nextAttemptInMillis the time until the next retry, or until the end of a pause with a duration; -1 if none is scheduled
  * @param holder the member, or in a plain queue the consumer tag, that has the message now
- * @param mayBeUnstarted whether that message may still wait in its holder's prefetch
+ * @param mayBeBlameless whether that message may only wait in its holder's prefetch, or for the holder's service
  * @param waiting the number of the key's ready messages behind that one. Paged-out ones count only once the queue has
  *     read their keys
  * @param waitingAtMost {@code waiting}, plus the paged-out messages of the key's bucket whose keys the queue has not
@@ -32,7 +32,7 @@ public record StuckKey(
         boolean awaitsEndOfOutage,
         long nextAttemptInMillis,
         @Nullable String holder,
-        boolean mayBeUnstarted,
+        boolean mayBeBlameless,
         int waiting,
         int waitingAtMost) {
     public static final int MAX_KEY_BYTES = 1024;
@@ -45,9 +45,9 @@ public record StuckKey(
         return exemption == Exemption.SUSPECT && state != State.PAUSED && holder == null;
     }
 
-    /** Whether its message is not known to fail, and may only wait behind one on which its consumer hangs. */
+    /** Whether its message is not known to fail, and its consumer may hang for another reason. */
     public boolean mayBeHealthy() {
-        return mayBeUnstarted
+        return mayBeBlameless
                 && (state == State.UNACKNOWLEDGED || state == State.PAUSED || exemption == Exemption.SUSPECT);
     }
 
