@@ -16,6 +16,7 @@ const CONSUMERS = {
     "delayed-retry-min": ["number", "The first delay before a retry, in milliseconds."],
     "delayed-retry-max": ["number", "The longest delay before a retry, in milliseconds."],
     "delayed-retry-multiplier": ["number", "Each delay is this many times the one before."],
+    "on-reject": ["text", "What a reject without requeue means: dead-letter (default), or retry, which needs delayed retry."],
     "delivery-rate": ["text", "The most deliveries to all consumers together, evenly spaced: 50/s, 600/m or 1000/h."],
     "max-unacked": ["number", "The most unacknowledged deliveries of all consumers together."],
     "consumer-timeout": ["number", "How long a consumer may take to acknowledge a message, in milliseconds; 0 disables the timeout."],

@@ -10,7 +10,6 @@ export const WAITING_ADVICE = "A consumer with one handler does not begin the me
 
 const MOST_PREVIEWED = 20;
 const SKIPPED_AT_ONCE = 100;
-const SKIPPED = ["dead_lettered", "dropped"];
 const NOT_APPLICABLE = ["not_parked", "paused", "no_message"];
 const VERBS = {
     retry: { text: "Retry", past: "Retried", done: "The key’s delay has ended." },
@@ -118,9 +117,13 @@ export class KeyActions {
         if (left.length > 0 && (await confirm({ title: `Drop ${counted(left.length, "message")}?`, told, button: "Drop" }))) {
             await this.#sendSkips(left, true, sent);
         }
-        const [kept, dropped] = SKIPPED.map(kind => results.filter(result => result === kind).length);
+        const number = kind => results.filter(result => result === kind).length;
+        const unconfirmed = number("dead_letter_unconfirmed");
+        const kept = number("dead_lettered") + unconfirmed;
+        const dropped = number("dropped") + number("dead_letter_dropped");
+        const waiting = Math.max(sent.waiting, unconfirmed);
         const summary = verb => `Of ${counted(rows.length, "message")}: ${count(kept)} ${verb}, ${count(dropped)} dropped.`;
-        await (sent.waiting > 0 ? this.#finish(`${summary("skipped")} ${stillHeld(sent.waiting)}`, "problem") : this.#finish(summary("dead-lettered")));
+        await (waiting > 0 ? this.#finish(`${summary("skipped")} ${stillHeld(waiting)}`, "problem") : this.#finish(summary("dead-lettered")));
     }
 
     /** Adds each row's result to `sent.results`, and sets `sent.waiting` to the number of dead letters that wait. */
@@ -139,7 +142,12 @@ export class KeyActions {
         const message = await this.first(row);
         const send = async drop => {
             const body = { hex: row.hex, if_sequence: message.sequence, drop };
-            const result = await this.#view.send("POST", this.path("skip"), { body });
+            const result = await this.#view.send("POST", this.path("skip"), { body }).catch(error => {
+                if (error.error !== "dead_letter_unconfirmed") {
+                    throw error;
+                }
+                return { dead_lettered: true, dead_letters_waiting: 1 };
+            });
             if (result.dead_lettered && result.dead_letters_waiting > 0) {
                 await this.#finish(`The message was skipped. ${stillHeld(result.dead_letters_waiting)}`, "problem");
             } else {
