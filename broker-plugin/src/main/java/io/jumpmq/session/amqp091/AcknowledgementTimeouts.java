@@ -3,6 +3,8 @@ package io.jumpmq.session.amqp091;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -11,10 +13,16 @@ final class AcknowledgementTimeouts {
     private static final long LOOK_MILLIS = 60_000;
     private static final long NEVER = Long.MAX_VALUE;
 
+    /** How long a client has to subscribe again after a timeout has cancelled its consumer. */
+    private static final long RESUBSCRIBE_MILLIS = 10_000;
+
     private final ChannelMachine channel;
     private final OpenConnection connection;
     private final ChannelSettling settling;
     private long nextLookMillis = NEVER;
+
+    /** When the channel closes if it has no consumer, because its client has ignored a cancel. */
+    private long resubscribeByMillis = NEVER;
 
     AcknowledgementTimeouts(ChannelMachine channel, OpenConnection connection, ChannelSettling settling) {
         this.channel = channel;
@@ -25,6 +33,11 @@ final class AcknowledgementTimeouts {
     /** Starts the timeout of a new delivery. */
     void delivered(Unacked.Source source, long nowMillis) {
         nextLookMillis = Math.min(nextLookMillis, Math.min(nowMillis + LOOK_MILLIS, due(nowMillis, source)));
+    }
+
+    /** Notes that the client has subscribed, and so has not ignored an earlier cancel. */
+    void subscribed() {
+        resubscribeByMillis = NEVER;
     }
 
     private static long startOf(long tag, Unacked delivery) {
@@ -39,14 +52,37 @@ final class AcknowledgementTimeouts {
         return timeout == 0 ? NEVER : startMillis + timeout;
     }
 
+    void onTick(long nowMillis) {
+        if (nowMillis >= nextLookMillis) {
+            look(nowMillis);
+        }
+        if (nowMillis >= resubscribeByMillis) {
+            resubscribeByMillis = NEVER;
+            closeIfIdle();
+        }
+    }
+
+    /** Some clients ignore a cancel, and would stay idle for ever. They do recover from a closed channel. */
+    private void closeIfIdle() {
+        if (channel.isOpen() && !channel.consuming().hasConsumers()) {
+            close(new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "delivery acknowledgement on channel " + channel.number()
+                            + " timed out, and the client did not subscribe again within " + RESUBSCRIBE_MILLIS
+                            + " ms after its consumer was cancelled"));
+        }
+    }
+
+    private void close(AmqpException failure) {
+        connection.during(0);
+        connection.fail(channel.number(), failure);
+    }
+
     /**
      * Checks the deliveries when a timeout is due, and also once a minute, because a policy may have changed the
      * timeout.
      */
-    void onTick(long nowMillis) {
-        if (nowMillis < nextLookMillis) {
-            return;
-        }
+    private void look(long nowMillis) {
         nextLookMillis = settling.outstanding() == 0 ? NEVER : nowMillis + LOOK_MILLIS;
         Map<Long, Unacked> late = new LinkedHashMap<>();
         settling.forEach((tag, delivery) -> {
@@ -86,17 +122,16 @@ final class AcknowledgementTimeouts {
                                 + " ms (delivery tag " + tag
                                 + "); to allow more time, raise consumer_timeout or the queue's x-consumer-timeout");
         if (consumer != null && delivery.queue().settings().quorum() && connection.wantsCancels() && !isTransactional) {
-            channel.consuming().expel(consumer, Departure.timedOut(connection.context(), delivery.delivery()));
+            if (channel.consuming().expel(consumer, Departure.timedOut(connection.context(), delivery.delivery()))) {
+                resubscribeByMillis = connection.nowMillis() + RESUBSCRIBE_MILLIS;
+            }
             return;
         }
-        connection.during(0);
-        connection.fail(
-                channel.number(),
-                new DeliveryTimeoutException(
-                        delivery.delivery(),
-                        "delivery acknowledgement on channel " + channel.number()
-                                + " timed out. Timeout value used: " + timeout
-                                + " ms. This timeout value can be configured, see consumers doc guide to learn"
-                                + " more"));
+        close(new DeliveryTimeoutException(
+                delivery.delivery(),
+                "delivery acknowledgement on channel " + channel.number()
+                        + " timed out. Timeout value used: " + timeout
+                        + " ms. This timeout value can be configured, see consumers doc guide to learn"
+                        + " more"));
     }
 }

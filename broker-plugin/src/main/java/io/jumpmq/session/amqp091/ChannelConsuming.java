@@ -95,6 +95,10 @@ final class ChannelConsuming {
         return consumerPrefetch;
     }
 
+    boolean hasConsumers() {
+        return !consumers.isEmpty() || replies.consumer() != null;
+    }
+
     List<ConsumerInfo> describe() {
         return consumers.values().stream()
                 .map(consumer -> consumer.describe(connection.context()))
@@ -151,6 +155,7 @@ final class ChannelConsuming {
 
     private void onOutcome(String tag, QueueRecord queue, ConsumeOutcome outcome, @Nullable Method ok) {
         if (outcome == ConsumeOutcome.ACCEPTED) {
+            settling.timeouts().subscribed();
             channel.answer(ok);
             return;
         }
@@ -202,8 +207,8 @@ final class ChannelConsuming {
         }
     }
 
-    /** Cancels a consumer and returns its deliveries to the queue. */
-    void expel(ChannelConsumer consumer, Departure departure) {
+    /** Cancels a consumer and returns its deliveries to the queue. Returns false if it was already cancelled. */
+    boolean expel(ChannelConsumer consumer, Departure departure) {
         settling.rejects().fail();
         HandBack handBack = new HandBack(loop, departure);
         handBack.leave(consumer.queue(), consumer.number());
@@ -222,11 +227,13 @@ final class ChannelConsuming {
             return isIts;
         });
         consumer.expel();
-        if (consumers.remove(consumer.tag(), consumer)) {
+        boolean wasSubscribed = consumers.remove(consumer.tag(), consumer);
+        if (wasSubscribed) {
             channel.send(new Method.BasicCancel(consumer.tag(), true));
         }
         handBack.send(() -> {});
         prefetch.gone(consumer);
+        return wasSubscribed;
     }
 
     // Prefetch limits.

@@ -257,4 +257,63 @@ class ConsumerTimeoutTest {
                 .containsExactly("basic.consume-ok", "basic.deliver", "basic.deliver");
         assertThat(broker.failures()).isEmpty();
     }
+
+    private void timeOutConsumer(String type) {
+        declare(Map.of("x-queue-type", type, "x-consumer-timeout", 30_000));
+        heard(client, ConsumerTimeoutTest::consume);
+        publish(1);
+        broker.advance(30_000);
+        assertThat(heard(client)).containsExactly("basic.cancel");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"quorum", "elastic"})
+    void theChannelClosesIfTheClientIgnoresTheCancel(String type) {
+        timeOutConsumer(type);
+        broker.advance(9_000);
+        assertThat(heard(client, out -> acknowledge(out, 1))).isEmpty();
+
+        broker.advance(1_000);
+
+        assertThat(heard(client))
+                .containsExactly(
+                        "channel.close 406 PRECONDITION_FAILED - delivery acknowledgement on channel 1 timed out,"
+                                + " and the client did not subscribe again within 10000 ms after its consumer was cancelled");
+        assertThat(timedOut()).isOne();
+    }
+
+    @Test
+    void theChannelStaysOpenIfTheClientHasSubscribedAgainEvenBriefly() {
+        timeOutConsumer("quorum");
+        heard(client, ConsumerTimeoutTest::consume);
+        heard(client, out -> acknowledge(out, 2));
+        heard(client, out -> FrameWriter.method(out, 1, new Method.BasicCancel("c", false)));
+        broker.advance(60_000);
+        assertThat(heard(client)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other", "amq.rabbitmq.reply-to"})
+    void theChannelStaysOpenForAnotherConsumer(String queue) {
+        heard(client, out -> {
+            FrameWriter.method(
+                    out, 1, new Method.QueueDeclare("other", false, true, false, false, false, FieldTable.EMPTY));
+            FrameWriter.method(
+                    out, 1, new Method.BasicConsume(queue, "d", false, true, false, false, FieldTable.EMPTY));
+        });
+        timeOutConsumer("elastic");
+        broker.advance(60_000);
+        assertThat(heard(client)).isEmpty();
+    }
+
+    @Test
+    void theChannelStaysOpenIfTheClientHadCancelledTheLateConsumerItself() {
+        declare(Map.of("x-queue-type", "quorum", "x-consumer-timeout", 30_000));
+        heard(client, ConsumerTimeoutTest::consume);
+        publish(1);
+        heard(client, out -> FrameWriter.method(out, 1, new Method.BasicCancel("c", false)));
+        broker.advance(60_000);
+        assertThat(timedOut()).isOne();
+        assertThat(heard(client)).isEmpty();
+    }
 }
