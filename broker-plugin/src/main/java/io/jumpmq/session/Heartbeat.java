@@ -64,6 +64,15 @@ public final class Heartbeat {
     }
 
     /**
+     * Whether the client fell silent within one of its heartbeats of this time. A client that still sent a heartbeat
+     * later was not stopped by what began then. Neither was one that had already missed a heartbeat, and that holds for
+     * every client behind a failed network by the time the first of them times out.
+     */
+    boolean stoppedAt(long millis) {
+        return Math.abs(millis - lastReadMillis) <= silenceMillis / 2;
+    }
+
+    /**
      * Whether a heartbeat must be sent: half the interval has passed, or all of it will have passed by the next tick.
      */
     public boolean isDue(long nowMillis) {

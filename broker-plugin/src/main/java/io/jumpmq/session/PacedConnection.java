@@ -2,9 +2,12 @@ package io.jumpmq.session;
 
 import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
+import java.util.Comparator;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +86,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     public abstract void close();
 
     /** Called when the client's heartbeat timeout has expired. */
-    protected abstract void missed();
+    protected abstract void missed(Departure departure);
 
     /** Sends a heartbeat. */
     protected abstract void beat();
@@ -407,10 +410,22 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     private void beat(long nowMillis) {
         heartbeat.tick(nowMillis, !isSuspended() && !isFull()); // A client that is busy reading may send no heartbeats.
         if (heartbeat.isMissed(nowMillis)) {
-            missed();
+            missed(departureOfSilence());
         } else if (heartbeat.isDue(nowMillis)) {
             beat();
         }
+    }
+
+    /** One blocked thread stops all consumers of a connection, so at most one delivery is to blame. */
+    private Departure departureOfSilence() {
+        Optional<CurrentDelivery> hung = state.currentDeliveries()
+                .min(Comparator.comparingLong(CurrentDelivery::deliveredMillis))
+                .filter(current -> current.explainsSilence(heartbeat));
+        if (hung.isEmpty()) {
+            return Departure.ofClient(context);
+        }
+        context.broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
+        return Departure.timedOut(context, hung.get().delivery());
     }
 
     // Accessors and snapshots.

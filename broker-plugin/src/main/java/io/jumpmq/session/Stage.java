@@ -1,6 +1,7 @@
 package io.jumpmq.session;
 
 import io.netty.buffer.ByteBuf;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,11 @@ public interface Stage {
 
     /** Checks the timeouts of this state. Must be called about once a second. */
     default void onTick(long nowMillis) {}
+
+    /** The current delivery of each channel or link that has one. */
+    default Stream<CurrentDelivery> currentDeliveries() {
+        return Stream.empty();
+    }
 
     /** See {@link Connection#onLastBytes}. */
     default void onLastBytes(ByteBuf in) {}

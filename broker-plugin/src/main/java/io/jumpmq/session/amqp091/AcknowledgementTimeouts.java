@@ -1,12 +1,16 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.metrics.NodeCounters;
+import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Enforces the consumer timeout for the unacknowledged deliveries of one channel. */
 final class AcknowledgementTimeouts {
@@ -45,6 +49,23 @@ final class AcknowledgementTimeouts {
         return consumer == null
                 ? delivery.deliveredMillis()
                 : consumer.progress.startOf(tag, delivery.deliveredMillis());
+    }
+
+    private static boolean isPassed(long tag, Unacked delivery) {
+        ChannelConsumer consumer = delivery.consumer();
+        return consumer != null && consumer.progress.hasPassed(tag);
+    }
+
+    Optional<CurrentDelivery> currentDelivery() {
+        List<CurrentDelivery> first = new ArrayList<>(1);
+        settling.forEach((tag, held) -> {
+            if (first.isEmpty() && !held.isTakenBack() && !isPassed(tag, held)) {
+                long timeout = held.source().timeoutMillis(connection.context());
+                first.add(new CurrentDelivery(
+                        held.queue(), held.delivery(), held.deliveredMillis(), startOf(tag, held), timeout));
+            }
+        });
+        return first.stream().findFirst();
     }
 
     private long due(long startMillis, Unacked.Source source) {
@@ -108,7 +129,7 @@ final class AcknowledgementTimeouts {
         long timeout = delivery.source().timeoutMillis(connection.context());
         connection.context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
         boolean isTransactional = channel.mode() instanceof TransactionMode;
-        if (consumer != null && consumer.progress.hasPassed(tag) && !isTransactional) {
+        if (isPassed(tag, delivery) && !isTransactional) {
             settling.takeBack(tag, delivery);
             return;
         }

@@ -10,11 +10,13 @@ import io.jumpmq.broker.runtime.BrokerCounters;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ChannelInfo;
+import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.Departure;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -239,6 +241,10 @@ final class ChannelMachine {
         if (isOpen()) {
             settling.timeouts().onTick(nowMillis);
         }
+    }
+
+    Optional<CurrentDelivery> currentDelivery() {
+        return settling.timeouts().currentDelivery();
     }
 
     /** Called when the socket becomes writable again. */

@@ -238,8 +238,9 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     // Outgoing frames.
 
     @Override
-    protected void missed() {
+    protected void missed(Departure departure) {
         context().listener().failed("missed heartbeats from client, timeout: " + heartbeatSeconds() + "s");
+        state().closeChannels(departure, () -> {});
         close();
     }
 

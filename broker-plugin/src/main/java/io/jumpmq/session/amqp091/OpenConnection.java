@@ -8,6 +8,7 @@ import io.jumpmq.session.Admitted;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionOutput;
 import io.jumpmq.session.Countdown;
+import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.HeldMemory;
 import io.jumpmq.session.MessageSizeLimit;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The open state of an AMQP 0-9-1 connection. It owns the channels, and gives them access to the connection. */
@@ -172,6 +174,11 @@ final class OpenConnection extends Admitted implements ConnectionState {
     @Override
     public void onTick(long nowMillis) {
         List.copyOf(channels.values()).forEach(channel -> channel.onTick(nowMillis));
+    }
+
+    @Override
+    public Stream<CurrentDelivery> currentDeliveries() {
+        return channels.values().stream().flatMap(channel -> channel.currentDelivery().stream());
     }
 
     @Override

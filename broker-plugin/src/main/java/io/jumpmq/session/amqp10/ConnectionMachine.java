@@ -55,10 +55,14 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
 
     @Override
     public void fail(AmqpException failure) {
+        fail(failure, Departure.after(context(), failure));
+    }
+
+    private void fail(AmqpException failure, Departure departure) {
         if (!state().isOver()) {
             context().listener().failed(failure.replyText());
             state().explain(failure);
-            close(Departure.after(context(), failure));
+            close(departure);
         }
     }
 
@@ -128,8 +132,10 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     // Heartbeats.
 
     @Override
-    protected void missed() {
-        fail(new AmqpException(ReplyCode.RESOURCE_ERROR, "idle time-out expired: no frame received from the client"));
+    protected void missed(Departure departure) {
+        fail(
+                new AmqpException(ReplyCode.RESOURCE_ERROR, "idle time-out expired: no frame received from the client"),
+                departure);
     }
 
     @Override

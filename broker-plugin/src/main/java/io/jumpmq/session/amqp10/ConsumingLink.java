@@ -17,6 +17,7 @@ import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.ConsumerProgress;
+import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.HandBack;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.apache.qpid.proton.amqp.Binary;
@@ -473,6 +475,17 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             session.settled();
             session.connection().flushLater();
         }
+    }
+
+    Optional<CurrentDelivery> currentDelivery() {
+        for (var next = link.head(); next != null; next = next.next()) {
+            if (next.getContext() instanceof Unsettled ours && !progress.hasPassed(ours.tag)) {
+                long startMillis = progress.startOf(ours.tag, ours.sinceMillis);
+                return Optional.of(
+                        new CurrentDelivery(record, ours.delivery, ours.sinceMillis, startMillis, timeoutMillis()));
+            }
+        }
+        return Optional.empty();
     }
 
     private long timeoutMillis() {

@@ -8,6 +8,7 @@ import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.Countdown;
+import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.amqp10.management.ManagementNode;
 import io.jumpmq.value.AmqpException;
@@ -25,6 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
 import org.apache.qpid.proton.amqp.transport.Attach;
@@ -472,6 +474,13 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     @Override
     public void onTick(long nowMillis) {
         machine.guard(() -> sessions().forEach(session -> session.onTick(nowMillis)));
+    }
+
+    @Override
+    public Stream<CurrentDelivery> currentDeliveries() {
+        return sessions().stream()
+                .flatMap(session -> session.links(ConsumingLink.class).stream())
+                .flatMap(link -> link.currentDelivery().stream());
     }
 
     /**

@@ -295,4 +295,32 @@ class ReturnedDeliveriesTest {
                 .containsEntry(Symbol.valueOf("x-acquired-count"), 1L)
                 .doesNotContainKey(Symbol.valueOf("x-delivery-count"));
     }
+
+    @Test
+    void inTheTypeElasticAnIdleTimeOutCountsAgainstTheDeliveryThatTheClientStoppedAt() {
+        FieldTable arguments = FieldTable.of(Map.of("x-queue-type", "elastic"));
+        talk.administer(new Command.DeclareQueue(
+                SimulatedNode.VHOST,
+                "jobs",
+                true,
+                false,
+                false,
+                arguments,
+                talk.node.broker().operator()));
+        talk.say(FrameClient.publisher(2, "/queues/jobs"));
+        talk.publish(2, Conversation.EMPTY_MESSAGE);
+        talk.say(FrameClient.consumer(LINK, "jobs", false));
+        talk.grant(LINK, 10);
+        for (int second = 0; second < 130; second++) {
+            talk.node.advance(1_000);
+            talk.client.tick();
+        }
+
+        Conversation next = new Conversation(talk.node, ++connections);
+        next.say(FrameClient.consumer(LINK, "jobs", false));
+        next.grant(LINK, 10);
+        talk.node.advance(10_000);
+        next.pause();
+        assertThat(next.received()).extracting(Message::getDeliveryCount).containsExactly(1L);
+    }
 }
