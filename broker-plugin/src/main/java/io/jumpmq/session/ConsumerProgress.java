@@ -6,7 +6,8 @@ import java.util.TreeMap;
 /**
  * Tells since when a consumer can have been working on a delivery, for the consumer timeout of the queue type elastic.
  * While a consumer settles earlier deliveries, a later one may only be waiting in its prefetch buffer. That is not the
- * message's fault, so its time does not run. Deliveries are identified by tags that rise.
+ * message's fault, so its time does not run. Deliveries are identified by tags that rise,
+ * or by their times.
  */
 public final class ConsumerProgress {
     private static final int SAMPLES_PER_TIMEOUT = 8;

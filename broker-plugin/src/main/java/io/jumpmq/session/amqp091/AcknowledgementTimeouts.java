@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Enforces the consumer timeout for the unacknowledged deliveries of one channel. */
 final class AcknowledgementTimeouts {
@@ -44,11 +45,20 @@ final class AcknowledgementTimeouts {
         resubscribeByMillis = NEVER;
     }
 
-    private static long startOf(long tag, Unacked delivery) {
-        ChannelConsumer consumer = delivery.consumer();
-        return consumer == null
-                ? delivery.deliveredMillis()
-                : consumer.progress.startOf(tag, delivery.deliveredMillis());
+    /** The time from which a delivery's timeout runs. A task with a countdown counts as delivered when it is due. */
+    private long startOf(long tag, Unacked held) {
+        ChannelConsumer consumer = held.consumer();
+        if (consumer == null || !held.queue().settings().retry().incidents().timesOutMessages()) {
+            return held.deliveredMillis();
+        }
+        long startMillis = consumer.progress.startOf(tag, held.deliveredMillis());
+        OptionalLong eta = CeleryEta.of(held.delivery().message());
+        if (eta.isEmpty()) {
+            return startMillis;
+        }
+        long dueMillis =
+                connection.nowMillis() + eta.getAsLong() - channel.loop().wallMillis();
+        return Math.max(startMillis, consumer.progressInTime.startOf(dueMillis, dueMillis));
     }
 
     private static boolean isPassed(long tag, Unacked delivery) {
@@ -59,7 +69,10 @@ final class AcknowledgementTimeouts {
     Optional<CurrentDelivery> currentDelivery() {
         List<CurrentDelivery> first = new ArrayList<>(1);
         settling.forEach((tag, held) -> {
-            if (first.isEmpty() && !held.isTakenBack() && !isPassed(tag, held)) {
+            if (first.isEmpty()
+                    && !held.isTakenBack()
+                    && !isPassed(tag, held)
+                    && startOf(tag, held) <= connection.nowMillis()) {
                 long timeout = held.source().timeoutMillis(connection.context());
                 first.add(new CurrentDelivery(
                         held.queue(), held.delivery(), held.deliveredMillis(), startOf(tag, held), timeout));

@@ -74,6 +74,9 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     final ConsumerProgress progress = new ConsumerProgress();
 
+    /** The same by the times of the deliveries, among which a task with a countdown takes its place when it is due. */
+    final ConsumerProgress progressInTime = new ConsumerProgress();
+
     /** Bytes written to the socket and not yet reported to the queue. */
     private int writtenBytes;
 

@@ -167,7 +167,9 @@ final class ChannelSettling {
         Settlement how = meaning(delivery, said);
         ChannelConsumer consumer = delivery.consumer();
         if (consumer != null && delivery.queue().settings().retry().incidents().timesOutMessages()) {
-            consumer.progress.settled(tag, loop.nowMillis(), consumer.timeoutMillis(connection.context()));
+            long timeoutMillis = consumer.timeoutMillis(connection.context());
+            consumer.progress.settled(tag, loop.nowMillis(), timeoutMillis);
+            consumer.progressInTime.settled(delivery.deliveredMillis(), loop.nowMillis(), timeoutMillis);
         }
         if (channel.mode() instanceof TransactionMode transaction) {
             transaction.settle(tag, delivery, how);

@@ -8,10 +8,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** In the type elastic, the consumer timeout concerns a message. The consumers are on another node than the leader. */
 class MessageTimeoutTest extends FailoverScenario {
@@ -136,5 +140,70 @@ class MessageTimeoutTest extends FailoverScenario {
         assertThat(next.deliveries)
                 .extracting(one -> one.content().properties().headers().get("x-delivery-count"))
                 .containsExactly(0L, 1L);
+    }
+
+    /** Publishes the key "hang" with these headers, of which "eta" is replaced by the time after the countdown. */
+    private void publishWithCountdown(Map<String, Object> more, int seconds) {
+        long dueMillis = cluster.node(THIRD).loops().get(0).wallMillis() + seconds * 1_000L;
+        Map<String, Object> headers = new HashMap<>(more);
+        headers.put("key", "hang");
+        headers.putIfAbsent(
+                "eta",
+                Instant.ofEpochMilli(dueMillis).atOffset(ZoneOffset.ofHours(2)).toString());
+        publisher.publish(Q, List.of("hang"), SimulatedClient.PERSISTENT.with(FieldTable.of(headers)));
+    }
+
+    private void idle(RecordingClient worker, int seconds) {
+        for (int second = 0; second < seconds; second++) {
+            cluster.run(1_000);
+            worker.peer.tick();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theTimeoutOfACeleryTaskRunsFromTheEndOfItsCountdown(boolean isBusy) {
+        declare(LETTERING);
+        RecordingClient worker = connect(THIRD).consume(Q, 20, false);
+        publishWithCountdown(Map.of("task", "charge"), 20);
+        if (isBusy) {
+            runPool(worker, 22);
+        } else {
+            idle(worker, 22);
+        }
+        assertThat(worker.failures()).isEmpty();
+        assertThat(worker.bodies()).filteredOn("hang"::equals).hasSize(1);
+
+        runPool(worker, 6);
+
+        assertThat(worker.bodies()).filteredOn("hang"::equals).hasSize(2);
+    }
+
+    @Test
+    void aTaskThatIsDueDoesNotTimeOutWhileItWaitsBehindEarlierDeliveries() {
+        declare(LETTERING);
+        RecordingClient worker = connect(THIRD).consume(Q, 20, false);
+        publishWithCountdown(Map.of("task", "charge"), 2);
+        RecordingClient.numbers(0, 10).forEach(this::publish);
+        worker.awaitDeliveries(11);
+        for (int tag = 2; tag <= 11; tag++) {
+            idle(worker, 1);
+            worker.send(new Method.BasicAck(tag, false));
+        }
+
+        assertThat(worker.failures()).isEmpty();
+        assertThat(worker.deliveries).hasSize(11);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "tomorrow", "+999999999-01-01T00:00:00Z"})
+    void anEtaThatIsNoTimeOrNotOfATaskPostponesNothing(String eta) {
+        declare(LETTERING);
+        RecordingClient worker = connect(THIRD).consume(Q, 20, false);
+        publishWithCountdown(eta.isEmpty() ? Map.of() : Map.of("task", "charge", "eta", eta), 60);
+        runPool(worker, 16);
+
+        assertThat(worker.failures()).isEmpty();
+        assertThat(drain(DEAD)).containsExactly("hang");
     }
 }
