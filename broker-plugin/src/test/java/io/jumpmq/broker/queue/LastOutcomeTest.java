@@ -57,7 +57,7 @@ class LastOutcomeTest {
         test.pass(2_000);
         assertThat(stuck())
                 .as("the keys that failed before the outage was recognised")
-                .filteredOn(key -> key.exemption() == null)
+                .filteredOn(key -> key.exemption() != Exemption.OUTAGE)
                 .isNotEmpty()
                 .allMatch(StuckKey::awaitsEndOfOutage);
     }

@@ -193,6 +193,14 @@ final class ScriptedQueue implements ConsumerEndpoint {
         }
     }
 
+    /** Settles these deliveries with one call, as a client does with the flag {@code multiple}. */
+    void settleTogether(Settlement how, List<String> names) {
+        List<Delivery> deliveries = names.stream().map(this::delivery).toList();
+        held.removeIf(one -> names.contains(one.name));
+        queue.settle(how, deliveries, now);
+        pass(0);
+    }
+
     void ack(String... names) {
         settle(Settlement.ACK, names);
     }

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.settings.RetrySettings;
 
 /**
  * The circumstances of a requeue.
@@ -13,5 +14,15 @@ public record Requeue(Settlement how, Recipient recipient, int older, int count,
     /** Whether a failure would exceed the delivery limit. */
     boolean isLastAttempt(QueueEntry entry) {
         return entry.deliveryCount() >= deliveryLimit;
+    }
+
+    /** Whether a consumer has failed several deliveries with one nack, which does not say which of them is bad. */
+    boolean isBatchFailure(RetrySettings retry) {
+        return how == Settlement.NACK && count > 1 && recipient == Recipient.CONSUMER && retry.failsNacks();
+    }
+
+    /** The same as a return, which is delayed and is evidence of an outage, but is no failure of its message. */
+    Requeue asReturn() {
+        return new Requeue(Settlement.RETURN, recipient, older, count, deliveryLimit);
     }
 }

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * If the departure has another likely cause, the queue repeats the trial instead. Either way, the other messages of its
  * tenant become suspects; see {@link SuspectTenants}.
  *
+ * <p>A batch that fails as a whole does not name its bad message either, and so counts as a departure here.
+ *
  * <p>Trials cost throughput, and the departures may have had another cause. So a trial, and the search through all
  * suspects, have a time limit. It grows with each further departure.
  */
@@ -64,6 +66,9 @@ public final class Suspects {
         int departures;
         Trial trial = Trial.NONE;
 
+        /** Whether its latest departure was the failure of a batch. */
+        boolean hasFailedInBatch;
+
         /** Whether it gets a trial even after the search has ended. */
         boolean isAlwaysTried;
 
@@ -79,6 +84,11 @@ public final class Suspects {
 
         /** The earliest time of its next trial; {@link QueueEntry#NEVER} if a wait begins when it is next offered. */
         long notBeforeMillis = Long.MIN_VALUE;
+
+        /** Whether the queue has waited as long as it ever does to see the message settled alone. */
+        boolean hasHadLastTrial(Trial latest) {
+            return latest != Trial.NONE && departures == MAX_DEPARTURES;
+        }
     }
 
     /** Told when a suspect that was set aside should be offered again. */
@@ -175,7 +185,9 @@ public final class Suspects {
             suspect.trial = Trial.ALONE;
             suspect.earlierShare = suspect.share;
             suspect.share = consumer.delivered();
-            searchEndMillis = Math.min(searchEndMillis, nowMillis + limitMillis);
+            // Batches also fail in an outage that is not detected, and a long search would then delay the recovery.
+            long searchMillis = suspect.hasFailedInBatch ? LIMIT_MILLIS[0] : limitMillis;
+            searchEndMillis = Math.min(searchEndMillis, nowMillis + searchMillis);
         }
         current = suspect;
         currentPosition = entry.position();
@@ -252,12 +264,11 @@ public final class Suspects {
         Trial trial = wasFetched && suspect.departures >= DEPARTURES_OF_SUSPECT ? Trial.TIMED_OUT : suspect.trial;
         boolean hasFailed = trial == Trial.ALONE
                 || (trial == Trial.TIMED_OUT && requeue.count() == 1)
-                || (trial != Trial.NONE && suspect.departures == MAX_DEPARTURES);
+                || suspect.hasHadLastTrial(trial);
         released(entry);
         tenants.departed(entry);
         if (!hasFailed) {
-            suspect.departures = Math.min(MAX_DEPARTURES, suspect.departures + 1);
-            searchEndMillis = suspect.departures < DEPARTURES_OF_SUSPECT ? searchEndMillis : QueueEntry.NEVER;
+            countDeparture(suspect, false);
             return false;
         } else if (!suspect.isAlwaysTried) {
             suspect.isAlwaysTried = true;
@@ -276,6 +287,28 @@ public final class Suspects {
             return false;
         }
         return !isShared;
+    }
+
+    private void countDeparture(Suspect suspect, boolean isOfBatch) {
+        suspect.hasFailedInBatch = isOfBatch;
+        suspect.departures = Math.min(MAX_DEPARTURES, suspect.departures + 1);
+        searchEndMillis = suspect.departures < DEPARTURES_OF_SUSPECT ? searchEndMillis : QueueEntry.NEVER;
+    }
+
+    /**
+     * Whether the failure of a batch does not count against this message. Its first and its last failure must be its own,
+     * unless the consumers never settle a message alone. Those between need no trial, since they give nothing up.
+     */
+    boolean sparesInBatch(QueueEntry entry, Requeue requeue) {
+        Suspect suspect = find(entry);
+        boolean isBeyondTrials = suspect != null && suspect.hasHadLastTrial(suspect.trial);
+        released(entry);
+        return !isBeyondTrials && (entry.deliveryCount() == 0 || requeue.isLastAttempt(entry));
+    }
+
+    /** Notes that a message was spared the failure of its batch, and that no outage explains that failure. */
+    void failedInBatch(QueueEntry entry) {
+        countDeparture(byPosition.computeIfAbsent(entry.position(), unused -> new Suspect()), true);
     }
 
     /**
