@@ -19,7 +19,7 @@ final class SuspectTenants {
         final long firstKeyId;
 
         /** Its messages count as having been at this many departures, which sets the time limit of their trials. */
-        int departures = Suspects.DEPARTURES_OF_SUSPECT;
+        int departures = Suspect.MIN_DEPARTURES;
 
         /** False from a trial that has run out of time until the next departure with one of its messages. */
         boolean needsTrials;
@@ -97,7 +97,7 @@ final class SuspectTenants {
         Evidence evidence = find(entry);
         if (evidence != null && !evidence.needsTrials) {
             evidence.needsTrials = true;
-            evidence.departures = Math.min(Suspects.MAX_DEPARTURES, evidence.departures + 1);
+            evidence.departures = Math.min(Suspect.MAX_DEPARTURES, evidence.departures + 1);
         }
     }
 
