@@ -55,8 +55,7 @@ public final class IgnoredSettings {
             Set.of("direct", "fanout", "topic", "headers", "x-random", "x-modulus-hash", ConsistentHashExchange.NAME);
 
     private interface Rule {
-        @Nullable
-        String whyIgnored(String key);
+        @Nullable String whyIgnored(String key);
     }
 
     private IgnoredSettings() {}

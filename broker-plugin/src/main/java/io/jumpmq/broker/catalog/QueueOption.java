@@ -147,8 +147,7 @@ public enum QueueOption {
     }
 
     /** A {@link String}, {@link Long}, {@link Double} or {@link Boolean}; null if the value is absent or invalid. */
-    @Nullable
-    Object parse(@Nullable Object given) {
+    @Nullable Object parse(@Nullable Object given) {
         boolean isTextOrNumber = given instanceof String || given instanceof LongString || given instanceof Number;
         Object value = isTextOrNumber || given instanceof Boolean ? valid.parser.apply(String.valueOf(given)) : null;
         return isTextOrNumber || value instanceof Boolean ? value : null;
@@ -159,8 +158,7 @@ public enum QueueOption {
     }
 
     /** Why the argument is invalid, alone or together with the others; null if it is valid or absent. */
-    @Nullable
-    String fault(FieldTable arguments) {
+    @Nullable String fault(FieldTable arguments) {
         Object given = arguments.get(argument());
         if (!arguments.has(argument())) {
             return null;
@@ -172,8 +170,7 @@ public enum QueueOption {
      * Returns the value in effect, or null if none is set. If the policy and the argument both give an integer or a rate, the
      * lower one wins. Otherwise the policy comes first, then the argument, then the queue type's default.
      */
-    @Nullable
-    Object value(FieldTable arguments, EffectivePolicy policy) {
+    @Nullable Object value(FieldTable arguments, EffectivePolicy policy) {
         Object argument = parse(arguments.get(argument()));
         Object ofPolicy = policy.definition().get(key);
         if (argument instanceof Long a && ofPolicy instanceof Long b) {

@@ -181,8 +181,7 @@ final class Forwarder {
     }
 
     /** See {@link io.jumpmq.broker.queue.port.QueueLeader#permitMove}. */
-    @Nullable
-    MovePermit permitMove() {
+    @Nullable MovePermit permitMove() {
         if (isMoving) {
             return null;
         }

@@ -92,8 +92,7 @@ final class LocalConsumers {
     }
 
     /** The consumer with this number; null if it has left. */
-    @Nullable
-    LocalConsumer get(long number) {
+    @Nullable LocalConsumer get(long number) {
         return byNumber.get(number);
     }
 

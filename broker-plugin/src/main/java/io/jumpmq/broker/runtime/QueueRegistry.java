@@ -217,8 +217,7 @@ public final class QueueRegistry {
     }
 
     /** Null unless the queue runs on this node. */
-    @Nullable
-    RunningQueue running(QueueRecord queue) {
+    @Nullable RunningQueue running(QueueRecord queue) {
         return local.get(queue.site().id());
     }
 

@@ -144,8 +144,7 @@ final class QueueDocuments {
     }
 
     /** The consumers of the request's queue, from all nodes. */
-    @Nullable
-    Object consumers(Call call) {
+    @Nullable Object consumers(Call call) {
         return consumers.apply(call.withoutQuery()).document();
     }
 

@@ -154,8 +154,7 @@ final class ScriptedQueue implements ConsumerEndpoint {
     }
 
     /** Fetches a message, which then is {@link #held}, and returns its name; null if none is ready. */
-    @Nullable
-    String get() {
+    @Nullable String get() {
         Delivery delivery = queue.get(false, now);
         if (delivery == null) {
             return null;
@@ -289,8 +288,7 @@ final class ScriptedQueue implements ConsumerEndpoint {
     }
 
     /** Why a tenant's messages wait; null if nothing holds them back. */
-    @Nullable
-    Hold hold(String tenant) {
+    @Nullable Hold hold(String tenant) {
         return Objects.requireNonNull(queue.statistics().tenants(0, List.of(tenant), now))
                 .backlogs()
                 .get(0)

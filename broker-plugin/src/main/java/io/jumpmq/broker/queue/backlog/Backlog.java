@@ -37,8 +37,7 @@ public interface Backlog {
     boolean isStopped();
 
     /** The first message; null if none is ready, or it is paged out. */
-    @Nullable
-    QueueEntry head();
+    @Nullable QueueEntry head();
 
     /** A lower bound for the positions of the ready messages; {@link Long#MAX_VALUE} if there are none. */
     long firstPosition();
@@ -158,8 +157,7 @@ public interface Backlog {
      * Removes a message, wherever it is in the backlog. Returns null if it is not ready. The message must have been
      * read since this backlog was recovered, because a recovered range of positions may have gaps.
      */
-    @Nullable
-    QueueEntry remove(LogListener.Stored stored);
+    @Nullable QueueEntry remove(LogListener.Stored stored);
 
     /** As {@link #remove}, for many messages in the order of their positions. Returns those that were ready. */
     default List<QueueEntry> removeAll(List<LogListener.Stored> messages) {

@@ -72,11 +72,9 @@ public final class QueueConsumer {
     // Only RoundRobin changes the next four fields, with which it links the consumers into lists.
     RoundRobin.@Nullable Rank rank;
 
-    @Nullable
-    QueueConsumer previous;
+    @Nullable QueueConsumer previous;
 
-    @Nullable
-    QueueConsumer next;
+    @Nullable QueueConsumer next;
 
     boolean inRotation;
 

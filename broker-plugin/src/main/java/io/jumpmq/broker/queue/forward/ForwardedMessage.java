@@ -23,8 +23,7 @@ final class ForwardedMessage {
     final long position;
 
     /** Null while it is paged out. */
-    @Nullable
-    QueueEntry entry;
+    @Nullable QueueEntry entry;
 
     /** The targets that have it, or will get it. */
     List<ForwardOutput.Target> targets;
@@ -36,8 +35,7 @@ final class ForwardedMessage {
      * The targets that have confirmed it, but are not yet recorded in its {@link ForwardReceipts}; null if there are
      * none.
      */
-    @Nullable
-    List<ForwardOutput.Target> unrecorded;
+    @Nullable List<ForwardOutput.Target> unrecorded;
 
     /** How many targets have a copy in flight. */
     int inFlight;

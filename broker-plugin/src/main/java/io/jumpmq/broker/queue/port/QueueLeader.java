@@ -62,8 +62,7 @@ public interface QueueLeader extends LeaderPort, LogListener {
     void resumeDeliveries(Loop from, Receiver<QueueReply<QueueReply.Done>> answer);
 
     /** Null unless an operator has paused the queue. Any thread may call it. */
-    @Nullable
-    PausePeriod pausePeriod();
+    @Nullable PausePeriod pausePeriod();
 
     /**
      * Since when this leader has had no consumer, no {@code basic.get} and no operator's pause; {@link Long#MAX_VALUE}
@@ -84,8 +83,7 @@ public interface QueueLeader extends LeaderPort, LogListener {
     long deadLettersFailSinceMillis();
 
     /** Null unless this leader has recently given up a large share of the messages. Any thread may call it. */
-    @Nullable
-    GiveUps giveUps(long nowMillis);
+    @Nullable GiveUps giveUps(long nowMillis);
 
     /**
      * An upper bound for the number of ready and unsettled messages that a ring wait still waits for: those that were
@@ -104,8 +102,7 @@ public interface QueueLeader extends LeaderPort, LogListener {
      * The progress of draining the queue from a ring (its <i>retirement</i>); null unless it is being drained. Any
      * thread may call it, and the result may be slightly stale.
      */
-    @Nullable
-    RetirementProgress retirementProgress();
+    @Nullable RetirementProgress retirementProgress();
 
     /** Runs an action once all loops of all live nodes have {@linkplain #resume resumed}; not after {@link #resign}. */
     void whenResumed(Runnable action);
@@ -147,8 +144,7 @@ public interface QueueLeader extends LeaderPort, LogListener {
      * Admits an operator's move of messages. The result is null while another one runs, because the new move would
      * overtake the messages that it holds. A leader transfer waits for the move's end, as for a redrive.
      */
-    @Nullable
-    MovePermit permitMove();
+    @Nullable MovePermit permitMove();
 
     /**
      * Sets whether transient messages are appended to the log too, so that the queue can move to another node with

@@ -37,8 +37,7 @@ public final class KeyState {
     StuckKey.@Nullable Exemption exemption;
 
     /** How the message was last requeued; null if that is not known. */
-    @Nullable
-    Settlement lastOutcome;
+    @Nullable Settlement lastOutcome;
 
     /** How many of the message's deliveries have timed out, outside an outage. */
     int timeouts;
@@ -53,12 +52,10 @@ public final class KeyState {
     boolean isDueByChoice;
 
     /** The {@link Outage} that has counted the message's failures, with tenants the tenant's; null if none has. */
-    @Nullable
-    Outage outage;
+    @Nullable Outage outage;
 
     /** That outage's withheld keys, while this is one of them. */
-    @Nullable
-    Set<KeyState> withheldIn;
+    @Nullable Set<KeyState> withheldIn;
 
     // What the evidence of the queue's outage, and that of the tenant's, knows of the message.
     private OutageEvidence.@Nullable Marks queueMarks;

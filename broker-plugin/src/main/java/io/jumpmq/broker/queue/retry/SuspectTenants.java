@@ -40,8 +40,7 @@ final class SuspectTenants {
     }
 
     /** Null if the queue has no tenants, or only relays the message. */
-    @Nullable
-    Tenant tenantOf(QueueEntry entry) {
+    @Nullable Tenant tenantOf(QueueEntry entry) {
         return entry.relayed() ? null : ready.tenantOf(entry);
     }
 

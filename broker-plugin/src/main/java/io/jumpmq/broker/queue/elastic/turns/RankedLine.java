@@ -36,8 +36,7 @@ public final class RankedLine {
         return id;
     }
 
-    @Nullable
-    Lane lane() {
+    @Nullable Lane lane() {
         return lane;
     }
 
