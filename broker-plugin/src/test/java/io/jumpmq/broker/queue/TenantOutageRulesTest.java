@@ -109,6 +109,16 @@ class TenantOutageRulesTest {
     }
 
     @Test
+    void aProbeThatTheBrokerTakesBackDoesNotKeepItsTenantWaiting() {
+        keepFailing(KEYS);
+        test.publish("a/probe");
+
+        test.settle(Settlement.RELEASE, "a/probe");
+
+        assertThat(test.held()).containsExactly("a/probe");
+    }
+
+    @Test
     void aTenantIsHeldBackOnlyOnceItsOutageHasBegun() {
         test.publish(KEYS);
         test.fail(KEYS);

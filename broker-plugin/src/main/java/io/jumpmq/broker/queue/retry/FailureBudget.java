@@ -41,7 +41,6 @@ final class FailureBudget {
     }
 
     private final OutageGate gate;
-    private final boolean hasOneInFlight;
     private volatile Phase phase = Phase.OPEN;
 
     /** The number of failed first attempts since the last success. */
@@ -61,10 +60,8 @@ final class FailureBudget {
 
     private long silenceMillis = MIN_SILENCE_MILLIS;
 
-    /** @param hasOneInFlight whether each delivery in an outage waits for the previous one, because others need the consumers */
-    FailureBudget(OutageGate gate, boolean hasOneInFlight) {
+    FailureBudget(OutageGate gate) {
         this.gate = gate;
-        this.hasOneInFlight = hasOneInFlight;
     }
 
     int spent() {
@@ -173,8 +170,8 @@ final class FailureBudget {
     private void updateGate() {
         boolean isSpaced = isProbing() && isEmpty();
         gate.setPrefersNewest(isSpaced ? probes > 0 : 2 * spent >= SIZE);
-        gate.setPausedForOutage(
-                ((isSpaced || isRising()) && permits == 0) || (hasOneInFlight && awaitedMillis != QueueEntry.NEVER));
+        gate.setAwaitsProbe(awaitedMillis != QueueEntry.NEVER);
+        gate.setPausedForOutage((isSpaced || isRising()) && permits == 0);
     }
 
     // Timers.

@@ -71,7 +71,7 @@ final class Outage {
         this.keys = keys;
         this.queue = queue;
         this.noKeyFails = noKeyFails;
-        this.budget = new FailureBudget(gate, queue != null);
+        this.budget = new FailureBudget(gate);
         this.isEnabled = queue != null && queue.isEnabled;
     }
 
@@ -216,10 +216,10 @@ final class Outage {
 
     /** The time of an excused retry. While all gets fail, one retry at a time comes early, to serve as a probe. */
     long dueMillis(long usualMillis, long nowMillis) {
-        if (!evidence.ofGets().isOutage() || nowMillis < getProbeMillis) {
-            return queue == null || evidence.ofGets().isOutage()
-                    ? usualMillis
-                    : queue.dueMillis(usualMillis, nowMillis);
+        if (!evidence.ofGets().isOutage()) {
+            return queue == null ? usualMillis : queue.dueMillis(usualMillis, nowMillis);
+        } else if (nowMillis < getProbeMillis) {
+            return usualMillis;
         }
         getProbeMillis = Math.min(usualMillis, nowMillis + FailureBudget.MAX_PROBE_INTERVAL_MILLIS);
         return getProbeMillis;

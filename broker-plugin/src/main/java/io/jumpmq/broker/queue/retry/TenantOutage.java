@@ -34,6 +34,11 @@ final class TenantOutage implements OutageGate {
     }
 
     @Override
+    public void setAwaitsProbe(boolean on) {
+        tenant.setAwaitsProbe(on);
+    }
+
+    @Override
     public void setPrefersNewest(boolean on) {
         tenant.setPrefersNewest(on);
     }

@@ -16,6 +16,7 @@ public abstract class Tenant {
     private TenantRules rules = TenantRules.DEFAULT;
     private int number = Tenants.NO_NUMBER;
     private boolean isStoppedForOutage;
+    private boolean awaitsProbe;
     private boolean hasOutage;
     private boolean prefersNewest;
     private long trialAtMillis = Long.MIN_VALUE;
@@ -90,8 +91,8 @@ public abstract class Tenant {
     public final @Nullable Hold restraint(long nowMillis) {
         if (rules.pausedUntilMillis() > nowMillis) {
             return Hold.PAUSE;
-        } else if (isStoppedForOutage || trialAtMillis > nowMillis) {
-            return isStoppedForOutage || hasOutage ? Hold.OUTAGE : Hold.TRIAL;
+        } else if (isStoppedForOutage() || trialAtMillis > nowMillis) {
+            return isStoppedForOutage() || hasOutage ? Hold.OUTAGE : Hold.TRIAL;
         } else if (limiter.isFull(unsettled)) {
             return Hold.MAX_UNACKED;
         }
@@ -100,7 +101,7 @@ public abstract class Tenant {
 
     /** The time from which a consumer may get its next message; {@link QueueEntry#NEVER} if time alone does not allow that. */
     public final long opensAtMillis() {
-        long waitMillis = isStoppedForOutage ? QueueEntry.NEVER : Math.max(trialAtMillis, yieldsUntilMillis);
+        long waitMillis = isStoppedForOutage() ? QueueEntry.NEVER : Math.max(trialAtMillis, yieldsUntilMillis);
         return Math.max(waitMillis, fetchableAtMillis(false));
     }
 
@@ -120,6 +121,16 @@ public abstract class Tenant {
     public final void setStoppedForOutage(boolean on) {
         isStoppedForOutage = on;
         restraintChanged();
+    }
+
+    /** Keeps its messages from consumers for as long as it has an unsettled delivery, or ends that. */
+    public final void setAwaitsProbe(boolean on) {
+        awaitsProbe = on;
+        restraintChanged();
+    }
+
+    private boolean isStoppedForOutage() {
+        return isStoppedForOutage || (awaitsProbe && unsettled > 0);
     }
 
     /** Keeps its messages from consumers until this time, because they wait for a trial. */

@@ -13,14 +13,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FailureBudgetTest implements OutageGate {
     private static final long START = 1_000_000;
 
-    private FailureBudget budget = new FailureBudget(this, false);
+    private final FailureBudget budget = new FailureBudget(this);
     private long now = START;
     private boolean isPaused;
     private boolean prefersNewest;
+    private boolean awaitsProbe;
 
     @Override
     public void setPausedForOutage(boolean on) {
         isPaused = on;
+    }
+
+    @Override
+    public void setAwaitsProbe(boolean on) {
+        awaitsProbe = on;
     }
 
     @Override
@@ -118,16 +124,15 @@ class FailureBudgetTest implements OutageGate {
     }
 
     @Test
-    void aTenantsNextDeliveryWaitsForTheAnswerToItsProbeAndNotToAnOlderDelivery() {
-        budget = new FailureBudget(this, true);
+    void theAnswerToAnOlderDeliveryIsNoneToAProbe() {
         budget.beginOutage(now);
-        assertThat(deliver()).isOne();
+        budget.delivered(now);
 
         budget.answered(now - 1, now + 10);
-        assertThat(deliver()).isZero();
+        assertThat(awaitsProbe).isTrue();
 
         budget.answered(now, now + 10);
-        assertThat(deliver()).isOne();
+        assertThat(awaitsProbe).isFalse();
     }
 
     @ParameterizedTest
