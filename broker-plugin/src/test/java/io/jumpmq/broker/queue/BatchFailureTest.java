@@ -115,25 +115,50 @@ class BatchFailureTest {
     void failingBatchesShowAnOutageAndMakeNoSuspectsDuringIt() {
         declare(4, true);
         test.publish(names("k", 300));
-        test.consume("c", 50);
+        test.consume("c", 0);
 
-        work(1_200, 10, 10, name -> true);
+        failTogether();
         assertThat(test.hasOutage()).isTrue();
-        work(60, 10, 10, name -> false);
+        work(1_200, 10, 10, name -> true);
+        work(60, 10, 10, name -> test.queue.moves().isSuspect(test.delivery(name)));
 
         assertThat(done).hasSize(300);
     }
 
     @Test
-    void trialsDelayTheRecoveryFromAnUndetectedOutageOnlyBriefly() {
-        declare(100, false);
-        test.publish(names("k", 1_000));
-        test.consume("c", 100);
-        work(600, 1, 100, name -> true);
+    void theSearchTakesTwentySeconds() {
+        suspect(names("k", 10));
+        for (int trials = 0; trials < 5; trials++) {
+            assertThat(test.held()).hasSize(1);
+            test.pass(4_000);
+            test.ack(test.held().get(0));
+        }
+        test.pass(1_000);
 
-        work(80, 1, 100, name -> false);
+        assertThat(test.held()).hasSize(5);
+    }
 
-        assertThat(done).hasSize(1_000);
+    @Test
+    void aFailedTrialCountsAndEndsTheSearch() {
+        suspect("a", "b", "c");
+        String tried = test.held().get(0);
+
+        test.settle(Settlement.NACK, tried);
+        test.pass(1_000);
+
+        assertThat(test.held()).hasSize(2).doesNotContain(tried);
+        assertThat(test.stuck(tried).exemption()).isNull();
+    }
+
+    /** Fails these messages together twice, and waits for the first trial. */
+    private void suspect(String... names) {
+        declare(4, false);
+        test.publish(names);
+        test.consume("c", 0);
+        for (int i = 0; i < 2; i++) {
+            failTogether();
+            test.awaitDelivery();
+        }
     }
 
     @Test

@@ -26,6 +26,12 @@ public final class Suspects {
     /** Clients process deliveries roughly in order, so a departure counts only for this many, the oldest. */
     private static final int MAX_PER_DEPARTURE = 256;
 
+    /**
+     * The time for the trials after a failed batch. Each takes a consumer's wait for a full batch, often a second. The time
+     * does not grow, because that would delay the recovery from an outage that was not detected.
+     */
+    private static final long BATCH_SEARCH_MILLIS = 20_000;
+
     private static final int SUSPECT_BYTES = 104;
 
     /** Whether a consumer may get a message now. */
@@ -106,8 +112,7 @@ public final class Suspects {
         }
         trial.offeredToIdle(subject, consumer, nowMillis);
         byPosition.put(entry.position(), suspect);
-        // Batches also fail in an outage that is not detected, and a long search would then delay the recovery.
-        long searchMillis = suspect.hasFailedInBatch ? Suspect.limitMillis(Suspect.MIN_DEPARTURES) : limitMillis;
+        long searchMillis = suspect.hasFailedInBatch ? BATCH_SEARCH_MILLIS : limitMillis;
         searchEndMillis = Math.min(searchEndMillis, nowMillis + searchMillis);
         return Admission.DELIVER;
     }
@@ -193,6 +198,15 @@ public final class Suspects {
             trial.left(suspect);
             suspect.tried = Tried.NO;
         }
+    }
+
+    /** Notes that a consumer has requeued a message and stayed. In the trial of a batch's suspect, that ends the search. */
+    void requeued(QueueEntry entry) {
+        Suspect suspect = find(entry);
+        if (suspect != null && suspect.hasFailedInBatch && suspect.tried == Tried.ALONE) {
+            searchEndMillis = Long.MIN_VALUE;
+        }
+        acquit(entry);
     }
 
     /** Stops suspecting a message and its tenant, because a consumer has settled it and stayed. */
