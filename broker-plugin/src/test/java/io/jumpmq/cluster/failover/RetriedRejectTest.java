@@ -1,6 +1,6 @@
 package io.jumpmq.cluster.failover;
 
-import static io.jumpmq.cluster.ThreeBrokers.LEADER;
+import static io.jumpmq.cluster.ThreeBrokers.THIRD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
@@ -76,17 +76,17 @@ class RetriedRejectTest extends FailoverScenario {
     }
 
     @Test
-    void aNewLeaderDoesNotApplyARejectToTheMessagesNextDelivery() {
+    void aNewLeaderAppliesTheAcknowledgementOfARetryAndNotTheEarlierReject() {
         declare(1, Map.of("x-elastic", true));
         fill(2);
         consumer = connect().consume(Q, 1, false);
-        consumer.send(new Method.BasicReject(receive("0"), false));
+        long first = receive("0");
+        cluster.freeze(THIRD); // No settlement becomes safe before the failover.
+        consumer.send(new Method.BasicReject(first, false));
         long retry = receive("0");
 
-        cluster.crash(LEADER);
-        cluster.awaitFailover(Q);
-        cluster.run(3_000);
-        consumer.send(new Method.BasicAck(retry, false));
+        loseLeaderDuring(() -> consumer.send(new Method.BasicAck(retry, false)));
+        cluster.thaw(THIRD);
 
         receive("1");
     }

@@ -2,10 +2,12 @@ package io.jumpmq.broker.catalog.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.codec.FieldCodecs.StoredPolicy;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -14,13 +16,16 @@ class PolicyCodecTest {
     @Test
     void eachReleaseFindsItsOwnKeys() {
         Map<String, Object> definition = Map.of("max-length", 1, "max-unacked", 2, "on-reject", "retry");
-        ByteBuf encoded = Unpooled.buffer();
-        PolicyCodec.IN_CHANGE.write(encoded, Policy.of("p", "", Policy.Target.QUEUES, 0, definition, false));
+        Policy policy = Policy.of("p", "", Policy.Target.QUEUES, 0, definition, false);
+        byte[] encoded = ChangeCodec.encode(new Change.PolicySet("/", policy));
 
-        ByteBuf older = encoded.duplicate();
+        ByteBuf older = Unpooled.wrappedBuffer(encoded);
+        older.readByte(); // The change's tag.
+        FieldCodecs.TEXT.read(older);
         assertThat(StoredPolicy.CODEC.read(older).definition()).containsOnlyKeys("max-length");
         assertThat(older.readBoolean()).isTrue();
         assertThat(StoredPolicy.CODEC.read(older).definition()).containsOnlyKeys("max-length", "max-unacked");
-        assertThat(PolicyCodec.IN_CHANGE.read(encoded).definition()).containsOnlyKeys(definition.keySet());
+        Change.PolicySet decoded = (Change.PolicySet) ChangeCodec.decode(ByteBuffer.wrap(encoded));
+        assertThat(decoded.policy().definition()).containsOnlyKeys(definition.keySet());
     }
 }
