@@ -429,13 +429,12 @@ class RetirementRelayTest extends SimulatedRing {
 
     @Test
     void aRelayedMessageIsSkippedOnlyInItsOwnQueue() throws IOException {
-        start(Map.of(), Map.of(), Map.of("x-elastic", true));
+        start(Map.of(), Map.of("x-elastic", true), Map.of("x-elastic", true));
         relay("first");
 
         act("c", KeyOperations.Action.SKIP, "key");
         assertThat(leaderOf("c").figures().unacknowledged()).isOne();
         assertThat(leaderOf("a").figures().unacknowledged()).isOne();
-        run(30_000);
         act("a", KeyOperations.Action.SKIP, "key");
         assertThat(leaderOf("a").figures().unacknowledged()).isZero();
     }
