@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class KeyResources {
     private static final String UNCOUNTED =
             "Does not count towards a delivery limit: it was released, or, with delayed retry,"
-                    + " requeued by basic.nack or a consumer timeout. basic.reject counts.";
+                    + " requeued by basic.nack or a consumer timeout. basic.reject counts."
+                    + " A nack of a whole batch does not count as a first or last failure.";
 
     static final String KEYS = "/queues/{vhost}/{name}/keys/";
     static final int MAX_LISTED = 1_000;

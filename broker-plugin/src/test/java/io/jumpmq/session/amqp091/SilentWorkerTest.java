@@ -130,7 +130,7 @@ class SilentWorkerTest {
     }
 
     private int deadLetters() {
-        return (int) broker.vhost().requireQueue("dead").port().figures().ready();
+        return broker.vhost().requireQueue("dead").port().figures().ready();
     }
 
     @Test
