@@ -553,8 +553,13 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             tenantRecordBeforeAcknowledgement = log.highestTenantRecord;
         }
         some.stream().filter(one -> !one.holdsBucketOnly()).forEach(one -> countFailures(one.consumer(), how));
+        long rejectedBefore = counts.of(DeathReason.REJECTED.text());
         queue.settle(said, settleInModel(how, some), now);
         afterCall(said + " of " + some.stream().map(one -> one.item().position).toList());
+        require(
+                how == Settlement.REJECT || counts.of(DeathReason.REJECTED.text()) == rejectedBefore,
+                "a message that must be retried has died as rejected",
+                said);
     }
 
     private void countFailures(QueueConsumer consumer, Settlement how) {
