@@ -370,7 +370,7 @@ class OutageTest {
         start(true);
         publish("bad", bad);
         publish("good", 200);
-        work(15_000, key -> key.startsWith("good"));
+        work(10_000, key -> key.startsWith("good"));
 
         assertThat(done).hasSize(200);
     }

@@ -230,7 +230,8 @@ class TenantOutageTest {
         work(10 * MINUTE, NONE);
         assertThat(queueHasOutage()).isTrue();
         assertThat(remaining()).isEqualTo(tenants * keys);
-        assertThat(failed).hasSizeLessThan(tenants >= 5 ? 450 : tenants * 350);
+        // Until five tenants have spent their part of the queue's budget, each can spend all of its own.
+        assertThat(failed).hasSizeLessThan(tenants < 5 ? tenants * 350 : keys < 150 ? 380 : 950);
         assertThat(reported()).as("each tenant is named once at most").doesNotHaveDuplicates();
 
         work(10_000, ALL);

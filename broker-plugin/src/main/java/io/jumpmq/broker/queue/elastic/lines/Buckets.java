@@ -375,8 +375,8 @@ public final class Buckets {
         MessageLine next = order.deliverable(line, front);
         line.setNext(next);
         if (next != null) {
-            long newest = Math.max(line.lastPositionInMemory(), next.headPosition());
-            ranked.offer(next.head() != null, next.dueRank(), newest);
+            long untried = next.dueRank() == Turns.NOT_DUE ? next.headPosition() : -1; // Probes prefer those.
+            ranked.offer(next.head() != null, next.dueRank(), Math.max(line.lastPositionInMemory(), untried));
         } else {
             ranked.withdraw();
             if (line.totalCount() == 0 && !tenant.isImplicit()) {

@@ -34,7 +34,7 @@ final class Lane {
     private final Lines regular;
     private final Lines preferred;
 
-    /** All its deliverable lines whose next message is in memory, by the negated position of their newest. Retries come last. */
+    /** All its deliverable lines whose next message is in memory, by the negated position of their newest. */
     private final IdHeap newest;
 
     private final MissedTurns missed = new MissedTurns();

@@ -82,14 +82,14 @@ public final class RankedLine {
      * Lets it compete, because one of its messages may be delivered.
      *
      * @param dueRank the {@linkplain Turns#dueRank rank} of that message's key if it is due; otherwise {@link Turns#NOT_DUE}
-     * @param newest the position of its newest message in memory
+     * @param newest the position of its newest message in memory that is no retry; -1 if there is none
      */
     public void offer(boolean isInMemory, long dueRank, long newest) {
         Lane own = Objects.requireNonNull(lane);
         boolean isDue = dueRank != Turns.NOT_DUE;
         IdHeap next = own.heapFor(isDue || isPreferred, isInMemory);
         long nextKey = isDue ? dueRank : rank;
-        long nextNewestKey = !isInMemory ? IdHeap.NO_KEY : isDue ? dueRank : -newest;
+        long nextNewestKey = isInMemory ? -newest : IdHeap.NO_KEY;
         if (heap == next && key == nextKey && newestKey == nextNewestKey) {
             return;
         } else if (heap != null && heap != next) {
