@@ -152,6 +152,7 @@ final class Fleet {
                 none,
                 new ElasticSettings(BUCKETS, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), balance),
                 RetrySettings.NONE,
+                QueueSettings.OnReject.DEAD_LETTER,
                 DeduplicationSettings.NONE,
                 DeliveryLimits.NONE);
     }
