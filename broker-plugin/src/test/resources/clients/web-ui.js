@@ -1393,6 +1393,7 @@ const scenarios = {
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await window.visit('queues', '/', 'orders');
+    window.expected.add(409);
     await press(page, 'Skip its message…');
     await press(dialog, 'Skip');
     await page.getByText('The message was skipped. The queue still holds 1 dead letter ').waitFor();

@@ -246,7 +246,7 @@ class StuckKeysTest extends KeyScenario {
         declare("work", arguments);
         stick("k");
 
-        assertThat(queues(keys.equals("k") ? 75 : 69, "skip work " + keys))
+        assertThat(queues(69, "skip work " + keys))
                 .contains("skipped", "dead letter is not confirmed")
                 .doesNotContain("dead-lettered");
 

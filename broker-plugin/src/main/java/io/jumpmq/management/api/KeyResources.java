@@ -196,11 +196,7 @@ final class KeyResources {
             case NOT_ELASTIC -> "only an elastic queue can pause a key; any queue can be paused as a whole";
         };
         if (problem != null) {
-            int status = switch (outcome) {
-                case NO_MESSAGE -> 404;
-                case DEAD_LETTER_UNCONFIRMED -> 504;
-                default -> 409;
-            };
+            int status = outcome == Outcome.NO_MESSAGE ? 404 : 409;
             throw new HttpError(status, outcome.name().toLowerCase(Locale.ROOT), queue + ": " + problem);
         }
     }
