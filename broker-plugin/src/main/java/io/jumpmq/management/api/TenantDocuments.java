@@ -93,12 +93,11 @@ final class TenantDocuments {
         return CONTROL.matcher(text).replaceAll("\uFFFD");
     }
 
-    /** While all tenants fail, the outage of one of them is not worth naming, and would seem to be the cause. */
+    /** While several tenants all fail, the outage of one of them is not worth naming, and would seem to be the cause. */
     static @Nullable Backlog limitedTenant(Verdict verdict, TenantFigures tenants) {
         Backlog limited = tenants.limited();
-        return limited != null && limited.hold() == Hold.OUTAGE && verdict.kind() == Verdict.Kind.OUTAGE
-                ? null
-                : limited;
+        boolean allFail = verdict.kind() == Verdict.Kind.OUTAGE && tenants.total() > 1;
+        return limited != null && limited.hold() == Hold.OUTAGE && allFail ? null : limited;
     }
 
     private static void append(Map<String, @Nullable Object> document, String field, String sentence) {

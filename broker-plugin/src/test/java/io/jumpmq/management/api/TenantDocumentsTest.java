@@ -63,6 +63,14 @@ class TenantDocumentsTest {
     }
 
     @Test
+    void anOutageOfTheOnlyTenantWithMessagesNamesIt() {
+        TenantFigures tenants =
+                new TenantFigures(1, 1, new Backlog("big", 2_000, 0, 0, 0, TenantFigures.Hold.OUTAGE), null);
+
+        assertThat(verdict(Verdict.Kind.OUTAGE, tenants, true)).containsEntry("limited_tenant", "big");
+    }
+
+    @Test
     void aUserWithoutReadPermissionSeesNoName() {
         assertThat(verdict(Verdict.Kind.HOT_KEY, false).toString())
                 .contains("A tenant floods")
