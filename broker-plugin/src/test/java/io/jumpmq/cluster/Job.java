@@ -17,7 +17,9 @@ final class Job {
         /** During an incident, every attempt ends the consumer, by a crash or in order, and no consumer gives up. */
         CRASH_LOOP,
         /** During an incident, every attempt hangs its handler. */
-        HANGING
+        HANGING,
+        /** During an incident, the consumer requeues all its deliveries together if this one is among them. */
+        SPOILS_BATCH
     }
 
     /** The jobs are numbered in the order of their creation. */

@@ -6,6 +6,7 @@ import static io.jumpmq.cluster.WorkNodes.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.LostOrder;
+import io.jumpmq.management.api.ListedProblem;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Story;
@@ -45,6 +46,9 @@ final class KeyedWorkStory extends Story {
             DropReason.REJECTED,
             DropReason.DELIVERY_LIMIT,
             DropReason.QUEUE_DELETED);
+
+    /** These stay listed for ten minutes after their cause has ended. */
+    private static final List<String> PROBLEMS_OF_THE_PAST = List.of("dropping", "dead_lettering");
 
     private final long seed;
     private final Dice dice = new Dice(random);
@@ -264,7 +268,7 @@ final class KeyedWorkStory extends Story {
     private void strikeBesideDeadNode() throws IOException {
         standard.loseNode();
         if (plan.hasIncidents()) {
-            WorkIncidents.Kind kind = incidentOf(seed / 8);
+            WorkIncidents.Kind kind = incidentOf(seed / 3);
             incidents.strike(kind);
             counts.add(kind + " beside a dead node");
         }
@@ -295,7 +299,9 @@ final class KeyedWorkStory extends Story {
                 "every confirmed message is delivered or counted",
                 () -> jobs.missingOnRing().size() <= drops());
         clients.idle(2 * WorkNodes.REVIEW_MILLIS / ReplicatedCluster.TICK_MILLIS); // The statistics are then current.
-        queues.await("no queue reports a problem", () -> nodes.problems().isEmpty());
+        queues.await(
+                "no queue reports a current problem",
+                () -> nodes.problems().stream().map(ListedProblem::kind).allMatch(PROBLEMS_OF_THE_PAST::contains));
         jobs.checkOrderBehindShovels();
         counts.add("retired messages", ring.retiredMessages());
         ring.lostOrders().forEach(cause -> counts.add("runs that gave up order: " + cause));

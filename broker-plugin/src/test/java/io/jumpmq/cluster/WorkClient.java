@@ -37,6 +37,7 @@ final class WorkClient implements SimulatedClient.Listener {
     private boolean isOpen = true;
     private boolean isLeaving;
     private boolean isBlocked;
+    private boolean isCancelled;
 
     WorkClient(ClusteredNode node, int id, WorkPlan plan, WorkLedger jobs) {
         this.plan = plan;
@@ -105,6 +106,12 @@ final class WorkClient implements SimulatedClient.Listener {
         send(new Method.BasicNack(held.pollFirstEntry().getKey(), false, true));
     }
 
+    /** Requeues all its deliveries with one frame, as a batch listener does. */
+    void nackAll() {
+        send(new Method.BasicNack(held.lastKey(), true, true));
+        held.clear();
+    }
+
     /** Lets the handler of the oldest delivery hang. If that is the only handler, the client settles nothing more. */
     void hang(boolean isOnlyHandler) {
         hung.add(held.pollFirstEntry().getKey());
@@ -126,6 +133,11 @@ final class WorkClient implements SimulatedClient.Listener {
             isLeaving = true;
             send(new Method.BasicCancel(CONSUMER_TAG, false));
         }
+    }
+
+    /** Whether it has ignored the broker's cancel. */
+    boolean isCancelled() {
+        return isCancelled;
     }
 
     boolean isOpen() {
@@ -169,6 +181,9 @@ final class WorkClient implements SimulatedClient.Listener {
             held.put(delivery.deliveryTag(), jobs.delivered(queue, id, content, delivery.redelivered()));
         } else if (method instanceof Method.BasicCancelOk) {
             send(new Method.ChannelClose(200, "deployment", 0, 0));
+        } else if (method instanceof Method.BasicCancel && isBlocked && id % 2 == 0) {
+            isCancelled = true; // Like some frameworks, it then idles until the broker closes its channel.
+            held.clear();
         } else if (method instanceof Method.BasicCancel
                 || method instanceof Method.ChannelClose
                 || method instanceof Method.ChannelCloseOk

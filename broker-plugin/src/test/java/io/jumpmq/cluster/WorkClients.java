@@ -51,6 +51,9 @@ final class WorkClients {
     /** The jobs that the consumers of the standard queue fail, because their service is down. */
     private Predicate<Job> serviceIsDownFor = job -> false;
 
+    /** Whether they reject those jobs without requeueing, as many frameworks do. */
+    private boolean rejectsInOutages;
+
     /** The jobs that those consumers reject without requeueing. */
     private Predicate<Job> refused = job -> false;
 
@@ -104,6 +107,10 @@ final class WorkClients {
 
     void setServiceDownFor(Predicate<Job> affected) {
         serviceIsDownFor = affected;
+    }
+
+    void setRejectsInOutages(boolean on) {
+        rejectsInOutages = on;
     }
 
     void refuse(Predicate<Job> affected) {
@@ -245,8 +252,11 @@ final class WorkClients {
             jobs.retiring();
         }
         clients.forEach(WorkClient::listen);
+        clients.stream()
+                .filter(client -> client.isCancelled() && !client.isOpen())
+                .forEach(client -> counts.add("ends of clients that ignored a cancel"));
         clients.removeIf(client -> !client.isOpen());
-        if (affectedBy == Fate.HANGING && dice.oneIn(20)) {
+        if (dice.oneIn(20)) {
             consumersOf(WorkQueue.STANDARD).forEach(WorkClient::tick);
         }
         String wanted = dice.pick(List.copyOf(prefetches.keySet()));
@@ -304,11 +314,19 @@ final class WorkClients {
         } else if (serviceIsDownFor.test(job)) {
             counts.add("failures in outages");
             job.hasMetOutage = true;
-            requeue(consumer);
+            if (rejectsInOutages) {
+                consumer.reject(false);
+            } else {
+                requeue(consumer);
+            }
         } else if (crashing.test(job)) {
             counts.add(TENANT_CRASHES);
             consumer.held().forEach(held -> held.hasMetFatalTenant = true);
             consumer.hangUp();
+        } else if (affectedBy == Fate.SPOILS_BATCH
+                && consumer.held().stream().anyMatch(held -> held.fate == affectedBy)) {
+            counts.add("failed batches", consumer.held().size() > 1 ? 1 : 0);
+            consumer.nackAll();
         } else if (job.fate != affectedBy || affectedBy == Fate.HEALTHY) {
             return false;
         } else if (job.fate == Fate.HANGING) {

@@ -13,14 +13,16 @@ import java.util.Map;
  * The incidents of a {@link KeyedWorkStory}. Each strikes the {@linkplain WorkQueue#STANDARD standard queue} while that
  * has messages of many keys. Meanwhile its leader may crash or move, the ring may change, and a queue may retire. The
  * queue must get through each incident by itself, and the {@link WorkLedger} checks what that costs healthy messages.
- * The list of problems must show an outage, a pause and a long hang.
+ * The list of problems must show an outage, a pause, a long hang and rejected messages.
  */
 final class WorkIncidents {
     enum Kind {
         OUTAGE,
         HANG,
         CRASH_LOOP,
-        PAUSE
+        PAUSE,
+        BAD_BATCH,
+        REJECTS
     }
 
     private record Misbehaviour(Job culprit, List<Job> healthy) {}
@@ -52,21 +54,23 @@ final class WorkIncidents {
     void strike(Kind kind) throws IOException {
         ClusteredNode node = standard.begin(kind);
         switch (kind) {
-            case OUTAGE -> outage(node);
+            case OUTAGE -> outage(node, kind);
             case HANG -> hang(node);
-            case CRASH_LOOP -> awaitDeadLetter(misbehave(node, Fate.CRASH_LOOP));
+            case CRASH_LOOP -> awaitDeadLetter(misbehave(node, Fate.CRASH_LOOP, kind));
             case PAUSE -> pause(node);
+            case BAD_BATCH -> awaitDeadLetter(misbehave(node, Fate.SPOILS_BATCH, kind));
+            case REJECTS -> rejects(node);
         }
         standard.end();
     }
 
     /** The service behind the queue's consumers fails. No message may reach the delivery limit because of that. */
-    private void outage(ClusteredNode node) throws IOException {
+    private void outage(ClusteredNode node, Kind kind) throws IOException {
         clients.setServiceDownFor(job -> true);
         List<Job> healthy = standard.publishToEachKey(node);
         long end = cluster.nowMillis() + StandardQueue.OUTAGE_MILLIS;
         clients.run(dice.below(200));
-        standard.disturb(Kind.OUTAGE);
+        standard.disturb(kind);
         // A retirement takes the failing keys away, and a queue with few keys cannot recognise an outage.
         standard.awaitProblem("outage", null);
         standard.await("the outage ends", () -> cluster.nowMillis() >= end);
@@ -74,12 +78,26 @@ final class WorkIncidents {
         standard.awaitProcessed(healthy, "outages without a loss");
     }
 
+    /** The consumers reject all messages without requeueing. Once the operator follows the problem's advice, none is lost. */
+    private void rejects(ClusteredNode node) throws IOException {
+        clients.refuse(job -> true);
+        standard.publishToEachKey(node);
+        standard.awaitProblem("dead_lettering", null);
+        clients.refuse(job -> false);
+        standard.setPolicy(node, Map.of("on-reject", "retry"));
+        clients.idle(25); // Lets the queue's leader apply it.
+        clients.setRejectsInOutages(true);
+        outage(node, Kind.REJECTS);
+        clients.setRejectsInOutages(false);
+        standard.setPolicy(standard.recover(), Map.of("on-reject", "dead-letter"));
+    }
+
     /** A message hangs. In some runs, the operator sets a timeout only when a new leader reports that. */
     private void hang(ClusteredNode node) throws IOException {
         if (!plan.hangsLong()) {
             standard.setPolicy(node, Map.of("consumer-timeout", TIMEOUT_MILLIS));
         }
-        Misbehaviour hang = misbehave(node, Fate.HANGING);
+        Misbehaviour hang = misbehave(node, Fate.HANGING, Kind.HANG);
         if (plan.hangsLong()) {
             standard.replaceLeader(Kind.HANG);
             standard.awaitProblem("hanging", null);
@@ -90,12 +108,12 @@ final class WorkIncidents {
     }
 
     /** One message has this fate at every attempt. */
-    private Misbehaviour misbehave(ClusteredNode node, Fate fate) throws IOException {
+    private Misbehaviour misbehave(ClusteredNode node, Fate fate, Kind kind) throws IOException {
         clients.setAffectedBy(fate);
         Job culprit = clients.publish(node, RING, dice.pick(StandardQueue.KEYS), fate);
         List<Job> healthy = standard.publishToEachKey(node);
         clients.run(dice.below(200));
-        standard.disturb(fate == Fate.HANGING ? Kind.HANG : Kind.CRASH_LOOP);
+        standard.disturb(kind);
         return new Misbehaviour(culprit, healthy);
     }
 

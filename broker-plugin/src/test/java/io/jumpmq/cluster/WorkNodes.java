@@ -78,10 +78,7 @@ final class WorkNodes {
         }
     }
 
-    /**
-     * The problems that the running nodes report for the queues that they lead, except those that stay listed after
-     * their cause has ended.
-     */
+    /** The problems that the running nodes report for the queues that they lead. */
     List<ListedProblem> problems() {
         List<ListedProblem> problems = new ArrayList<>();
         running().forEach(node -> {
@@ -94,7 +91,7 @@ final class WorkNodes {
                 }
             });
         });
-        problems.removeIf(row -> row.kind().equals("dropping") || row.kind().equals("dead_lettering"));
+
         return problems;
     }
 
