@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
  * consumers have settled none since. Such a tenant waits for its next trial as a whole, so that its keys are not parked.
  */
 final class SuspectTenants {
-    /** The least time between a tenant's trials, once two of its keys have ended consumers. */
-    private static final long REST_MILLIS = FailureBudget.MAX_PROBE_INTERVAL_MILLIS;
 
     private static final class Evidence {
         final long firstKeyId;
@@ -66,7 +64,10 @@ final class SuspectTenants {
             return Long.MIN_VALUE;
         }
         long restartMillis = Math.min(consumedSinceMillis - evidence.endedConsumerAtMillis, maxRestartMillis);
-        return Math.max(evidence.endedConsumerAtMillis + REST_MILLIS, consumedSinceMillis + restartMillis);
+        // Each trial costs a worker, so they are as far apart as probes.
+        return Math.max(
+                evidence.endedConsumerAtMillis + FailureBudget.MAX_PROBE_INTERVAL_MILLIS,
+                consumedSinceMillis + restartMillis);
     }
 
     /** Notes that a message has ended the consumer of its trial. */

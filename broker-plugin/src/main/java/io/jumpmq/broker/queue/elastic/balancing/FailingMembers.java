@@ -34,11 +34,11 @@ public final class FailingMembers {
     private static final int MIN_FAILURES = 5;
     private static final long MIN_STREAK_MILLIS = 500;
 
-    /** With {@link Balance#KEYS}, no other member retries a message. Failures in this many buckets count as proof. */
-    private static final int PROVING_BUCKETS = 20;
-
-    /** Fewer recent failures than this give no meaningful share for the whole queue. */
-    private static final int MIN_FAILURES_FOR_SHARE = 20;
+    /**
+     * This many failures say something without further evidence. They give a meaningful share for the whole queue. In as many
+     * buckets, they prove a member to be failing under {@link Balance#KEYS}, where no other member retries a message.
+     */
+    private static final int MANY_FAILURES = 20;
 
     /** The period over which shares of failures are averaged, as a multiple of the tolerated lag. */
     private static final int SHARE_WINDOW = 10;
@@ -129,7 +129,7 @@ public final class FailingMembers {
     private boolean isProven(ElasticMember suspect, List<ElasticMember> all) {
         FailureStreak streak = suspect.failures();
         if (members.roster().balance() == Balance.KEYS) {
-            return streak.buckets().cardinality() >= PROVING_BUCKETS
+            return streak.buckets().cardinality() >= MANY_FAILURES
                     && all.stream().anyMatch(other -> other.failures().hasSucceededDuring(streak));
         }
         return streak.isContradicted(members.roster().assignment().bucketsOf(suspect.id()) == 0);
@@ -142,13 +142,13 @@ public final class FailingMembers {
 
     /** The share of the queue's recent messages that failed at their first attempt, if it is high; otherwise 0. */
     public double highShare() {
-        return share.failures() >= MIN_FAILURES_FOR_SHARE && share.isHigh() ? share.value() : 0;
+        return share.failures() >= MANY_FAILURES && share.isHigh() ? share.value() : 0;
     }
 
     /** The suspects that have failed too recently to get buckets. */
     public Stream<ElasticMember> resting(long toleranceMillis, long nowMillis) {
         return suspects.stream()
-                .filter(member -> !member.hasKeptUpSince(nowMillis - LagBalancer.CALM_TO_RECLAIM * toleranceMillis));
+                .filter(member -> !member.hasKeptUpSince(nowMillis - LagMeter.WINDOW * toleranceMillis));
     }
 
     /** Returns the new owners' ids, by bucket, for the round that has just ended. */

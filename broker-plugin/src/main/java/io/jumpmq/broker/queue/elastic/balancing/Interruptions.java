@@ -17,12 +17,10 @@ public final class Interruptions {
     private static final long MAX_RECOVERY_MILLIS = 60_000;
 
     /**
-     * Only a success ends an outage. If the failing messages are gone instead, the outage is no longer reported after
-     * this time without a failure.
+     * The period over which an outage's failures are averaged. Only a success ends an outage. If the failing messages are gone
+     * instead, the outage is no longer reported after such a period without a failure.
      */
-    private static final long EMPTY_OUTAGE_MILLIS = 10_000;
-
-    private static final double RATE_WINDOW_MILLIS = 15_000;
+    private static final double WINDOW_MILLIS = 10_000;
 
     /** What interrupts the queue. */
     public enum Phase {
@@ -74,7 +72,7 @@ public final class Interruptions {
         failures = next;
         pause = pauseSource.get();
         boolean isOutage = next.outageSinceMillis() != QueueEntry.NEVER
-                && (hasMessages || nowMillis - failedMillis < EMPTY_OUTAGE_MILLIS);
+                && (hasMessages || nowMillis - failedMillis < WINDOW_MILLIS);
         if (next.outageSinceMillis() == QueueEntry.NEVER && (outage != null || next.isThrottled())) {
             recoveryEndMillis = nowMillis + MAX_RECOVERY_MILLIS;
         }
@@ -94,12 +92,12 @@ public final class Interruptions {
 
     private OutageFigures describeOutage(long nowMillis) {
         long millis = nowMillis - failures.outageSinceMillis();
-        double measuredMillis = RATE_WINDOW_MILLIS * (1 - decay(Math.max(1_000, millis)));
+        double measuredMillis = WINDOW_MILLIS * (1 - decay(Math.max(1_000, millis)));
         return new OutageFigures(failures.outageSinceMillis(), millis, 1_000 * recentFailures / measuredMillis);
     }
 
     private static double decay(long millis) {
-        return Math.exp(-Math.max(0, millis) / RATE_WINDOW_MILLIS);
+        return Math.exp(-Math.max(0, millis) / WINDOW_MILLIS);
     }
 
     /** Ends a recovery early, because the consumers have cleared the backlog. */

@@ -35,33 +35,19 @@ import org.jspecify.annotations.Nullable;
  * <p>Reasons: {@code docs/decisions/0019-balancing.md}.
  */
 public final class LagBalancer {
-    // The target level, which overloaded members are brought down to, is the members' mean level within these bounds.
+    /** Overloaded members are brought down to the members' mean level, but to no less than this. */
     private static final double MIN_TARGET = 0.8;
-    private static final double MAX_TARGET = 0.95;
-
-    /** A member gives buckets only if it is this far above the target level. */
-    private static final double MARGIN = 0.05;
 
     /**
-     * A member stops taking its original buckets back when its load would reach this fraction of the load of their
-     * current owner. Each load is first divided by that member's weight.
+     * The smallest difference of levels that the rules act on. The target level stays this far below full use, and a member
+     * gives buckets only if it is this far above the target. A member that keeps up accepts this rise in one round, even
+     * beyond the target: a consumer with a thread pool always seems fully used, so its spare capacity shows only when it gets
+     * more work.
      */
-    private static final double RECLAIMED_LOAD = 0.85;
-
-    /**
-     * A member that keeps up accepts this rise of its level in one round, even beyond the target level. A consumer with
-     * a thread pool always seems fully used, so its spare capacity shows only when it gets more work.
-     */
-    private static final double PROBE = 0.05;
+    private static final double STEP = 0.05;
 
     /** A bucket is heavy if its load is at least this share of a typical member's capacity. */
     private static final double HEAVY = 0.1;
-
-    /**
-     * When a bucket's backlog is added to its estimated work, the result is capped at this share of a typical member's
-     * capacity. So an idle member can still take a bucket with a long backlog.
-     */
-    private static final double MAX_BACKLOG_DEMAND = 0.7;
 
     /**
      * One measurement counts as clearly larger than another if it is larger by this factor. A smaller difference may be
@@ -73,21 +59,17 @@ public final class LagBalancer {
     // messages take long).
     private static final int DRAIN = 20;
     private static final int CALM_TO_TAKE = 2;
-    static final int CALM_TO_RECLAIM = 30;
 
     /** For how many tolerances a bucket stays where it is, after a move that might otherwise be repeated. */
     static final int PIN = 300;
 
-    /** One round moves at most the number of buckets divided by this, or {@link #MIN_BUDGET} if that is more. */
+    /**
+     * One round moves at most the number of buckets divided by this, or {@link #MIN_BUDGET} if that is more. A member takes
+     * back at most that part of an average member's buckets, but at least one.
+     */
     private static final int BUDGET_ONE_IN = 32;
 
     private static final int MIN_BUDGET = 8;
-
-    /**
-     * In one round, a member takes back at most the average number of buckets per member divided by this, but at least
-     * one.
-     */
-    private static final int RECLAIM_ONE_IN = 100;
 
     /** A member's load, as it will be after the moves planned so far in this round. */
     private final class Plan {
@@ -125,7 +107,7 @@ public final class LagBalancer {
         /** Whether it may get buckets. A member that has failed gets them again after a while, as a test. */
         boolean works() {
             return lag.member().profile().awaitedMillis() == 0
-                    && (!lag.member().failures().isSuspect() || hasKeptUp(CALM_TO_RECLAIM));
+                    && (!lag.member().failures().isSuspect() || hasKeptUp(LagMeter.WINDOW));
         }
 
         boolean hasKeptUp(int tolerances) {
@@ -164,7 +146,7 @@ public final class LagBalancer {
             capacity += lag.isStalled() || lag.member().failures().isFailing() ? 0 : lag.capacity();
         }
         this.meanLevel = load / capacity;
-        this.target = Math.max(MIN_TARGET, Math.min(MAX_TARGET, meanLevel));
+        this.target = Math.max(MIN_TARGET, Math.min(1 - STEP, meanLevel));
         this.takers = plans.values().stream()
                 .filter(plan -> plan.hasKeptUp(CALM_TO_TAKE) && plan.works())
                 .toList();
@@ -192,7 +174,7 @@ public final class LagBalancer {
             if (giver.lag.isStalled()) {
                 evacuate(giver, lines);
             } else if (!takersFrom(giver).isEmpty()
-                    && giver.firstLevel > Math.min(1, targetOf(giver) + MARGIN)
+                    && giver.firstLevel > targetOf(giver) + STEP
                     && !hasIdleThreads(giver)) {
                 lines.removeIf(line -> hasTenants && !waits(line));
                 moveHeavyBucket(giver, lines);
@@ -237,11 +219,14 @@ public final class LagBalancer {
         return one.isKnown() && other.isKnown() && one.latencyMillis() > CLEARLY * other.latencyMillis() + 1;
     }
 
-    /** The work per second that a bucket needs for its arrivals, and to clear its backlog soon. */
+    /**
+     * The work per second that a bucket needs for its arrivals, and to clear its backlog soon. A backlog counts only so far
+     * that an idle member can still take the bucket.
+     */
     private double demandOf(BucketLine line) {
         double load = line.demand().load();
         double withBacklog = load + 1_000 * line.demand().backlog() / (DRAIN * round.toleranceMillis());
-        return Math.max(load, Math.min(withBacklog, MAX_BACKLOG_DEMAND * round.capacity()));
+        return Math.max(load, Math.min(withBacklog, (MIN_TARGET - STEP) * round.capacity()));
     }
 
     private boolean isHeavy(BucketLine line) {
@@ -278,7 +263,7 @@ public final class LagBalancer {
      * member.
      */
     private void moveHeavyBucket(Plan giver, List<BucketLine> lines) {
-        if (giver.heavyLevelWith(0) <= MAX_TARGET || moves.size() >= budget) {
+        if (giver.heavyLevelWith(0) <= 1 - STEP || moves.size() >= budget) {
             return;
         }
         for (BucketLine line : lines) {
@@ -323,7 +308,7 @@ public final class LagBalancer {
         Plan best = null;
         for (Plan taker : takersFrom(giver)) {
             double level = taker.levelWith(demand);
-            if (level <= (giver.lag.isWidelyBehind() ? Math.max(target, taker.firstLevel + PROBE) : target)
+            if (level <= (giver.lag.isWidelyBehind() ? Math.max(target, taker.firstLevel + STEP) : target)
                     && level < (best == null ? limit : best.levelWith(demand))) {
                 best = taker;
             }
@@ -336,7 +321,7 @@ public final class LagBalancer {
     }
 
     private void reclaim() {
-        int most = Math.max(1, assignment.bucketCount() / Math.max(1, plans.size()) / RECLAIM_ONE_IN);
+        int most = Math.max(1, assignment.bucketCount() / Math.max(1, plans.size()) / BUDGET_ONE_IN);
         for (Plan owner : plans.values()) {
             for (BucketLine line : owner.lag.lines()) {
                 Plan home = plans.get(assignment.homeOf(line.number()));
@@ -357,14 +342,14 @@ public final class LagBalancer {
     /**
      * Whether a bucket may return to its original member ({@code home}). If that member has had no messages recently,
      * its speed is unknown. It is then assumed to be no slower than the current owner, and gets a few buckets as a
-     * test.
+     * test. It stops before it is about as busy as that owner.
      */
     private boolean mayReclaim(Plan home, Plan owner, double load) {
         ConsumerProfile own = home.lag.member().profile();
-        return home.hasKeptUp(CALM_TO_RECLAIM)
+        return home.hasKeptUp(LagMeter.WINDOW)
                 && own.awaitedMillis() == 0
                 && !isSlower(own, owner.lag.member().profile())
-                && (home.load + load) / home.weight < RECLAIMED_LOAD * owner.load / owner.weight;
+                && CLEARLY * (home.load + load) / home.weight < owner.load / owner.weight;
     }
 
     private void move(BucketLine line, Plan from, Plan to) {

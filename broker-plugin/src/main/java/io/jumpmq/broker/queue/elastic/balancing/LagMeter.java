@@ -27,9 +27,8 @@ import org.jspecify.annotations.Nullable;
  * rules hold for work of milliseconds and of minutes.
  */
 public final class LagMeter {
-    static final long ROUND_MILLIS = 1_000;
-
-    public static final long MIN_TOLERANCE_MILLIS = 1_000;
+    /** The length of a round. It is also the least tolerance, because a shorter lag could not be acted on. */
+    public static final long ROUND_MILLIS = 1_000;
 
     /**
      * The tolerance is at least the time for this many messages. A member that keeps up seldom has that many waiting.
@@ -52,15 +51,17 @@ public final class LagMeter {
 
     /**
      * A member is slow if it needs this many times as long for a message as the typical member, after allowing for the
-     * clock's limited resolution.
+     * clock's limited resolution. It is overloaded if it receives this many times the work that it can do.
      */
-    private static final double SLOW = 1.5;
+    public static final double FAR_MORE = 1.5;
 
-    private static final int CLOCK_MILLIS = 2;
+    /**
+     * The period over which the members' speeds and the buckets' rates are averaged, as a multiple of the tolerance. A member
+     * that has kept up for so long has been measured anew, and may get its buckets back.
+     */
+    static final int WINDOW = 30;
 
-    // The period over which a member's speed is averaged, as a multiple of the tolerance.
-    private static final int PACE_WINDOW = 30;
-    private static final int RATE_WINDOW = 60;
+    /** A member is stalled if it owes an acknowledgement for this multiple of the tolerance. */
     private static final int STALL = 5;
 
     /**
@@ -91,7 +92,7 @@ public final class LagMeter {
     private final Interruptions interruptions;
 
     private long startMillis = Long.MIN_VALUE;
-    private long toleranceMillis = MIN_TOLERANCE_MILLIS;
+    private long toleranceMillis = ROUND_MILLIS;
     private double capacity;
 
     /**
@@ -195,7 +196,7 @@ public final class LagMeter {
         hadWork = bucketsWithWork > 0;
 
         List<MemberLag> all = new ArrayList<>(lags.values());
-        double decay = decay(millis, PACE_WINDOW);
+        double decay = decay(millis);
         unowned.age(arrivals, uninterruptedMillis, nowMillis);
         for (MemberLag lag : all) {
             lag.age(arrivals, uninterruptedMillis, nowMillis);
@@ -304,8 +305,8 @@ public final class LagMeter {
                 line.demand().setStuck(true);
             } else if (!line.demand().isStuck()) {
                 owner.own(line);
-                MessageLine front = line.front();
-                if (front != null && !isRetry(front.head()) && (line.unsettled() == 0 || holder == owner)) {
+                MessageLine front = line.unsettled() == 0 || holder == owner ? line.front() : null;
+                if (front != null && !isRetry(front.head())) {
                     owner.waitsWith(line, front.headPosition());
                 }
             }
@@ -313,12 +314,12 @@ public final class LagMeter {
         return withWork[0];
     }
 
-    private double decay(long millis, int tolerances) {
-        return Math.exp(-(double) millis / (tolerances * toleranceMillis));
+    private double decay(long millis) {
+        return Math.exp(-(double) millis / (WINDOW * toleranceMillis));
     }
 
     private double rateWeight(long millis) {
-        double weight = 1 - decay(millis, RATE_WINDOW);
+        double weight = 1 - decay(millis);
         rateWeights += weight * (1 - rateWeights);
         return weight / rateWeights;
     }
@@ -340,7 +341,7 @@ public final class LagMeter {
         }
         double forMessages = capacity == 0 ? 0 : TOLERATED_MESSAGES * 1_000 / capacity;
         double forLatency = Double.isNaN(shortestMillis) ? 0 : TOLERATED_LATENCIES * shortestMillis;
-        long measuredMillis = Math.max(MIN_TOLERANCE_MILLIS, (long) Math.max(forMessages, forLatency));
+        long measuredMillis = Math.max(ROUND_MILLIS, (long) Math.max(forMessages, forLatency));
         // The capacity of a consumer that hangs keeps falling, so the tolerance would grow as fast as the lag.
         toleranceMillis = hasCompleted ? measuredMillis : Math.min(toleranceMillis, measuredMillis);
     }
@@ -349,7 +350,7 @@ public final class LagMeter {
         ElasticMember member = lag.member();
         ConsumerProfile profile = member.profile();
         lag.judge(profile.isKnown() ? profile.capacity() : capacity, isStalled(lag), toleranceMillis);
-        member.setSlow(1_000 / lag.capacity() > SLOW * 1_000 / capacity + CLOCK_MILLIS);
+        member.setSlow(1_000 / lag.capacity() > FAR_MORE * 1_000 / capacity + ConsumerProfile.CLOCK_MILLIS);
         if (lag.isStalled()) {
             profile.stalled(nowMillis);
         }

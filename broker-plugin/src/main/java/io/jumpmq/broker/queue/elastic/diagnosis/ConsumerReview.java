@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.balancing.Interruptions;
 import io.jumpmq.broker.queue.elastic.balancing.Interruptions.Phase;
+import io.jumpmq.broker.queue.elastic.keys.KeySpread;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
@@ -34,8 +35,6 @@ public final class ConsumerReview {
      * batch.
      */
     private static final int MAX_ROUNDS = 4;
-
-    private static final long REPORT_INTERVAL_MILLIS = 3_600_000;
 
     private final Buckets buckets;
     private final ElasticMembers members;
@@ -77,7 +76,7 @@ public final class ConsumerReview {
         warnings = List.copyOf(lasting.values());
         for (ConsumerWarning warning : warnings) {
             if (nowMillis >= quietUntilMillis.getOrDefault(warning.kind(), Long.MIN_VALUE)) {
-                quietUntilMillis.put(warning.kind(), nowMillis + REPORT_INTERVAL_MILLIS);
+                quietUntilMillis.put(warning.kind(), nowMillis + KeySpread.WARNING_INTERVAL_MILLIS);
                 events.accept(warning);
             }
         }

@@ -37,9 +37,6 @@ public final class Diagnosis {
      */
     private static final int LASTING = 3;
 
-    /** A lag is no chance if a member receives this multiple of the work that it can do. */
-    private static final double OVERLOAD = 1.5;
-
     /** The share of a member's capacity that a bucket must need before its load is blamed for the member's lag. */
     private static final double HOT = 0.5;
 
@@ -160,7 +157,7 @@ public final class Diagnosis {
         }
         return round.members().stream()
                 .filter(lag -> !lag.member().isSlow()
-                        && lag.millis() > LASTING * LagMeter.MIN_TOLERANCE_MILLIS
+                        && lag.millis() > LASTING * LagMeter.ROUND_MILLIS
                         && keptFromOthers(lag) > LagMeter.TOLERATED_MESSAGES
                         && 1_000.0 * keptFromOthers(lag) / lag.capacity() > round.toleranceMillis())
                 .max(Comparator.comparingInt(this::keptFromOthers))
@@ -177,7 +174,7 @@ public final class Diagnosis {
     }
 
     private boolean lags(MemberLag lag) {
-        boolean isOverloaded = lag.capacity() > 0 && lag.load() > OVERLOAD * lag.capacity();
+        boolean isOverloaded = lag.capacity() > 0 && lag.load() > LagMeter.FAR_MORE * lag.capacity();
         return lag.isStalled() || lag.millis() > (isOverloaded ? 1 : LASTING) * round.toleranceMillis();
     }
 

@@ -23,7 +23,8 @@ public final class KeySpread {
     /** The lead that a bucket reaches in the majority vote (Boyer-Moore) if it gets nine tenths of the messages. */
     private static final int CROWDED_LEAD = WINDOW * 8 / 10;
 
-    private static final long WARNING_INTERVAL_MILLIS = 3_600_000;
+    /** The least time between two equal warnings of an elastic queue. */
+    public static final long WARNING_INTERVAL_MILLIS = 3_600_000;
 
     private static final double HOT_SHARE = 0.01;
 

@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
+import io.jumpmq.broker.queue.elastic.turns.Turns;
+
 /**
  * The work that one bucket causes: the rate of its messages, and their <i>cost</i>, which is their processing time
  * relative to the average message.
@@ -10,9 +12,6 @@ public final class BucketDemand {
 
     /** The cap on one message's relative cost. A longer time is more likely a pause of the consumer. */
     private static final float MAX_COST = 50;
-
-    /** The sum and the count of measured costs are halved after this many messages, so that old measurements fade. */
-    private static final float FADE_MESSAGES = 1_024;
 
     private float rate;
     private float costs;
@@ -58,7 +57,7 @@ public final class BucketDemand {
      */
     public void took(double cost) {
         costs += Math.min(MAX_COST, (float) cost);
-        if (++timed >= FADE_MESSAGES) {
+        if (++timed >= Turns.AVERAGED_MESSAGES) {
             costs /= 2;
             timed /= 2;
         }

@@ -19,11 +19,16 @@ public final class ConsumerProfile {
     /** A consumer is taken to process several messages at once if it acknowledges more than this share out of order. */
     private static final double CONCURRENT = 0.05;
 
-    /** Evidence of batches and of concurrency fades after about this many batches, or full prefetch buffers. */
-    private static final int REMEMBERED = 16;
+    /**
+     * This many observations show how a consumer works. So evidence of batches and of concurrency fades after about this many
+     * batches, or full prefetch buffers.
+     */
+    static final int OBSERVATIONS = 16;
 
-    // Acknowledgements form one batch if they are at most this far apart, and span at most this share of their latency.
-    private static final long BATCH_GAP_MILLIS = 2;
+    /** Two times that differ by no more than this may be the same, because of the clock's resolution. */
+    public static final long CLOCK_MILLIS = 2;
+
+    /** Acknowledgements form one batch if each comes with the one before, and they span at most this share of their latency. */
     private static final double BATCH_SHARE = 0.25;
 
     /** A consumer is silent if it has acknowledged nothing for this time plus twice its last latency. */
@@ -93,7 +98,7 @@ public final class ConsumerProfile {
         silentFromMillis = nowMillis + SILENT_MILLIS + 2 * latencyMillis;
 
         int later = Math.max(0, consumer.delivered() - number);
-        double kept = 1 - 1 / (REMEMBERED * Math.max(2 * concurrency(), consumer.unacknowledged()));
+        double kept = 1 - 1 / (OBSERVATIONS * Math.max(2 * concurrency(), consumer.unacknowledged()));
         overlap = Math.max(overlap * kept, consumer.unacknowledged() - later);
         largestBatch = Math.max(largestBatch * kept, batch);
 
@@ -114,8 +119,7 @@ public final class ConsumerProfile {
 
     /** Adds an acknowledgement to the batch, or starts a new one. Many clients acknowledge a batch message by message. */
     private void extendBatch(long latencyMillis, long nowMillis) {
-        if (acknowledgedMillis < nowMillis - BATCH_GAP_MILLIS
-                || nowMillis - batchMillis > BATCH_SHARE * latencyMillis) {
+        if (acknowledgedMillis < nowMillis - CLOCK_MILLIS || nowMillis - batchMillis > BATCH_SHARE * latencyMillis) {
             batchMillis = nowMillis;
             batch = 0;
         }
@@ -217,7 +221,7 @@ public final class ConsumerProfile {
     }
 
     public boolean acknowledgesEachMessage() {
-        return Integer.numberOfTrailingZeros(singleBatches) < REMEMBERED;
+        return Integer.numberOfTrailingZeros(singleBatches) < OBSERVATIONS;
     }
 
     // Its silence.

@@ -19,13 +19,11 @@ final class DeliveryWindow {
     /** A delivery is late if its latency exceeds this time plus twice the shortest latency. */
     private static final long TOLERATED_MILLIS = 100;
 
-    // A delivery within this multiple of the shortest latency has not waited at all, and adds this much to the window.
-    private static final double PROMPT = 1.2;
-    private static final int PROMPT_GROWTH = 3;
+    /** Two latencies are similar if they differ by at most this share. A run of similar latencies is steady. */
+    private static final double SIMILAR = 0.2;
 
-    // Latencies are steady if this many in a row differ from the first by at most this share.
-    private static final int STEADY_RUN = 16;
-    private static final double STEADY_SHARE = 0.1;
+    /** A delivery whose latency is similar to the shortest has not waited at all, and adds this much to the window. */
+    private static final int PROMPT_GROWTH = 3;
 
     /** The largest step by which a silent consumer's window grows. */
     private static final int MAX_STEP = 64;
@@ -79,7 +77,7 @@ final class DeliveryWindow {
             }
         } else if (2 * consumer.unacknowledged() >= size) {
             double toleratedDepth = (double) depth * toleratedMillis / Math.max(1, latencyMillis);
-            boolean isPrompt = latencyMillis <= PROMPT * shortestMillis;
+            boolean isPrompt = latencyMillis <= (1 + SIMILAR) * shortestMillis;
             size = isPrompt ? size + PROMPT_GROWTH : Math.max(size, Math.min(size + 1, toleratedDepth));
         }
         size = Math.max(size, Math.max(least, 2 * profile.concurrency()));
@@ -95,13 +93,13 @@ final class DeliveryWindow {
 
     /** Adds a latency to the run, or starts a new one. Returns whether the latencies are steady. A batch counts once. */
     private boolean extendRun(int depth, long latencyMillis) {
-        if (Math.abs(latencyMillis - runMillis) > STEADY_SHARE * runMillis) {
+        if (Math.abs(latencyMillis - runMillis) > SIMILAR * runMillis) {
             runLength = 0;
             runMillis = latencyMillis;
             runDepth = depth;
         }
-        runLength = Math.min(STEADY_RUN, runLength + (profile.isInBatch() ? 0 : 1));
-        return runLength == STEADY_RUN;
+        runLength = Math.min(ConsumerProfile.OBSERVATIONS, runLength + (profile.isInBatch() ? 0 : 1));
+        return runLength == ConsumerProfile.OBSERVATIONS;
     }
 
     /**

@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.consumer.RoundRobin;
 import io.jumpmq.broker.queue.delivery.Dispatcher;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Turns;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
@@ -23,15 +24,6 @@ import org.jspecify.annotations.Nullable;
 public final class ElasticMembers implements Dispatcher {
     private static final Comparator<QueueConsumer> BY_PRIORITY =
             Comparator.comparingInt(QueueConsumer::priority).reversed();
-
-    /**
-     * {@link #commonLag} caches the member that is least behind. It searches again after this many calls, plus one call
-     * for each member.
-     */
-    private static final int LEAST_BEHIND_REUSES = 16;
-
-    /** Every member's count of deliveries is halved after this many deliveries per member, so that old ones fade. */
-    private static final int FADE_DELIVERIES = 1_024;
 
     /**
      * When a bucket has no owner, its message goes to the least busy of at most this many consumers. The next delivery
@@ -280,7 +272,7 @@ public final class ElasticMembers implements Dispatcher {
             sendToEnd(consumer);
             ElasticMember served = Objects.requireNonNull(ElasticMember.of(consumer));
             served.setDelivered(served.delivered() + 1);
-            if (++deliveriesSinceFade >= FADE_DELIVERIES * byId.size()) {
+            if (++deliveriesSinceFade >= Turns.AVERAGED_MESSAGES * byId.size()) {
                 deliveriesSinceFade = 0;
                 byId.values().forEach(member -> member.setDelivered(member.delivered() / 2));
             }
@@ -313,7 +305,8 @@ public final class ElasticMembers implements Dispatcher {
         if (buckets.isFree()) {
             return working.isEmpty() ? 0 : buckets.turns().pool().ready();
         }
-        if (leastBehind == null || ++leastBehindUses > LEAST_BEHIND_REUSES + working.size()) {
+        // One search for as many calls as there are members keeps the cost of a call constant.
+        if (leastBehind == null || ++leastBehindUses > working.size()) {
             leastBehindUses = 0;
             for (ElasticMember member : working) {
                 leastBehind = leastBehind == null || member.lag() < leastBehind.lag() ? member : leastBehind;

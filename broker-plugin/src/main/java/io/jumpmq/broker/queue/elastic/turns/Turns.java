@@ -26,8 +26,8 @@ public final class Turns {
     /** The highest rank of an urgent line, and the key of its lane. */
     static final long URGENT = -1;
 
-    /** The least weight of one message in the queue's average processing time. */
-    private static final double SMOOTHING = 1.0 / 1024;
+    /** An average over messages, of the queue, a bucket or a member, gives little weight to those before the last so many. */
+    public static final int AVERAGED_MESSAGES = 1_024;
 
     /** The measured memory of a lane. */
     private static final int LANE_BYTES = 450;
@@ -201,7 +201,7 @@ public final class Turns {
 
     /** Records how long a client took for a tenant's message. Below a millisecond, all messages cost the same. */
     public void took(TenantShare tenant, long millis) {
-        averageMillis += (millis - averageMillis) * Math.max(SMOOTHING, 1.0 / ++measured);
+        averageMillis += (millis - averageMillis) / Math.min(AVERAGED_MESSAGES, ++measured);
         tenant.measured((1 + millis) / (1 + averageMillis));
     }
 }
