@@ -40,6 +40,7 @@ public final class ElasticStatistics {
             }
         });
         List<ElasticMember> present = parts.members().present();
+        LagControl.Status status = parts.lag().status();
         return new ElasticFigures(
                 present.size(),
                 parts.members().bucketsMoved(),
@@ -49,14 +50,12 @@ public final class ElasticStatistics {
                 parts.spread().withoutKey(),
                 parts.spread().crowdedBucket(),
                 parts.review().warnings(),
-                hasStuckKeys
-                        ? parts.lag().verdict().withStuckKeys()
-                        : parts.lag().verdict(),
+                hasStuckKeys ? status.verdict().withStuckKeys() : status.verdict(),
                 parts.lag().troubleSinceMillis(),
                 parts.lag().oldestMillis(),
                 parts.lag().interruptions().failures(),
-                parts.lag().interruptions().pause(),
-                parts.lag().interruptions().outage(),
+                status.pause(),
+                status.outage(),
                 survey == null ? null : survey.figures());
     }
 

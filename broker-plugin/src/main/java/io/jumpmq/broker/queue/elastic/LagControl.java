@@ -17,6 +17,8 @@ import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
+import io.jumpmq.broker.queue.stats.OutageFigures;
+import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import io.jumpmq.metrics.QueueEvent;
@@ -37,6 +39,12 @@ public final class LagControl {
     /** The weight of one round in {@link #busyMembers} while the queue is at a limit. */
     private static final double BUSY_WEIGHT = 0.05;
 
+    /** A verdict, with the pause and the outage that it was reached on. Other threads must see them together. */
+    record Status(
+            Verdict verdict,
+            @Nullable PausePeriod pause,
+            @Nullable OutageFigures outage) {}
+
     private final LagMeter meter;
     private final Interruptions interruptions;
     private final Buckets buckets;
@@ -56,7 +64,7 @@ public final class LagControl {
      */
     private int neededInInterruption;
 
-    private volatile Verdict verdict = Verdict.IDLE;
+    private volatile Status status = new Status(Verdict.IDLE, null, null);
 
     private volatile long oldestMillis;
     private volatile long troubleSinceMillis;
@@ -96,9 +104,9 @@ public final class LagControl {
         return troubleSinceMillis;
     }
 
-    /** The verdict of the last {@link #refresh}, without regard to stuck keys. Any thread may call it. */
-    Verdict verdict() {
-        return verdict;
+    /** The result of the last {@link #refresh}, without regard to stuck keys. Any thread may call it. */
+    Status status() {
+        return status;
     }
 
     /** Whether the backlog is not lag now; see {@link Interruptions}. */
@@ -108,7 +116,7 @@ public final class LagControl {
 
     /** Whether {@link #review} must be called again, even if the queue stays idle. Any thread may call it. */
     public boolean awaitsReview() {
-        return verdict.kind() != Kind.KEEPS_UP || events.hasOpenReport();
+        return status.verdict.kind() != Kind.KEEPS_UP || events.hasOpenReport();
     }
 
     /** Updates the verdict with the states that need no measurement. */
@@ -135,16 +143,19 @@ public final class LagControl {
         Verdict.Age oldest = arrivals.age(
                 unacked.entries().mapToLong(QueueEntry::position).reduce(oldestReady, Math::min), nowMillis);
         oldestMillis = oldest.millis();
-        if (verdict.kind() == Kind.KEEPS_UP || (verdict.kind() == Kind.NO_CONSUMERS) != (kind == Kind.NO_CONSUMERS)) {
+        Kind before = status.verdict.kind();
+        if (before == Kind.KEEPS_UP || (before == Kind.NO_CONSUMERS) != (kind == Kind.NO_CONSUMERS)) {
             troubleSinceMillis = nowMillis;
         }
-        verdict = kind == null ? measured.withNeededConsumers(needed) : Verdict.forWholeQueue(kind, needed, oldest);
+        Verdict verdict =
+                kind == null ? measured.withNeededConsumers(needed) : Verdict.forWholeQueue(kind, needed, oldest);
+        status = new Status(verdict, interruptions.pause(), interruptions.outage());
     }
 
     /** Also sets the number of needed consumers for an interruption. */
     private void updateInterruptions(UnackedMessages unacked, long nowMillis) {
         if (!isInterrupted()) {
-            neededInInterruption = Math.min(verdict.neededConsumers(), activeMembers());
+            neededInInterruption = Math.min(status.verdict.neededConsumers(), activeMembers());
         }
         interruptions.update(
                 unacked.count() > 0 || buckets.firstPosition() != PositionLine.NONE,
@@ -210,7 +221,7 @@ public final class LagControl {
         } else {
             refresh(unacked, nowMillis);
         }
-        events.review(verdict, interruptions, nowMillis);
+        events.review(status.verdict, interruptions, nowMillis);
     }
 
     private boolean mayMove() {

@@ -35,10 +35,9 @@ public final class Interruptions {
     private final Supplier<Failures> failureSource;
     private final LongPredicate isAtLimit;
 
-    // The state at the last update. Any thread may read these two.
-    private volatile @Nullable PausePeriod pause;
-    private volatile @Nullable OutageFigures outage;
-
+    // The state at the last update.
+    private @Nullable PausePeriod pause;
+    private @Nullable OutageFigures outage;
     private Failures failures = Failures.NONE;
     private Phase phase = Phase.NONE;
     private long updatedMillis;
