@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A tenant as it competes for the consumers: the cost of its messages, and its {@link Lane} at each owner. */
 public abstract class TenantShare extends Tenant {
-    /** The weight of one message in its average cost. */
-    private static final double SMOOTHING = 1.0 / 64;
+    /** The weight of one message in its average cost. It is high, so that calls which begin to time out soon cost their turns. */
+    private static final double SMOOTHING = 1.0 / 8;
 
     private final Map<LineOwner, Lane> lanes = new LinkedHashMap<>(2);
 
