@@ -126,6 +126,21 @@ class BatchFailureTest {
     }
 
     @Test
+    void theEndOfAnOutageEndsTheSearchAmongItsFirstBatches() {
+        declare(19, true);
+        test.publish(names("k", 100));
+        test.consume("c", 100);
+        failTogether();
+        test.pass(1_000);
+        failTogether();
+        assertThat(test.hasOutage()).isTrue();
+
+        work(3, 1, 100, name -> false);
+
+        assertThat(done).hasSize(100);
+    }
+
+    @Test
     void theSearchTakesTwentySeconds() {
         suspect(names("k", 10));
         for (int trials = 0; trials < 5; trials++) {

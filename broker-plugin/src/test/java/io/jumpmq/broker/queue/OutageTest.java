@@ -113,6 +113,23 @@ class OutageTest {
     }
 
     @Test
+    void aSuccessThatWasPrefetchedBehindTheFailuresEndsTheOutage() {
+        start(true);
+        publish("key", 6);
+        List<Delivery> prefetched = test.channel.taken();
+        for (Delivery failing : prefetched.subList(0, 5)) {
+            test.pass(3_000);
+            test.queue.settle(Settlement.NACK, List.of(failing), test.now);
+        }
+        assertThat(test.queue.statistics().snapshot(test.now).figures().outage())
+                .isNotNull();
+
+        test.acknowledge(prefetched.get(5));
+        assertThat(test.queue.statistics().snapshot(test.now).figures().outage())
+                .isNull();
+    }
+
+    @Test
     void aSlowProbeEndsTheOutageEvenIfLaterProbesHaveFailed() {
         start(true);
         publish("key", 1_000);

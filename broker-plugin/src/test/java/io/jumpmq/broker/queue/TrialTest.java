@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.ScriptedQueue.elastic;
 import static io.jumpmq.broker.queue.ScriptedQueue.key;
 import static io.jumpmq.broker.queue.ScriptedQueue.message;
 import static io.jumpmq.broker.queue.ScriptedQueue.names;
@@ -9,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.settings.RetrySettings.Incidents;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -57,6 +60,30 @@ class TrialTest {
     }
 
     // Suspects and their trials.
+
+    @Test
+    void aFatalMessageWithoutRetryDelaysLetsOtherKeysGoFirstAndIsGivenUp() {
+        Incidents incidents = new Incidents(true, true, true, false);
+        test = new ScriptedQueue(elastic()
+                .deliveryLimit(2)
+                .retry(new RetrySettings(RetrySettings.Type.DISABLED, 0, 0, 2, false, true, 0, incidents)));
+        test.publish("fatal");
+        test.publish(names("k", 60));
+        test.consume("c", 1);
+        int crashes = 0;
+        for (int step = 0; step < 100; step++) {
+            if (test.held().contains("fatal")) {
+                crashes++;
+                test.restart("c");
+            } else {
+                test.ack(test.held().toArray(String[]::new));
+            }
+            test.pass(50);
+        }
+
+        assertThat(test.output.deadLetters).hasSize(1);
+        assertThat(crashes).isLessThanOrEqualTo(7);
+    }
 
     @Test
     void aMessageIsASuspectFromItsSecondDepartureAndFailsOnlyInItsTrial() {

@@ -162,7 +162,7 @@ final class Outage {
      * @param hasRecovered false if the message's tenant has had no failures, and so needs no slow start
      */
     void succeeded(@Nullable Marks marks, boolean hasRecovered, long deliveredMillis, long nowMillis) {
-        if (isOn && deliveredMillis < sinceMillis()) {
+        if (isOn && evidence.ofConsumers().beganAfter(deliveredMillis)) {
             budget.refill();
             return;
         }

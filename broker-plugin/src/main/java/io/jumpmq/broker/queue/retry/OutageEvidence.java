@@ -34,6 +34,7 @@ final class OutageEvidence {
         private final Set<Long> keys = new HashSet<>(0);
         private int failures;
         private long firstFailureMillis;
+        private long firstDeliveredMillis;
         private volatile long sinceMillis = QueueEntry.NEVER;
 
         /** Whether so many keys fail that no failure counts. That may still be a burst of bad messages. */
@@ -48,6 +49,11 @@ final class OutageEvidence {
         /** The time of the outage's first failure; {@link QueueEntry#NEVER} if there is none. Any thread may call it. */
         long sinceMillis() {
             return sinceMillis;
+        }
+
+        /** Whether its first failed attempt was delivered after this time. */
+        boolean beganAfter(long deliveredMillis) {
+            return firstDeliveredMillis > deliveredMillis;
         }
 
         void end() {
@@ -94,7 +100,10 @@ final class OutageEvidence {
         if (streak.isOutage() || isKnownToBeBad(key)) {
             return;
         } else if (!streak.hasEnoughKeys()) {
-            streak.firstFailureMillis = streak.keys.isEmpty() ? nowMillis : streak.firstFailureMillis;
+            if (streak.keys.isEmpty()) {
+                streak.firstFailureMillis = nowMillis;
+                streak.firstDeliveredMillis = deliveredMillis;
+            }
             streak.keys.add(keyId);
         }
         streak.failures = Math.min(FailureBudget.SIZE, streak.failures + 1);
@@ -136,9 +145,9 @@ final class OutageEvidence {
         ofGets.end();
     }
 
-    /** Whether nothing has succeeded since a key's first failure, and too few keys have failed to tell why. */
+    /** Whether nothing has succeeded since a key's latest failure, and too few keys have failed to tell why. */
     boolean isUndecided(Marks key) {
-        return !ofConsumers.hasEnoughKeys() && key.successesAtFirstFailure == successes;
+        return !ofConsumers.hasEnoughKeys() && key.successesAtLastFailure == successes;
     }
 
     /** Whether nothing has succeeded since a message's previous failure, or none is known. Call it before {@link #failed}. */

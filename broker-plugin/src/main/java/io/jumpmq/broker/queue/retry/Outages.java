@@ -146,14 +146,15 @@ final class Outages {
     }
 
     /**
-     * Notes an acknowledgement.
+     * Notes an acknowledgement, and returns whether it has ended an outage.
      *
      * @param key null unless the message has failed before
      * @param isProcessed false if a get or a shovel has taken the message
      */
-    void acknowledged(@Nullable KeyState key, QueueEntry entry, boolean isProcessed, long nowMillis) {
+    boolean acknowledged(@Nullable KeyState key, QueueEntry entry, boolean isProcessed, long nowMillis) {
         long deliveredMillis = deliveredMillis(entry, nowMillis);
         TenantOutage own = find(entry);
+        boolean hadOutage = hasOutage(own);
         Marks ofQueue = key == null ? null : key.queueMarks();
         if (isProcessed) {
             queue.succeeded(ofQueue, own != null || ready.tenantOf(entry) == null, deliveredMillis, nowMillis);
@@ -169,6 +170,11 @@ final class Outages {
             }
             changed(own);
         }
+        return hadOutage && !hasOutage(own);
+    }
+
+    private boolean hasOutage(@Nullable TenantOutage own) {
+        return queue.isOn() || (own != null && own.outage.isOn());
     }
 
     private static long deliveredMillis(QueueEntry entry, long nowMillis) {

@@ -156,7 +156,7 @@ public final class Suspects {
             return false;
         } else if (!suspect.isAlwaysTried) {
             suspect.isAlwaysTried = true;
-            searchEndMillis = Long.MIN_VALUE;
+            endSearch();
         }
         boolean isShared = requeue.how() == Settlement.SHARED_DEPARTURE;
         if (isShared) {
@@ -166,6 +166,11 @@ public final class Suspects {
         }
         boolean isRepeated = hadOtherWork && suspect.repeatsTrial(requeue.isLastAttempt(entry));
         return !isRepeated && !isShared;
+    }
+
+    /** Delivers the remaining suspects as usual, until the next departure. */
+    void endSearch() {
+        searchEndMillis = Long.MIN_VALUE;
     }
 
     private void countDeparture(Suspect suspect, boolean isOfBatch) {
@@ -204,7 +209,7 @@ public final class Suspects {
     void requeued(QueueEntry entry) {
         Suspect suspect = find(entry);
         if (suspect != null && suspect.hasFailedInBatch && suspect.tried == Tried.ALONE) {
-            searchEndMillis = Long.MIN_VALUE;
+            endSearch();
         }
         acquit(entry);
     }
