@@ -69,8 +69,8 @@ record GiveUpDocument(GiveUps giveUps, QueueSettings settings) {
         }
         return settings.elastic() == null
                 ? "To retry a failed message, reject it with requeue."
-                : "To retry rejected messages, set the policy key on-reject to retry, or declare the queue with"
-                        + " x-on-reject=retry; see docs/retries.md.";
+                : "To retry rejected messages, set the policy key on-reject to retry. A new queue can be declared with"
+                        + " x-on-reject=retry instead; see docs/retries.md.";
     }
 
     private String outageAdvice() {

@@ -184,7 +184,7 @@ final class KeyResources {
             case DEAD_LETTER_UNCONFIRMED ->
                 "the message was skipped, but its dead letter is not confirmed after "
                         + KeyOperations.DEAD_LETTER_WAIT_MILLIS / 1_000
-                        + " s. The queue keeps it for a target that is missing, full, down or slow. Do not skip again; check the dead-letter exchange and its queues";
+                        + " s. Its target may be missing, full, down or slow. Do not skip again; check the dead-letter exchange and its queues";
             case RELAYED -> "the message belongs to a retiring queue of its ring: skip it there";
             case NO_MESSAGE -> "no " + (queue.isElastic() ? "" : "failing ") + "message has this key";
             case SEARCH_LIMIT -> "the key is not among the " + KeyOperations.MAX_SEARCHED + " oldest messages searched";
