@@ -192,6 +192,22 @@ class PartialOutageTest {
     }
 
     @Test
+    void tenantsWhoseCallsBeginToTimeOutSoonLeaveTheOnlyHandlerToTheOthers() {
+        start(rules(true, true), 1);
+        service = body -> body.startsWith("good") ? new Call(true, 30) : new Call(false, 3_000);
+        int good = 0;
+        for (int i = 0; i < 1_000; i++) {
+            boolean isGood = i < 500 || i % 20 >= 2;
+            good += isGood ? 1 : 0;
+            publish("t" + i % 20, isGood ? "good" : "bad");
+            run(80);
+            test.queue.reviewConsumers(test.now);
+        }
+
+        assertThat((double) doneWithin(10_000, 0)).isGreaterThanOrEqualTo(0.95 * good);
+    }
+
+    @Test
     void aTenantWhoseCallsTimeOutHoldsOneHandler() {
         start(rules(true, true), 20);
         service = body -> body.startsWith("good") ? new Call(true, 20) : new Call(false, 10_000);
