@@ -268,9 +268,10 @@ final class KeyedWorkStory extends Story {
     private void strikeBesideDeadNode() throws IOException {
         standard.loseNode();
         if (plan.hasIncidents()) {
-            WorkIncidents.Kind kind = incidentOf(seed / 3);
-            incidents.strike(kind);
-            counts.add(kind + " beside a dead node");
+            for (WorkIncidents.Kind kind : List.of(incidentOf(seed / 3), incidentOf(seed / 3 + 3))) {
+                incidents.strike(kind);
+                counts.add(kind + " beside a dead node");
+            }
         }
         if (plan.hasTenants()) {
             tenantIncidents.strike(dice.pick(List.of(TenantIncidents.Kind.values())));
