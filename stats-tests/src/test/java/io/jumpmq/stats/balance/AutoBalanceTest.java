@@ -37,7 +37,7 @@ class AutoBalanceTest {
         assertThat(fleet.snapshot().figures().verdict().member()).isEqualTo(Fleet.id(0));
 
         fleet.setSpeed(0, 1);
-        assertThat(bucketsOfTheFirst(fleet.runUntil(110))).isLessThan(SHARE / 2);
+        assertThat(bucketsOfTheFirst(fleet.runUntil(100))).isLessThan(SHARE / 2);
         assertThat(bucketsOfTheFirst(fleet.runUntil(270))).isBetween(SHARE * 8 / 10, SHARE * 11 / 10);
     }
 

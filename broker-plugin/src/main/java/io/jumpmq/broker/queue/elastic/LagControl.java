@@ -36,8 +36,7 @@ import org.jspecify.annotations.Nullable;
  * fails. Otherwise no buckets move, and {@link #review} ends a round every few seconds.
  */
 public final class LagControl {
-    /** The weight of one round in {@link #busyMembers} while the queue is at a limit. */
-    private static final double BUSY_WEIGHT = 0.05;
+    
 
     /** A verdict, with the pause and the outage that it was reached on. Other threads must see them together. */
     record Status(
@@ -235,7 +234,7 @@ public final class LagControl {
         long busy = members.present().stream()
                 .filter(member -> member.unsettled() > 0)
                 .count();
-        busyMembers += (interruptions.phase() == Phase.LIMIT ? BUSY_WEIGHT : 1) * (busy - busyMembers);
+        busyMembers += (interruptions.phase() == Phase.LIMIT ? 1.0 / LagMeter.WINDOW : 1) * (busy - busyMembers);
         updateInterruptions(unacked, nowMillis);
         LagMeter.Round round = meter.endRound(unacked, nowMillis);
         OvertakenMembers overtaken = OvertakenMembers.find(buckets, members, interruptions.phase(), nowMillis);

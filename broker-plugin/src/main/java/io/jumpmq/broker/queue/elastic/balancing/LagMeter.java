@@ -47,7 +47,7 @@ public final class LagMeter {
      */
     private static final int TOLERATED_LATENCIES = 3;
 
-    private static final double SHORTEST_LATENCY_WINDOW_MILLIS = 300_000;
+    
 
     /**
      * A member is slow if it needs this many times as long for a message as the typical member, after allowing for the
@@ -59,7 +59,7 @@ public final class LagMeter {
      * The period over which the members' speeds and the buckets' rates are averaged, as a multiple of the tolerance. A member
      * that has kept up for so long has been measured anew, and may get its buckets back.
      */
-    static final int WINDOW = 30;
+    public static final int WINDOW = 30;
 
     /** A member is stalled if it owes an acknowledgement for this multiple of the tolerance. */
     private static final int STALL = 5;
@@ -101,7 +101,7 @@ public final class LagMeter {
      */
     private double rateWeights;
 
-    // The shortest time from delivery to acknowledgement: in this round, and in the last minutes.
+    // The shortest time from delivery to acknowledgement: in this round, and lately.
     private long roundShortestMillis = Long.MAX_VALUE;
     private double shortestMillis = Double.NaN;
 
@@ -333,7 +333,7 @@ public final class LagMeter {
                 .toArray();
         capacity = capacities.length == 0 ? capacity : capacities[capacities.length / 2];
         if (roundShortestMillis != Long.MAX_VALUE) {
-            double weight = Math.min(1, millis / SHORTEST_LATENCY_WINDOW_MILLIS);
+            double weight = 1 - decay(millis);
             shortestMillis = roundShortestMillis > shortestMillis
                     ? shortestMillis + weight * (roundShortestMillis - shortestMillis)
                     : roundShortestMillis;
