@@ -51,7 +51,7 @@ def wait_until(what, condition):
 
 @contextmanager
 def process(command, log, **options):
-    with log.open('w') as output:
+    with log.open('a') as output:
         child = subprocess.Popen(command, stdout=output, stderr=output, text=True, **options)
     try:
         yield child
@@ -220,20 +220,24 @@ def outage(run, **settings):
     run.finish()
 
 
-def timeout(run, others=299):
+def timeout(run, others=299, restart=False):
     """The first call hangs until the consumer timeout. The worker must then go on, also with new jobs."""
-    run.start(policy={'consumer-timeout': CONSUMER_TIMEOUT_MILLIS})
+    policy = {'consumer-timeout': CONSUMER_TIMEOUT_MILLIS}
+    run.start(policy=policy)
     run.service.hang_at = 'k0:0'
     run.send(1 + others)
     wait_until('the delivery has timed out', run.has_timed_out)
     run.service.hang_ends.set()
+    if restart:
+        run.child.kill()
+        run.start(policy=policy)
     run.send(150)
     run.finish()
 
 
 def idle_timeout(run):
     """The worker settles nothing during the hang, so the broker cancels its consumer."""
-    timeout(run, others=0)
+    timeout(run, others=0, restart=not run.worker.survives_cancel)
 
 
 def on_reject(run):
@@ -256,6 +260,7 @@ class Worker:
     rejects: bool = False  # By default, it rejects a failed message without requeue.
     sends: bool = False  # The manual says how it sends a key, so it publishes the jobs on its standard input.
     is_concurrent: bool = True
+    survives_cancel: bool = True  # Otherwise the manual says to restart it.
 
     def scenarios(self):
         return [order, outage, timeout, idle_timeout] + ([on_reject, unprotected] if self.rejects else [])
@@ -269,7 +274,7 @@ WORKERS = [
     Worker('nestjs', 'node nestjs_worker.mjs', sends=True),
     Worker('go', './go_worker'),
     Worker('quarkus', JAVA + ' -Dquarkus.profile={failures} -jar quarkus/target/quarkus-app/quarkus-run.jar',
-           rejects=True),
+           rejects=True, survives_cancel=False),
     Worker('spring-stream', SPRING + 'stream workers.StreamWorker', rejects=True, sends=True),
     Worker('spring-batches', SPRING + 'batches workers.BatchWorker'),
     Worker('spring-bucket-batches', SPRING + 'bucket-batches workers.BatchWorker', is_concurrent=False),
