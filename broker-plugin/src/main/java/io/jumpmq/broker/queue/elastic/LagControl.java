@@ -36,7 +36,6 @@ import org.jspecify.annotations.Nullable;
  * fails. Otherwise no buckets move, and {@link #review} ends a round every few seconds.
  */
 public final class LagControl {
-    
 
     /** A verdict, with the pause and the outage that it was reached on. Other threads must see them together. */
     record Status(

@@ -47,8 +47,6 @@ public final class LagMeter {
      */
     private static final int TOLERATED_LATENCIES = 3;
 
-    
-
     /**
      * A member is slow if it needs this many times as long for a message as the typical member, after allowing for the
      * clock's limited resolution. It is overloaded if it receives this many times the work that it can do.

@@ -67,7 +67,7 @@ public final class FetchTurns {
 
     /** Ends the turn of the tenant that {@link #next} has returned. */
     public void served(TenantBacklog tenant) {
-        turns.put(tenant.id(), clock.serve(turns.firstKey(), tenant));
+        turns.put(tenant.id(), clock.serve(turns.firstKey(), turns.firstKey(), tenant));
     }
 
     /** Visits the lines from which about this many gets will take their messages, each with its number of them. */

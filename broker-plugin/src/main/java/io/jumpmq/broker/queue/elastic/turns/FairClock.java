@@ -22,9 +22,14 @@ public final class FairClock {
         return now;
     }
 
-    /** Counts a delivery of the tenant with this start, and returns its next one. */
-    public long serve(long start, TenantShare tenant) {
-        now = Math.max(now + 1, start);
-        return now + (long) (TURN * tenant.cost() / tenant.rules().weight());
+    /**
+     * Counts a delivery of the tenant with this start, and returns its next one.
+     *
+     * @param first the lowest start of all. A delivery out of turn moves the clock only so far, or the others would lose their turns
+     */
+    public long serve(long start, long first, TenantShare tenant) {
+        now = Math.max(now + 1, Math.min(start, first));
+        return Math.max(now, start)
+                + (long) (TURN * tenant.cost() / tenant.rules().weight());
     }
 }

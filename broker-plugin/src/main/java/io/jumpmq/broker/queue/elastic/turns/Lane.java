@@ -207,7 +207,12 @@ final class Lane {
     /** Ends its turn, before the message is removed from this line. That will {@link #update} it. */
     void served(RankedLine line) {
         account.hadPreferredTurn = preferred.inMemory.contains(line.id());
-        start = account.owner.clock().serve(Math.max(account.start, start), tenant);
+        start = account.owner
+                .clock()
+                .serve(
+                        Math.max(account.start, start),
+                        account.owner.lanes(false).firstKey(),
+                        tenant);
         missed.restart(tenant.deliveries());
         if (account != this) {
             account.start = start;
