@@ -40,12 +40,13 @@ enum Delimiter {
      * The cells of a row, unquoted as in RFC 4180; null if the row ends inside quotes. In aligned columns, quotes are
      * ordinary characters, and the padding is no part of a cell.
      */
-    @Nullable List<String> split(String row) {
+    @Nullable
+    List<String> split(String row) {
         if (this == space) {
             return splitAtSpaces(row);
         }
         String piped = this == pipe ? row.replace(BOX_LINE, "|") : "";
-        return piped.contains(" | ")
+        return piped.contains(" | ") || (piped.startsWith("| ") && piped.endsWith(" |"))
                 ? Stream.of(piped.split("\\|", -1)).map(String::trim).toList()
                 : splitUnquoting(row);
     }

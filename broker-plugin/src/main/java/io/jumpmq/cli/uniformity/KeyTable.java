@@ -50,14 +50,12 @@ final class KeyTable {
             return;
         }
         boolean continues = !row.isEmpty();
-        if (!continues && layout.shape.width() > 1 && TableShape.isDecoration(text)) {
+        if (!continues && layout.shape.skips(text)) {
             return;
         }
         rowLine = continues ? rowLine : line;
         row.append(text);
-        List<String> cells = continues && text.indexOf('"') < 0
-                ? null
-                : layout.shape.delimiter().split(row.toString());
+        List<String> cells = continues && text.indexOf('"') < 0 ? null : layout.shape.split(row.toString());
         if (cells != null) {
             row.setLength(0);
             take(cells);

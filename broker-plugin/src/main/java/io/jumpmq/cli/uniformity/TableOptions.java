@@ -17,6 +17,9 @@ import picocli.CommandLine.Option;
 final class TableOptions {
     private static final Pattern QUOTED = Pattern.compile("\".*\"", Pattern.DOTALL);
 
+    /** The first line of an array of texts, objects or numbers. */
+    private static final Pattern JSON_ARRAY = Pattern.compile("\\s*\\[\\s*([\"'{].*|-?\\d++\\s*,.*)?", Pattern.DOTALL);
+
     /** A line of {@code uniq -c}. In two aligned columns of numbers, either may have the counts. */
     private static final Pattern COUNTED = Pattern.compile(" *+\\d++ (?! ++\\d++ *+$).*", Pattern.DOTALL);
 
@@ -64,13 +67,18 @@ final class TableOptions {
         if (plain || filled.isEmpty()) {
             return null;
         }
+        if (!isAsked && JSON_ARRAY.matcher(filled.get(0)).matches()) {
+            throw new UsageException(
+                    "the keys seem to be a JSON array: write one key on each line, as jq -r '.[]' does,"
+                            + " or pass --plain for whole lines");
+        }
         boolean isUniq = (delimiter == null || delimiter == Delimiter.space)
                 && filled.stream().allMatch(COUNTED.asMatchPredicate())
                 && filled.stream().anyMatch(line -> line.startsWith(" "));
         Delimiter known = isUniq ? Delimiter.space : delimiter;
         TableShape shape = known == null ? TableShape.of(lines) : TableShape.of(lines, known);
         boolean isQuoted = filled.size() > 1 && filled.stream().skip(1).allMatch(QUOTED.asMatchPredicate());
-        if (!isAsked && !isUniq && !(shape.width() == 1 ? isQuoted : shape.hasHeader())) {
+        if (!isAsked && !isUniq && !(shape.width() == 1 ? isQuoted || shape.isUnderlined() : shape.hasHeader())) {
             noteDoubts(shape, filled, judgesLoad, console);
             return null;
         }
@@ -99,6 +107,9 @@ final class TableOptions {
                 throw new UsageException(doubt);
             }
             console.complain("note: each whole line counts as a key, but " + doubt);
+        } else if (judgesLoad && lines.stream().allMatch(line -> line.startsWith(" "))) {
+            throw new UsageException("every line begins with a space, as from psql without --no-align: remove the"
+                    + " padding, or pass --plain if it belongs to the keys");
         } else if (lines.stream().anyMatch(QUOTED.asMatchPredicate())) {
             console.complain(
                     "note: quotes count as a part of their key; pass --column 1 if the file is CSV, or else --plain");

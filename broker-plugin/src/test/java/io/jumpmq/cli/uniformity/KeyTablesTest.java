@@ -57,6 +57,22 @@ class KeyTablesTest {
         assertThat(run.err()).contains("reading a table", "--plain");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '!', quoteCharacter = '`', textBlock = """
+            ` customer ~----------~`            ! ` a, b~`      ! `(9 rows)~`
+            `customer~--------~`                ! `a, b    ~`   ! ``
+            `+----------+~| customer |~+----------+~` ! `| a, b     |~` ! `+----------+~9 rows in set (0.01 sec)`
+            `┌──────────┐~│ customer │~├──────────┤~` ! `│ a, b     │~` ! `└──────────┘`
+            """)
+    void oneColumnOfADatabaseClientGivesItsKeysWithoutPadding(String top, String row, String bottom) {
+        CommandLineRun run = byMessage(top + row.repeat(9) + bottom, "");
+
+        assertThat(run.out())
+                .as(run.err())
+                .isEqualTo(byMessage("a, b~".repeat(9), "--plain").out());
+        assertThat(run.err()).contains("reading a table");
+    }
+
     @Test
     void quotesAreRemovedFromOneColumn() {
         assertThat(byMessage("customer~" + "\"a\"~".repeat(9), "").out())
@@ -79,6 +95,10 @@ class KeyTablesTest {
             customer,orders~a,90~b,10    ! --count-column with one of 1 ('customer'), 2 ('orders')
             id,customer,count~1,a,9~2,b,1! --column with one of
             key,count~a,1.000~b,1        ! line 2 has the count '1.000'
+            [~  "a",~  "b"~]             ! a JSON array
+            ["a","b"]                    ! a JSON array
+            [17, 18]                     ! a JSON array
+            ` a~ b`                      ! every line begins with a space
             key,count~a,1~b,-1           ! line 3 has the count '-1'
             key,count~a,1~b,c,1~d,1      ! line 3 has 3 columns instead of 2
             key,count~a,1~c,1~"b,1       ! line 4 opens a quote
