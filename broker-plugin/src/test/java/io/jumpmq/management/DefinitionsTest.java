@@ -141,6 +141,23 @@ class DefinitionsTest {
         }
     }
 
+    @Test
+    void aNewQueueWithoutATypeGetsTheDefaultTypeOfItsVirtualHost() {
+        api.put("vhosts/shop", "{}").expect(201);
+        api.put("queues/shop/old", "{\"durable\":true}").expect(201);
+
+        api.post("definitions", """
+                {"vhosts": [{"name": "shop", "metadata": {"default_queue_type": "quorum"}}],
+                 "queues": [{"name": "new", "vhost": "shop"}, {"name": "old", "vhost": "shop"},
+                            {"name": "named", "vhost": "shop", "type": "classic"},
+                            {"name": "brief", "vhost": "shop", "auto_delete": true}]}""").expect(204);
+        api.post("definitions/shop", "{\"queues\": [{\"name\": \"later\"}]}").expect(204);
+
+        assertThat(List.of("new", "later", "old", "named", "brief"))
+                .map(name -> api.get("queues/shop/" + name).json().path("type").asText())
+                .containsExactly("quorum", "quorum", "classic", "classic", "classic");
+    }
+
     /** Imports RabbitMQ's export into JumpMQ, and JumpMQ's export back into RabbitMQ. */
     @Test
     void aRoundTripThroughRabbitMqLosesNothing() {

@@ -14,7 +14,9 @@ import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
+import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueOption;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingSettings;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.Shovel;
@@ -49,6 +51,7 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -94,8 +97,8 @@ final class DefinitionImport {
     /** The file's policies with the elements that define them, by virtual host. */
     private final Map<String, Map<Policy, Element>> policies = new LinkedHashMap<>();
 
-    /** The virtual hosts of the file. */
-    private final Set<String> vhosts = new HashSet<>();
+    /** The virtual hosts of the file, with their default queue types. */
+    private final Map<String, String> vhosts = new HashMap<>();
 
     /** The shovels that exist already or that the file adds, each as a list of its virtual host and name. */
     private final Set<List<String>> shovels = new HashSet<>();
@@ -319,15 +322,17 @@ final class DefinitionImport {
 
     private void addVhost(Element element, Fields fields) {
         Fields metadata = fields.object("metadata");
-        vhosts.add(element.name);
+
         String type = fields.text("default_queue_type", metadata.text("default_queue_type", ""));
         boolean streams = type.equals("stream") || type.equals("rabbit_stream_queue");
+        String queueType = streams ? "" : AccessResources.queueType(fields);
+        vhosts.put(element.name, queueType);
         element.add(new Command.CreateVhost(
                 fields.requiredText("name"),
                 fields.text("description", metadata.text("description", "")),
                 AccessResources.tags(
                         (fields.has("tags") ? fields : metadata).node().get("tags")),
-                streams ? "" : AccessResources.queueType(fields)));
+                queueType));
         if (fields.truth("protected_from_deletion", metadata.truth("protected_from_deletion", false))) {
             if (DeletionProtection.isSupported(node.broker().catalog().cluster())) {
                 element.also(new Command.SetVhostProtection(element.name, true));
@@ -404,7 +409,7 @@ final class DefinitionImport {
     private void addShovel(Element element, Fields fields) {
         Catalog catalog = node.broker().catalog();
         String vhost = element.vhost();
-        if (catalog.vhost(vhost) == null && !vhosts.contains(vhost)) {
+        if (catalog.vhost(vhost) == null && !vhosts.containsKey(vhost)) {
             element.skip("its virtual host does not exist");
             return;
         }
@@ -461,7 +466,22 @@ final class DefinitionImport {
         }
     }
 
-    /** Adds a queue with the type that the file gives it. The virtual host's default queue type does not apply. */
+    /**
+     * The type of a queue that the file gives none. JumpMQ's own export names every type but classic. A queue that exists
+     * without a type also stays as it is, because earlier releases imported it so.
+     */
+    private String defaultType(Element element, String name) {
+        VirtualHost vhost = node.broker().catalog().vhost(element.vhost());
+        QueueRecord existing = vhost == null ? null : vhost.queue(name);
+        if (isJumpMqExport
+                || (existing != null && !QueueArguments.isQuorum(existing.arguments()))
+                || !element.fields.truth("durable", true)
+                || element.fields.truth("auto_delete", false)) {
+            return "";
+        }
+        return vhosts.getOrDefault(element.vhost(), vhost == null ? "" : vhost.defaultQueueType());
+    }
+
     private void addQueue(Element element, Fields fields) {
         String name = element.objectName("name");
         if (buffers.contains(name)) {
@@ -472,7 +492,7 @@ final class DefinitionImport {
             return;
         }
         FieldTable arguments = element.arguments();
-        String type = fields.text("type", "");
+        String type = fields.text("type", defaultType(element, name));
         if (type.equals("stream") || "stream".equals(arguments.text(QUEUE_TYPE))) {
             skipped.add(List.of(element.vhost(), "queue", name));
             element.skip(NO_STREAMS);
