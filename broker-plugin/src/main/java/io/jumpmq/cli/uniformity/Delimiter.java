@@ -40,8 +40,7 @@ enum Delimiter {
      * The cells of a row, unquoted as in RFC 4180; null if the row ends inside quotes. In aligned columns, quotes are
      * ordinary characters, and the padding is no part of a cell.
      */
-    @Nullable
-    List<String> split(String row) {
+    @Nullable List<String> split(String row) {
         if (this == space) {
             return splitAtSpaces(row);
         }

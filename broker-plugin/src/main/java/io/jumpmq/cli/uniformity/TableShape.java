@@ -92,8 +92,7 @@ record TableShape(@Nullable Delimiter delimiter, int firstLine, List<List<String
     }
 
     /** See {@link Delimiter#split}. */
-    @Nullable
-    List<String> split(String row) {
+    @Nullable List<String> split(String row) {
         return delimiter == null ? List.of(row.trim()) : delimiter.split(row);
     }
 
