@@ -246,7 +246,7 @@ class DiskStoreTest {
         // A power loss now must keep every confirmed message.
         SimulatedDisk after = disk.crash(new java.util.SplittableRandom(5));
         MessageSegments found = MessageSegments.open(after, MessageSegmentsTest.supply(after), SEGMENT);
-        assertThat(found.index().recovered(1).count()).isEqualTo(100);
+        assertThat(found.index().recovered(1, false).count()).isEqualTo(100);
         subject.store.close(Map.of(1L, -1L));
     }
 

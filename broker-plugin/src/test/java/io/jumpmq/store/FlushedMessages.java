@@ -39,7 +39,7 @@ public final class FlushedMessages {
 
     /** The assignment table of one replica; null if it has none. */
     public byte[] table(long storeId) {
-        return log.index().recovered(storeId).table();
+        return log.index().recovered(storeId, false).table();
     }
 
     /** How far one replica has caught up with its leader; null if it has not recorded that. */

@@ -25,6 +25,7 @@ final class Leadership {
     private final long createdMillis;
     private final WriteBehindLog log;
     private final MessageQueue core;
+    private final SettingsChanges settings;
     private final QueueDeletion deletion;
     private final SafetyWaits safety;
     private final RingGate gate;
@@ -65,6 +66,7 @@ final class Leadership {
         this.createdMillis = loop.clockMillis();
         this.log = log;
         this.core = core;
+ this.settings = new SettingsChanges(leader, log, core);
         this.deletion = deletion;
         this.safety = safety;
         this.gate = gate;
@@ -98,7 +100,7 @@ final class Leadership {
     void start(Recovered recovered, long firstPosition) {
         if (!mailbox.isClosed() && deletion.isOpen()) {
             core.publishFrom(firstPosition);
-            core.update(queue.settings(), loop.nowMillis());
+            settings.start();
             core.recover(recovered, loop.nowMillis(), () -> serve(firstPosition));
         }
     }
@@ -114,7 +116,8 @@ final class Leadership {
             gate.start();
             retirement.withWatch(RetirementWatch::start);
             resumptions.start(firstPosition);
-            mailbox.release(Hold.START);
+            if (settings.isBehind()) { mailbox.run(settings::apply); }
+mailbox.release(Hold.START);
             upkeep.noteActivity();
         }
     }

@@ -5,6 +5,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.KeyBacklog;
 import io.jumpmq.broker.queue.KeyControl;
+import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyPage;
@@ -24,30 +25,34 @@ import java.util.function.Predicate;
  *
  * @param purged receives the number of messages that each purge has dropped
  */
-record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer purged) implements KeyOperations {
+record LocalKeys(MessageQueue core, Predicate<byte[]> selection, Loop loop, QueueRequests requests, IntConsumer purged) implements KeyOperations {
+    private KeyControl keys() {
+        return core.keys().matching(selection);
+    }
+
     @Override
-    public KeyOperations matching(Predicate<byte[]> selection) {
-        return new LocalKeys(keys.matching(selection), loop, requests, purged);
+    public KeyOperations matching(Predicate<byte[]> selected) {
+        return new LocalKeys(core, selected, loop, requests, purged);
     }
 
     @Override
     public void stuck(Loop from, long minAgeMillis, int limit, Receiver<QueueReply<StuckKeys>> answer) {
-        requests.describe(from, answer, () -> keys.stuck(minAgeMillis, limit, loop.nowMillis()));
+        requests.describe(from, answer, () -> keys().stuck(minAgeMillis, limit, loop.nowMillis()));
     }
 
     @Override
     public void paused(Loop from, Receiver<QueueReply<List<byte[]>>> answer) {
-        requests.describe(from, answer, keys::paused);
+        requests.describe(from, answer, () -> keys().paused());
     }
 
     @Override
     public void affected(Loop from, Action action, int offset, int limit, Receiver<QueueReply<StuckKeys>> answer) {
-        requests.describe(from, answer, () -> keys.affected(action, offset, limit, loop.nowMillis()));
+        requests.describe(from, answer, () -> keys().affected(action, offset, limit, loop.nowMillis()));
     }
 
     @Override
     public void actOnAll(Loop from, Action action, Receiver<QueueReply<Integer>> answer) {
-        requests.change(from, answer, () -> keys.actOnAll(action, loop.nowMillis()));
+        requests.change(from, answer, () -> keys().actOnAll(action, loop.nowMillis()));
     }
 
     @Override
@@ -72,13 +77,13 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer
     @Override
     public void browse(Loop from, KeyRange range, Receiver<QueueReply<KeyPage>> answer) {
         Receiver<KeyPage> reply = page -> loop.send(from, answer, new QueueReply.Answered<>(page));
-        requests.ask(from, answer, () -> keys.backlog(range).preview(afterRead(from, answer, reply)));
+        requests.ask(from, answer, () -> keys().backlog(range).preview(afterRead(from, answer, reply)));
     }
 
     @Override
     public void purge(Loop from, KeyRange range, Receiver<QueueReply<KeyPage>> answer) {
         requests.ask(from, answer, () -> {
-            KeyBacklog backlog = keys.backlog(range);
+            KeyBacklog backlog = keys().backlog(range);
             backlog.read(afterRead(from, answer, page -> {
                 Receiver<KeyControl.Found> purge = failing -> {
                     KeyPage result = backlog.purge(page, failing.message(), loop.nowMillis());
@@ -87,7 +92,7 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer
                 };
                 long failing = backlog.failingPosition();
                 if (page.isLast() && failing != KeyState.NO_MESSAGE && failing < range.from()) {
-                    keys.findAt(range.key(), failing, afterRead(from, answer, purge));
+                    keys().findAt(range.key(), failing, afterRead(from, answer, purge));
                 } else {
                     purge.receive(new KeyControl.Found(Outcome.NO_MESSAGE, null));
                 }
@@ -104,9 +109,9 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer
                 return;
             }
             switch (action) {
-                case RETRY -> done.receive(keys.retry(key, loop.nowMillis()));
-                case PAUSE -> done.receive(keys.pause(key, loop.nowMillis()));
-                case RESUME -> done.receive(keys.resume(key, loop.nowMillis()));
+                case RETRY -> done.receive(keys().retry(key, loop.nowMillis()));
+                case PAUSE -> done.receive(keys().pause(key, loop.nowMillis()));
+                case RESUME -> done.receive(keys().resume(key, loop.nowMillis()));
                 case SKIP -> find(from, key, ifPosition, answer, found -> skip(from, found, answer));
             }
         });
@@ -119,7 +124,7 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer
                         loop,
                         () -> requests.answerWhenSafe(from, answer, () -> outcome),
                         () -> loop.send(from, answer, new QueueReply.Unreachable<>()));
-        Outcome outcome = keys.skip(found, loop.nowMillis());
+        Outcome outcome = keys().skip(found, loop.nowMillis());
         if (outcome != Outcome.DONE) {
             done.receive(outcome);
             return;
@@ -128,11 +133,11 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer
         // The timer is not the mailbox's, because the request needs an answer also if the leader resigns.
         Timer timer = loop.schedule(
                 () -> {
-                    keys.deadLetters().unwatch(position);
+                    keys().deadLetters().unwatch(position);
                     done.receive(Outcome.DEAD_LETTER_UNCONFIRMED);
                 },
                 DEAD_LETTER_WAIT_MILLIS);
-        keys.deadLetters().watch(position, isAccepted -> {
+        keys().deadLetters().watch(position, isAccepted -> {
             timer.cancel();
             done.receive(isAccepted ? Outcome.DONE : Outcome.DEAD_LETTER_DROPPED);
         });
@@ -140,28 +145,37 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests, IntConsumer
 
     @Override
     public void pauseFor(Loop from, byte[] key, long durationMillis, Receiver<QueueReply<Outcome>> answer) {
-        requests.change(from, answer, () -> keys.pause(key, loop.nowMillis() + durationMillis, loop.nowMillis()));
+        requests.change(from, answer, () -> keys().pause(key, loop.nowMillis() + durationMillis, loop.nowMillis()));
     }
 
     /** Finds a key's first message. */
     private <R> void find(
             Loop from, byte[] key, long position, Receiver<QueueReply<R>> answer, Receiver<KeyControl.Found> then) {
-        keys.find(key, position, afterRead(from, answer, then));
+        keys().find(key, position, afterRead(from, answer, then));
     }
 
-    /** Continues a request after a read of the log. If the leader has resigned by then, it answers {@code NotLeader}. */
+    /** Continues a request after a read of the log. If the leader has resigned by then, or the queue's key has
+     * changed, it answers {@code NotLeader}. */
     private <T, R> Receiver<T> afterRead(Loop from, Receiver<QueueReply<R>> answer, Receiver<T> then) {
         Runnable refuse = () -> loop.send(from, answer, new QueueReply.NotLeader<>());
-        return result -> requests.mailbox().run(() -> then.receive(result), refuse, 0);
+        int keyChanges = core.settings().keyChanges();
+        Receiver<T> proceed = result -> {
+            if (keyChanges == core.settings().keyChanges()) {
+                then.receive(result);
+            } else {
+                refuse.run();
+            }
+        };
+        return result -> requests.mailbox().run(() -> proceed.receive(result), refuse, 0);
     }
 
     @Override
     public StuckFigures figures() {
-        return keys.figures();
+        return keys().figures();
     }
 
     @Override
     public long failedAttempts() {
-        return keys.failedAttempts();
+        return keys().failedAttempts();
     }
 }

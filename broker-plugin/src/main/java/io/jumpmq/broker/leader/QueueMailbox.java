@@ -18,6 +18,8 @@ final class QueueMailbox {
     enum Hold {
         START,
         RESUMPTIONS,
+        /** The queue waits for the list of its stored messages, to change its key or tenant. */
+        KEY_CHANGE,
         /** The queue waits for the catalog's answer to a proposed deletion. */
         DELETION
     }

@@ -56,17 +56,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MessageQueue {
     private final String name;
-    private final QueueParts parts;
+    private final QueueAssembly assembly;
     private final QueueStorage storage;
-    private final Feed feed;
     private final Consumers consumers;
-    private final Deliveries deliveries;
     private final Lease lease;
-    private final QueueStatistics statistics;
-    private final Intake intake;
-    private final QueuePaging paging;
-    private final MessageMoves moves;
     private final QueueLifecycle lifecycle;
+
+    // A change of the key or tenant replaces these.
+    private volatile QueueParts parts;
+    private Feed feed;
+    private Deliveries deliveries;
+    private Intake intake;
+    private QueuePaging paging;
 
     /**
      * Creates a queue without messages or consumers. The log stores its persistent messages, and transient ones when
@@ -74,17 +75,20 @@ public final class MessageQueue {
      */
     public MessageQueue(String name, QueueSettings settings, QueueOutput output, MessageLog log, long nowMillis) {
         this.name = name;
-        this.parts = QueueAssembly.assemble(name, settings, output, log, nowMillis);
-        this.storage = parts.storage();
-        this.feed = parts.feed();
-        this.consumers = parts.consumers();
-        this.deliveries = parts.deliveries();
-        this.lease = parts.lease();
-        this.statistics = parts.statistics();
-        this.intake = new Intake(parts);
-        this.paging = new QueuePaging(storage, parts.ready(), parts.deadLetters(), parts.forwarding(), parts.retries());
-        this.moves = new MessageMoves(parts);
-        this.lifecycle = new QueueLifecycle(name, settings, parts);
+        this.assembly = new QueueAssembly(name, settings, output, log, nowMillis);
+        this.storage = assembly.parts().storage();
+        this.consumers = assembly.parts().consumers();
+        this.lease = assembly.parts().lease();
+        this.lifecycle = new QueueLifecycle(name, settings, assembly);
+        takeParts();
+    }
+
+    private void takeParts() {
+        parts = assembly.parts();
+        feed = parts.feed();
+        deliveries = parts.deliveries();
+        intake = new Intake(parts);
+        paging = new QueuePaging(storage, parts.ready(), parts.deadLetters(), parts.forwarding(), parts.retries());
     }
 
     // Publishing.
@@ -135,7 +139,7 @@ public final class MessageQueue {
 
     /** A lower bound for the positions of all ready, unsettled and future messages. */
     public long oldestPosition() {
-        return Math.min(nextPosition(), statistics.oldestPosition());
+        return Math.min(nextPosition(), statistics().oldestPosition());
     }
 
     public Remainder remainder() {
@@ -214,27 +218,21 @@ public final class MessageQueue {
                 : settings.deliveryLimit().orElse(Integer.MAX_VALUE);
     }
 
-    /** The operations that operators apply to the queue's keys. */
+    /** The operations that operators apply to the queue's keys, until the key or tenant changes. */
     public KeyControl keys() {
-        return new KeyControl(
-                parts.ready(),
-                parts.unacked(),
-                deliveries,
-                parts.deadLetters(),
-                parts.retries(),
-                parts.overdue(),
-                storage);
+        QueueParts now = parts;
+        return new KeyControl(now.ready(), now.unacked(), now.deliveries(), now.deadLetters(), now.retries(), now.overdue(), storage);
     }
 
     /** The operations by which single messages are read, or move to and from other queues. */
     public MessageMoves moves() {
-        return moves;
+        return new MessageMoves(parts);
     }
 
     /** Looks for consumers that hang, or whose settings limit an elastic queue. It is called periodically. */
     public void reviewConsumers(long nowMillis) {
         parts.overdue().review(nowMillis);
-        statistics.reviewConsumers(nowMillis);
+        statistics().reviewConsumers(nowMillis);
     }
 
     /** Gives an outstanding delivery a new header, before its consumer returns it. */
@@ -422,12 +420,38 @@ public final class MessageQueue {
     }
 
     /**
-     * Applies new settings after a policy has changed. Messages that are in the queue keep their time to live.
+     * Applies new settings. Messages that are in the queue keep their time to live.
      *
-     * @throws IllegalArgumentException if a setting differs that is fixed when a queue is declared
+     * @throws IllegalArgumentException if the queue {@linkplain QueueSettings#mayBecome cannot take them}
      */
     public void update(QueueSettings next, long nowMillis) {
         lifecycle.update(next, nowMillis);
+    }
+
+    /**
+     * Prepares for {@link #changeKeys}, and returns the number to pass to it. The caller must next ask the log what it holds,
+     * and publish nothing until the change is done.
+     */
+    public long prepareKeyChange() {
+        feed.saveTable();
+        return storage.revision();
+    }
+
+    /**
+     * Applies the settings of an elastic queue with another key or tenant, also to the backlog. The consumers keep their
+     * unsettled deliveries. Pauses of keys end, and so do retry delays.
+     *
+     * @param listed the result of {@link MessageLog#recover}
+     * @return false if the log has changed meanwhile, so that the caller must prepare again
+     */
+    public boolean changeKeys(QueueSettings next, LogListener.Recovered listed, long revision, long nowMillis) {
+        if (revision != storage.revision()) {
+            return false;
+        }
+        lifecycle.changeKeys(next, listed, nowMillis);
+        takeParts();
+        lifecycle.update(next, nowMillis);
+        return true;
     }
 
     /** Deletes the queue with its consumers, and returns how many messages it dropped. Later calls have no effect. */
@@ -499,7 +523,7 @@ public final class MessageQueue {
     public void logEverything(boolean on) {
         storage.setLogsEverything(on);
         if (on) {
-            statistics.heldEntries().forEach(storage::log);
+            statistics().heldEntries().forEach(storage::log);
         }
     }
 
@@ -591,16 +615,16 @@ public final class MessageQueue {
     }
 
     public QueueStatistics statistics() {
-        return statistics;
+        return parts.statistics();
     }
 
     /** The statistics. Any thread may call it, and the values may be slightly stale. */
     public QueueFigures figures() {
-        return statistics.figures();
+        return statistics().figures();
     }
 
     public QueueStat stat() {
-        return statistics.stat(nextPosition());
+        return statistics().stat(nextPosition());
     }
 
     @Override

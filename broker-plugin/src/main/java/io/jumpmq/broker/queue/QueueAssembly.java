@@ -33,97 +33,106 @@ import io.jumpmq.broker.queue.stats.Failures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.Sum;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the parts of a plain, an elastic or a holding queue, and connects them. */
 final class QueueAssembly {
-    private final QueueParts parts;
+    private final String name;
+    private final QueueOutput output;
+    private final QueueCounters counters = new QueueCounters();
+    private final UnackedMessages unacked = new UnackedMessages();
+    private final QueueStorage storage;
+    private final Forwarding forwarding;
+    private final DeadLettering deadLetters;
+    private final DeliveryControl control;
+    private final Consumers consumers;
+    private final Gate gate;
+    private final DeliveryMemory deliveryMemory;
+    private final Deduplication window;
+    private final Lease lease;
+    private final QueuePause pause;
+    private volatile QueueParts parts;
 
-    /** Returns the parts of a queue without messages or consumers. */
-    static QueueParts assemble(
-            String name, QueueSettings settings, QueueOutput output, MessageLog log, long nowMillis) {
-        QueueParts parts = new QueueAssembly(name, settings, output, log).parts;
-        parts.deadLetters().adopt(settings);
-        parts.lease().adopt(settings, nowMillis);
-        return parts;
-    }
-
-    private QueueAssembly(String name, QueueSettings settings, QueueOutput output, MessageLog log) {
-        QueueCounters counters = new QueueCounters();
-        UnackedMessages unacked = new UnackedMessages();
-        QueueStorage storage = new QueueStorage(settings, log, output);
+    /** Creates the parts of a queue without messages or consumers. */
+    QueueAssembly(String name, QueueSettings settings, QueueOutput output, MessageLog log, long nowMillis) {
+        this.name = name;
+        this.output = output;
+        this.storage = new QueueStorage(settings, log, output);
         DelayOutput delays = output.delays();
         Sum dead = new Sum();
         Sum forwarded = delays == null ? dead : new Sum();
-        Forwarding forwarding = new Forwarding(delays == null ? output : delays, storage, forwarded, this::forward);
-        DeadLettering deadLetters = new DeadLettering(output, storage, counters, forwarding, dead, this::died);
-        DeliveryControl control = new DeliveryControl(settings.limits(), unacked);
+        this.forwarding = new Forwarding(delays == null ? output : delays, storage, forwarded, this::forward);
+        this.deadLetters = new DeadLettering(output, storage, counters, forwarding, dead, this::died);
+        this.control = new DeliveryControl(settings.limits(), unacked);
 
         Backlog ready;
-        Consumers consumers;
-        Gate gate;
         Feed feed;
         ElasticSettings elastic = settings.elastic();
         if (delays != null) {
             DelayBacklog backlog = new DelayBacklog(storage, delays, forwarded);
-            consumers = new Consumers(false, new RoundRobinDispatcher(control), control);
-            gate = new Gate(settings, backlog, storage);
+            this.consumers = new Consumers(false, new RoundRobinDispatcher(control), control);
+            this.gate = new Gate(settings, backlog, storage);
             feed = new DelayFeed(settings, backlog, forwarding, delays, output);
             ready = backlog;
         } else if (elastic == null) {
             PriorityBacklog backlog = new PriorityBacklog(settings, storage);
             boolean single = settings.singleActiveConsumer();
-            consumers = new Consumers(
+            this.consumers = new Consumers(
                     single,
                     single ? new SingleActiveDispatcher(settings.quorum()) : new RoundRobinDispatcher(control),
                     control);
-            gate = new Gate(settings, backlog, storage);
+            this.gate = new Gate(settings, backlog, storage);
             feed = new HeadFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage, output);
             ready = backlog;
         } else {
-            BucketBacklog backlog = new BucketBacklog(
-                    elastic, storage, output, new Interruptions(this::pausePeriod, this::failures, control::isAtLimit));
-            consumers = new Consumers(false, backlog.members(), control);
-            gate = new Gate(settings, backlog, storage);
+            BucketBacklog backlog = new BucketBacklog(elastic, storage, output, interruptions(control));
+            this.consumers = new Consumers(false, backlog.members(), control);
+            this.gate = new Gate(settings, backlog, storage);
             feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
             ready = backlog;
         }
 
+        this.deliveryMemory = new DeliveryMemory(unacked, consumers, storage);
+        this.window = new Deduplication(settings.deduplication(), storage, output, counters);
+        this.lease = new Lease(consumers);
+        this.pause = new QueuePause(storage.states(), control, lease, output::report);
+        this.parts = connect(settings, ready, feed);
+        deadLetters.adopt(settings);
+        lease.adopt(settings, nowMillis);
+    }
+
+    /** Any thread may call it. */
+    QueueParts parts() {
+        return parts;
+    }
+
+    /** Creates an empty elastic backlog and the parts that depend on it, around the queue's other parts. */
+    QueueParts withNewKeys(QueueSettings settings) {
+        BucketBacklog backlog = new BucketBacklog(Objects.requireNonNull(settings.elastic()), storage, output, interruptions(control));
+        return connect(settings, backlog, new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters));
+    }
+
+    void replace(QueueParts successors) {
+        parts = successors;
+    }
+
+    private Interruptions interruptions(DeliveryControl limits) {
+        return new Interruptions(this::pausePeriod, this::failures, limits::isAtLimit);
+    }
+
+    private QueueParts connect(QueueSettings settings, Backlog ready, Feed feed) {
         Retries retries = new Retries(name, settings, ready, storage, consumers::resume, consumers, output);
         OverdueDeliveries overdue = new OverdueDeliveries(ready, unacked, retries);
-        DeliveryMemory deliveryMemory = new DeliveryMemory(unacked, consumers, storage);
         Relays relays = new Relays(feed, consumers, retries);
         Deliveries deliveries = new Deliveries(
                 ready, feed, unacked, deliveryMemory, consumers, deadLetters, retries, relays, storage, counters);
-        Deduplication window = new Deduplication(settings.deduplication(), storage, output, counters);
-        Lease lease = new Lease(consumers);
-        QueuePause pause = new QueuePause(storage.states(), control, lease, output::report);
         QueueStatistics statistics = new QueueStatistics(
                 ready, unacked, consumers, deadLetters, forwarding, retries, overdue, storage, counters);
-        this.parts = new QueueParts(
-                output,
-                counters,
-                unacked,
-                storage,
-                forwarding,
-                deadLetters,
-                ready,
-                gate,
-                feed,
-                control,
-                consumers,
-                retries,
-                relays,
-                overdue,
-                deliveryMemory,
-                deliveries,
-                window,
-                lease,
-                pause,
-                statistics);
+        return new QueueParts(output, counters, unacked, storage, forwarding, deadLetters, ready, gate, feed, control, consumers, retries, relays, overdue, deliveryMemory, deliveries, window, lease, pause, statistics);
     }
 
-    // Callbacks, through which a part reaches those that are created after it.
+    // Callbacks, through which a part reaches those that are created after it, or are replaced.
 
     /**
      * Sends more dead letters or due delayed messages to their target queues. It is called when a target has answered,
@@ -131,9 +140,9 @@ final class QueueAssembly {
      * delay them.
      */
     private void forward(long nowMillis) {
-        parts.deadLetters().send();
+        deadLetters.send();
         parts.feed().followUp(parts.deliveries(), nowMillis);
-        parts.forwarding().retry(nowMillis);
+        forwarding.retry(nowMillis);
     }
 
     private void died(QueueEntry entry) {
@@ -145,6 +154,6 @@ final class QueueAssembly {
     }
 
     private @Nullable PausePeriod pausePeriod() {
-        return parts.pause().period();
+        return pause.period();
     }
 }

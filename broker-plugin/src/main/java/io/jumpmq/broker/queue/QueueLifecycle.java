@@ -14,17 +14,19 @@ import io.jumpmq.broker.queue.stored.LogListener;
  */
 final class QueueLifecycle {
     private final String name;
-    private final QueueParts parts;
+    private final QueueAssembly assembly;
+    private QueueParts parts;
 
     private QueueSettings settings;
 
     /** Whether the queue was deleted, or has stopped on this node because another node may lead it. */
     private boolean isClosed;
 
-    QueueLifecycle(String name, QueueSettings settings, QueueParts parts) {
+    QueueLifecycle(String name, QueueSettings settings, QueueAssembly assembly) {
         this.name = name;
         this.settings = settings;
-        this.parts = parts;
+        this.assembly = assembly;
+ this.parts = assembly.parts();
     }
 
     QueueSettings settings() {
@@ -45,7 +47,7 @@ final class QueueLifecycle {
                         parts.window(),
                         parts.pause(),
                         parts.output())
-                .run(recovered, () -> isClosed, nowMillis, then);
+                .run(settings, recovered, () -> isClosed, nowMillis, then);
     }
 
     void update(QueueSettings next, long nowMillis) {
@@ -68,6 +70,17 @@ final class QueueLifecycle {
             parts.feed().dropExpired(nowMillis);
             parts.deliveries().deliverReady(nowMillis);
             parts.feed().followUp(parts.deliveries(), nowMillis);
+        }
+    }
+
+    /** A call of {@link #update} must follow. */
+    void changeKeys(QueueSettings next, LogListener.Recovered listed, long nowMillis) {
+        settings = next;
+        if (!isClosed) {
+            QueueParts successors = assembly.withNewKeys(next);
+            new KeyChange(parts, successors).run(next, listed, nowMillis);
+            parts = successors;
+            assembly.replace(successors);
         }
     }
 

@@ -10,8 +10,11 @@ import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.log.LogReplay;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.retry.Retries;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.metrics.QueueEvent;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -28,25 +31,38 @@ record QueueRecovery(
         QueuePause pause,
         QueueOutput output) {
     /** See {@link MessageQueue#recover}. */
-    void run(LogListener.Recovered recovered, BooleanSupplier isClosed, long nowMillis, Runnable then) {
+    void run(QueueSettings settings, LogListener.Recovered recovered, BooleanSupplier isClosed, long nowMillis, Runnable then) {
         storage.continueFrom(recovered.end());
         LogReplay replay = new LogReplay(storage.log(), isClosed);
         IdRecovery ids = new IdRecovery(window, storage, nowMillis);
-        Consumer<LogListener.Stored> states = this::stateRecovered;
+        List<LogListener.Stored> ofKeys = new ArrayList<>();
+        Consumer<LogListener.Stored> states = record -> {
+            storage.states().recovered(record);
+            if (KeyChange.STATE_OF_KEYS.stream().anyMatch(slot -> slot.has(record))) {
+                ofKeys.add(record);
+            }
+        };
         Runnable finish = () -> {
             pause.restore(nowMillis);
+ restoreKeys(ofKeys, KeyChange.position(settings, storage));
             restore(recovered);
             then.run();
         };
         replay.read(recovered.states(), states.andThen(ids::visit), this::stateLost, () -> ids.finish(replay, finish));
     }
 
-    private void stateRecovered(LogListener.Stored record) {
-        storage.states().recovered(record);
-        ready.stateRecovered(record);
-        if (StateSlot.PAUSES.has(record) || StateSlot.TIMED_PAUSES.has(record)) {
-            retries.recovered(record);
+    /** Restores the state of keys and tenants, and deletes that of earlier ones. */
+    private void restoreKeys(List<LogListener.Stored> records, long keyChangePosition) {
+        for (LogListener.Stored record : records) {
+            if (record.position() < keyChangePosition) {
+                storage.states().delete(record.position());
+            } else if (StateSlot.TENANTS.has(record)) {
+                ready.stateRecovered(record);
+            } else {
+                retries.recovered(record);
+            }
         }
+        ready.restoreState(keyChangePosition);
     }
 
     private void stateLost(long position) {
@@ -55,7 +71,6 @@ record QueueRecovery(
     }
 
     private void restore(LogListener.Recovered recovered) {
-        ready.restoreState();
         if (recovered.last() >= 0) {
             ready.recover(recovered);
         }

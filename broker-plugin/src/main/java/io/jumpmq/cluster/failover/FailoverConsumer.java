@@ -22,7 +22,7 @@ final class FailoverConsumer {
     final long number;
     private final OriginQueue owner;
     private final Subscription terms;
-    private final MemberOptions member;
+    
     private final Subscriber subscriber;
     private final long subscribedMillis;
 
@@ -52,9 +52,7 @@ final class FailoverConsumer {
         this.owner = owner;
         this.number = number;
         this.terms = terms;
-        this.member = owner.queue.record().settings().elastic() == null
-                ? terms.member()
-                : terms.member().withToken(token());
+        
         this.subscriber = subscriber;
         this.subscribedMillis = owner.loop.wallMillis();
         this.prefetch = terms.prefetch();
@@ -185,6 +183,7 @@ final class FailoverConsumer {
     }
 
     private Subscription terms(boolean withCredit) {
+        MemberOptions member = owner.queue.record().isElastic() ? terms.member().withToken(token()) : terms.member();
         return new Subscription(
                 terms.tag(), terms.noAck(), terms.exclusive(), prefetch, withCredit, terms.priority(), member);
     }

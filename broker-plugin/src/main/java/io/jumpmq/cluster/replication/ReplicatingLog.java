@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.ReplicaLog;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.Inventory;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -208,6 +209,11 @@ final class ReplicatingLog implements MessageLog {
                 leadership.healing().heal(loaded, receiver);
             }
         });
+    }
+
+    @Override
+    public void recover(QueueSettings settings, Receiver<LogListener.Recovered> receiver) {
+        local.recover(settings, receiver);
     }
 
     @Override

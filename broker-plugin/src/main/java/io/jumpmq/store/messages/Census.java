@@ -46,6 +46,7 @@ interface Census {
      * priority.
      */
     final class OfQueue implements Census {
+        private final boolean isElastic;
         private final List<Died> dead = new ArrayList<>();
         private final Map<Integer, Sums> ready = new TreeMap<>();
         private final PackedPositions buckets = new PackedPositions();
@@ -60,6 +61,11 @@ interface Census {
             long persistentBytes;
         }
 
+        /** @param isElastic whether it also lists the messages that were stored before the queue became elastic */
+        OfQueue(boolean isElastic) {
+            this.isElastic = isElastic;
+        }
+
         @Override
         public void add(long position, int bodyBytes, int state, int priority, boolean persistent, int bucket) {
             if (bucket == Stored.STATE) {
@@ -72,9 +78,7 @@ interface Census {
                 dead.add(new Died(position, bodyBytes));
                 return;
             }
-            if (bucket != Stored.NO_BUCKET) {
-                buckets.add(position, bucket);
-            }
+            if (bucket != Stored.NO_BUCKET || isElastic) { buckets.add(position, Math.max(0, bucket)); }
             Sums sums = ready.computeIfAbsent(priority, unused -> new Sums());
             sums.count++;
             sums.bytes += bodyBytes;
@@ -88,6 +92,7 @@ interface Census {
         public void addRun(long from, int count, long bodyBytes) {
             first = Math.min(first, from);
             last = Math.max(last, from + count - 1);
+ for (int i = 0; isElastic && i < count; i++) { buckets.add(from + i, 0); }
             Sums sums = ready.computeIfAbsent(0, unused -> new Sums());
             sums.count += count;
             sums.bytes += bodyBytes;

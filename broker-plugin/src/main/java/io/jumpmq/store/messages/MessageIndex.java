@@ -76,13 +76,12 @@ public final class MessageIndex {
     }
 
     /** Summarises a queue's stored messages, so that the queue can start. */
-    public Recovered recovered(long queue) {
-        return recovered(queue, Map.of());
+    public Recovered recovered(long queue, boolean isElastic) { return recovered(queue, isElastic, Map.of());
     }
 
     /** Summarises a queue's stored messages together with the given unwritten ones, which are keyed by position. */
-    public Recovered recovered(long queue, Map<Long, Stored> unwritten) {
-        Census.OfQueue census = new Census.OfQueue();
+    public Recovered recovered(long queue, boolean isElastic, Map<Long, Stored> unwritten) {
+        Census.OfQueue census = new Census.OfQueue(isElastic);
         count(queue, unwritten, Set.of(), census);
         QueueIndex index = queues.get(queue);
         return census.result(stoppedInOrder ? (index == null ? -1 : index.seen) : Long.MAX_VALUE, tables.get(queue));

@@ -191,7 +191,7 @@ public final class DiskMessageStore implements MessageStore {
             return Recovered.NOTHING;
         }
         segments.index().readPriorities(queue, settings, readers.get(0).reader());
-        return segments.index().recovered(queue);
+        return segments.index().recovered(queue, settings.elastic() != null);
     }
 
     @Override

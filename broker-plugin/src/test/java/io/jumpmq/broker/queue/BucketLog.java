@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateSlot;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.LogListener.Loaded;
@@ -202,6 +203,11 @@ final class BucketLog implements MessageLog {
                         new LogListener.Unreadable(one.position(), one.message().bodyBytes(), false))
                 .toList();
         receiver.receive(new Loaded(0, messages, unreadable, false));
+    }
+
+    @Override
+    public void recover(QueueSettings settings, Receiver<LogListener.Recovered> receiver) {
+        receiver.receive(recovered(-1));
     }
 
     @Override

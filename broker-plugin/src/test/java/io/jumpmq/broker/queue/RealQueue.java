@@ -266,6 +266,11 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
     }
 
     @Override
+    public void recover(QueueSettings settings, Receiver<LogListener.Recovered> receiver) {
+        throw new AssertionError("only a change of the key lists the log");
+    }
+
+    @Override
     public void whenSafe(Runnable action) {
         throw new AssertionError("the queue has no replicas");
     }

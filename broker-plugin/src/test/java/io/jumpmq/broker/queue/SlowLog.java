@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Priorities;
@@ -58,6 +59,11 @@ class SlowLog implements MessageLog {
     @Override
     public void read(long from, int maxMessages, int maxBytes, Receiver<LogListener.Loaded> receiver) {
         throw new AssertionError("no origin resumes");
+    }
+
+    @Override
+    public void recover(QueueSettings settings, Receiver<LogListener.Recovered> receiver) {
+        throw new AssertionError("only a change of the key lists the log");
     }
 
     @Override

@@ -93,7 +93,7 @@ public class MessageSegmentsTest {
             this.ledger = ledger;
             this.log = MessageSegments.open(disk, supply(disk), SEGMENT);
             for (long queue = 1; queue <= QUEUES; queue++) {
-                next[(int) queue] = log.index().recovered(queue).last() + 1;
+                next[(int) queue] = log.index().recovered(queue, false).last() + 1;
             }
         }
 
@@ -237,7 +237,7 @@ public class MessageSegmentsTest {
         SimulatedDisk stopped = disk.kill();
         assertThat(MessageSegments.open(stopped, supply(stopped), SEGMENT)
                         .index()
-                        .recovered(1)
+                        .recovered(1, false)
                         .count())
                 .as("what waited for room is back after a stop without room")
                 .isBetween(11, count);
@@ -246,8 +246,8 @@ public class MessageSegmentsTest {
         assertThat(log.stop(Map.of(1L, 5L))).isTrue();
         SimulatedDisk after = disk.kill();
         MessageSegments again = MessageSegments.open(after, supply(after), SEGMENT);
-        assertThat(again.index().recovered(1).count()).isEqualTo(10);
-        assertThat(again.index().recovered(2).count()).isEqualTo(count - count / 2 - 1);
+        assertThat(again.index().recovered(1, false).count()).isEqualTo(10);
+        assertThat(again.index().recovered(2, false).count()).isEqualTo(count - count / 2 - 1);
     }
 
     private static Message message(String body) {
@@ -261,7 +261,7 @@ public class MessageSegmentsTest {
     }
 
     private static String table(MessageSegments log, long queue) {
-        byte[] table = log.index().recovered(queue).table();
+        byte[] table = log.index().recovered(queue, false).table();
         return table == null ? "none" : told(new String(table, UTF_8));
     }
 
@@ -320,7 +320,7 @@ public class MessageSegmentsTest {
 
     private static void assertBuckets(MessageSegments log, long queue, Set<Long> positions, String what) {
         List<Long> bucketed = new ArrayList<>();
-        log.index().recovered(queue).buckets().forEach((position, bucket) -> {
+        log.index().recovered(queue, false).buckets().forEach((position, bucket) -> {
             if (bucket == bucket(queue, position)) {
                 bucketed.add(position);
             }
@@ -537,7 +537,7 @@ public class MessageSegmentsTest {
         assertThat(log.write()).isNull();
         assertThat(MessageSegments.open(disk, supply(disk), SEGMENT)
                         .index()
-                        .recovered(1)
+                        .recovered(1, false)
                         .seen())
                 .isZero();
     }
@@ -552,7 +552,7 @@ public class MessageSegmentsTest {
         log.returned(1, 1, 4);
         log.stop(Map.of(1L, 1L));
         MessageSegments again = MessageSegments.open(disk, supply(disk), SEGMENT);
-        assertThat(again.index().recovered(1).seen()).isEqualTo(1);
+        assertThat(again.index().recovered(1, false).seen()).isEqualTo(1);
         List<Stored> stored = new SlotReader(List.of(BasicFormat.INSTANCE))
                 .read(again.find(1, 0, Priorities.ALL, 10, 1 << 20))
                 .messages();
@@ -565,7 +565,7 @@ public class MessageSegmentsTest {
         SimulatedDisk killed = disk.kill();
         assertThat(MessageSegments.open(killed, supply(killed), SEGMENT)
                         .index()
-                        .recovered(1)
+                        .recovered(1, false)
                         .seen())
                 .as("opened again and not stopped in order")
                 .isEqualTo(Long.MAX_VALUE);

@@ -110,7 +110,7 @@ class QueueIndexTest {
     }
 
     private Recovered recovered(Set<Long> unreadable) {
-        Census.OfQueue census = new Census.OfQueue();
+        Census.OfQueue census = new Census.OfQueue(false);
         index.count(census, new TreeMap<>(), unreadable);
         return census.result(-1, null);
     }

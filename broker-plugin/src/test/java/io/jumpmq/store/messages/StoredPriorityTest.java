@@ -65,7 +65,7 @@ public class StoredPriorityTest {
         assertThat(find(log, HIGH)).map(Slot::position).containsExactly(50L, 150L, 250L);
         assertThat(find(log, HIGH)).map(Slot::died).containsExactly(false, true, false);
         assertThat(find(log, new Priorities(0, 4))).hasSize(297);
-        assertThat(log.index().recovered(QUEUE).ready())
+        assertThat(log.index().recovered(QUEUE, false).ready())
                 .containsExactly(new Group(0, 297, 297_000), new Group(5, 2, 2_000));
     }
 
@@ -74,7 +74,7 @@ public class StoredPriorityTest {
         filled();
         MessageSegments log = open();
         log.index().readPriorities(QUEUE, settings(false, 10), reader);
-        assertThat(log.index().recovered(QUEUE).ready())
+        assertThat(log.index().recovered(QUEUE, false).ready())
                 .containsExactly(new Group(0, 294, 294_000), new Group(3, 3, 3_000), new Group(200, 2, 2_000));
         assertThat(find(log, new Priorities(1, 4))).map(Slot::position).containsExactly(7L, 107L, 207L);
     }

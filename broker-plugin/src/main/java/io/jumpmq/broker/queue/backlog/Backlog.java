@@ -175,6 +175,9 @@ public interface Backlog {
      */
     void clear(Consumer<QueueEntry> held);
 
+    /** Releases the memory of the loads in flight, whose results this backlog will not get, because another replaces it. */
+    default void abandonLoads() {}
+
     /** If the footprint in memory exceeds {@code keepBytes}, pages out the messages that will leave last. */
     void pageOut(long keepBytes);
 
@@ -184,11 +187,15 @@ public interface Backlog {
      */
     void resume();
 
-    /** Reads a state record that the log had when the queue started, if the record is the backlog's. */
+    /** Reads a record of tenants that the log had when the queue started. */
     default void stateRecovered(LogListener.Stored record) {}
 
-    /** Applies those records, before {@link #recover}. */
-    default void restoreState() {}
+    /**
+     * Applies those records, before {@link #recover}.
+     *
+     * @param keyChangePosition the messages before this position were stored under an earlier key or tenant
+     */
+    default void restoreState(long keyChangePosition) {}
 
     /** Restores the messages that were in the log when the queue started. */
     void recover(LogListener.Recovered found);

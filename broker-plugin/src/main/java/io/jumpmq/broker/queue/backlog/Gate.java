@@ -26,12 +26,13 @@ public final class Gate {
     /** The gate released the positions from {@code first} to below {@code end} at this time. */
     private record Release(long first, long end, long atMillis) {}
 
-    private final Backlog ready;
+    
     private final QueueStorage storage;
 
     /** The releases whose messages may still be in the queue, the oldest first. */
     private final ArrayDeque<Release> releases = new ArrayDeque<>(0);
 
+    private Backlog ready;
     private QueueLimits limits;
     private long position = Backlog.NO_GATE;
 
@@ -49,6 +50,12 @@ public final class Gate {
 
     public void adopt(QueueSettings settings) {
         limits = new QueueLimits(settings);
+    }
+
+    /** Holds back the same messages in a backlog that has replaced the earlier one. */
+    public void attach(Backlog successor) {
+        ready = successor;
+        ready.setGate(position);
     }
 
     /** The first position that the gate holds back; {@link Backlog#NO_GATE} while it is open. */

@@ -260,6 +260,11 @@ public final class PagedSequence {
         dropPagedOut();
     }
 
+    /** See {@link Backlog#abandonLoads}. */
+    void abandonLoad() {
+        pager.endLoad();
+    }
+
     /** The head's position, or a lower bound of it while it is paged out. */
     long headPosition() {
         QueueEntry head = head();

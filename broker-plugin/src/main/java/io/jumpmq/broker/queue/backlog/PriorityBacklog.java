@@ -350,6 +350,11 @@ public final class PriorityBacklog implements Backlog {
     }
 
     @Override
+    public void abandonLoads() {
+ sequences.forEach(PagedSequence::abandonLoad);
+    }
+
+    @Override
     public void resume() {
         sequences.forEach(PagedSequence::resume);
     }

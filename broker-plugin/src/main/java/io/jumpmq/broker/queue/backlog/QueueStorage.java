@@ -43,6 +43,7 @@ public final class QueueStorage {
     private long nextPosition;
     private long oldestRemoved = Long.MAX_VALUE;
     private long newestRemoved = -1;
+    private long revision;
     private long headerBytes;
     private long reservedBytes;
     private boolean hasUnreadable;
@@ -88,6 +89,11 @@ public final class QueueStorage {
     /** The size of the messages in memory, without their bodies. A shared header counts for each message. */
     public long headerBytes() {
         return headerBytes;
+    }
+
+    /** A number that changes whenever the log gains or loses a live message, apart from publishes. */
+    public long revision() {
+        return revision;
     }
 
     /** Memory reserved for loads in flight. */
@@ -163,7 +169,8 @@ public final class QueueStorage {
     /** Appends a message to the log as transient, unless it is already there or belongs to another queue. */
     public void log(QueueEntry entry) {
         if (!entry.logged() && !entry.relayed()) {
-            entry.markLogged();
+            revision++;
+entry.markLogged();
             log.append(entry, false);
             recordDeath(entry);
         }
@@ -215,7 +222,8 @@ public final class QueueStorage {
     public void recordDeath(QueueEntry entry) {
         DeathReason death = entry.death();
         if (entry.logged() && death != null) {
-            beforeRemoval.accept(entry.position());
+            revision++;
+beforeRemoval.accept(entry.position());
             log.died(entry, death);
         }
     }
@@ -342,7 +350,8 @@ public final class QueueStorage {
         annotations.remove(entry.position());
         entry.setDeath(null);
         if (entry.logged()) {
-            entry.markDeleted();
+            revision++;
+entry.markDeleted();
             beforeRemoval.accept(entry.position());
             log.delete(entry.position());
         }
@@ -428,7 +437,8 @@ public final class QueueStorage {
 
     /** Deletes all messages below {@code end} from the log, except the spared ones. */
     public void deleteAll(long end, NavigableSet<Long> spared) {
-        beforeRemoval.accept(end - 1);
+        revision++;
+beforeRemoval.accept(end - 1);
         newestRemoved = Math.max(newestRemoved, end - 1);
         hasUnreadable = false;
         annotations.retainAll(spared);

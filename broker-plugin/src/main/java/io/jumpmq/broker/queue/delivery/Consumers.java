@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.retry.OutageGate;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -19,9 +20,7 @@ public final class Consumers implements OutageGate {
      */
     public static final long CANCELLED_WAIT_MILLIS = 1000;
 
-    private final boolean singleActive;
-
-    private final Dispatcher dispatcher;
+    
     private final DeliveryControl control;
 
     /** All consumers, in the order in which they subscribed. */
@@ -41,6 +40,8 @@ public final class Consumers implements OutageGate {
      */
     private final List<QueueConsumer> draining = new ArrayList<>();
 
+    private boolean singleActive;
+    private Dispatcher dispatcher;
     private boolean prefersNewest;
 
     private record Awaited(QueueConsumer consumer, long untilMillis) {}
@@ -103,6 +104,22 @@ public final class Consumers implements OutageGate {
         draining.clear();
         dispatcher.remove(leaving);
         return leaving;
+    }
+
+    /**
+     * Passes all consumers to the dispatcher of an elastic queue.
+     *
+     * @param holders the consumers that have unsettled deliveries, some of which may have left
+     */
+    public void handOver(Dispatcher successor, Collection<QueueConsumer> holders) {
+        List<QueueConsumer> gone = holders.stream().filter(holder -> !all.contains(holder)).toList();
+        dispatcher.remove(new ArrayList<>(all));
+        dispatcher = successor;
+        singleActive = false;
+        awaited.clear();
+        gone.forEach(successor::add); // Each then belongs to a member, as if it had left this dispatcher.
+        successor.remove(gone);
+        all.forEach(successor::add);
     }
 
     /** The consumer that is to get this message; null if none can take it now. */

@@ -21,7 +21,9 @@ public final class DeliveryControl {
         /** The queue retires, and fetches its messages itself. */
         RETIREMENT,
         /** The queue has used up the deliveries that it allows during an outage and the recovery from it. */
-        OUTAGE;
+        OUTAGE,
+        /** A consumer works on a message from before a change of the key, which the queue no longer has. Its key could be any. */
+        UNKNOWN_KEY;
 
         @SuppressWarnings("EnumOrdinal") // The bits are never stored.
         private int bit() {

@@ -93,6 +93,13 @@ public final class Relays {
         return waiting.isEmpty() ? QueueEntry.NEVER : waiting.element().untilMillis;
     }
 
+    /** Declines the waiting messages, and leaves the unsettled deliveries to a successor. */
+    public void handOver(Relays successor) {
+        successor.delivered.putAll(delivered);
+        delivered.clear();
+        close();
+    }
+
     /** Returns all messages to their own queues, because this one is deleted or stops on this node. */
     public void close() {
         waiting.forEach(one -> one.answer.receive(Optional.empty()));

@@ -11,6 +11,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -140,6 +141,14 @@ public final class UnackedMessages {
     /** All entries, in no particular order. */
     public Stream<QueueEntry> entries() {
         return Arrays.stream(entries).filter(Objects::nonNull);
+    }
+
+    /** Replaces each entry with another for the same message, the oldest first. */
+    public void replaceAll(UnaryOperator<QueueEntry> successor) {
+        for (long position : positions()) {
+            int at = find(position);
+            entries[at] = successor.apply(Objects.requireNonNull(entries[at]));
+        }
     }
 
     /** The messages as deliveries, in no order. */

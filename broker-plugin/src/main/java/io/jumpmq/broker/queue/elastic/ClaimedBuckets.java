@@ -1,33 +1,58 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps buckets with the consumers that have unsettled deliveries from an earlier leader, although this leader lacks those
- * messages. The methods implement those of {@code Feed} with similar names.
+ * messages. If the queue's key has changed since, the bucket is unknown, so the whole queue waits. The methods implement
+ * those of {@code Feed} with similar names.
  */
 final class ClaimedBuckets {
-    private record Claim(BucketLine line, long position, boolean isWithHolder) {}
+    /** @param line null if the bucket is unknown */
+    private record Claim(@Nullable BucketLine line, long position, boolean isWithHolder) {}
 
     private final Buckets buckets;
+    private final DeliveryControl control;
     private final Map<Integer, Claim> byAttempt = new HashMap<>();
     private int lastAttempt = Resumed.GONE;
+    private int unknown;
 
-    ClaimedBuckets(Buckets buckets) {
+    ClaimedBuckets(Buckets buckets, DeliveryControl control) {
         this.buckets = buckets;
+        this.control = control;
     }
 
     int hold(BucketLine line, long position, @Nullable QueueConsumer consumer) {
         byAttempt.put(--lastAttempt, new Claim(line, position, line.hold(consumer, position)));
         buckets.place(line);
         return lastAttempt;
+    }
+
+    int holdAll(long position) {
+        byAttempt.put(--lastAttempt, new Claim(null, position, false));
+        countUnknown(1);
+        return lastAttempt;
+    }
+
+    /** Takes over the claims from before a change of the key. */
+    void takeOver(ClaimedBuckets earlier) {
+        lastAttempt = earlier.lastAttempt;
+        earlier.byAttempt.forEach((attempt, claim) -> byAttempt.put(attempt, new Claim(null, claim.position, false)));
+        countUnknown(byAttempt.size());
+    }
+
+    private void countUnknown(int count) {
+        unknown += count;
+        control.setPaused(DeliveryControl.Pause.UNKNOWN_KEY, unknown > 0);
     }
 
     int keep(Delivery delivery) {
@@ -39,12 +64,20 @@ final class ClaimedBuckets {
         return lastAttempt;
     }
 
-    void release(Delivery delivery) {
+    /** Returns whether the delivery had a claim. */
+    boolean release(Delivery delivery) {
         Claim claim = take(delivery);
-        if (claim != null) {
+        if (claim != null && claim.line == null) {
+            countUnknown(-1);
+        } else if (claim != null) {
             claim.line.release(claim.isWithHolder);
             buckets.place(claim.line);
         }
+        return claim != null;
+    }
+
+    LongStream positions() {
+        return byAttempt.values().stream().mapToLong(Claim::position);
     }
 
     private @Nullable Claim take(Delivery delivery) {

@@ -47,6 +47,7 @@ public final class ElasticFeed implements Feed {
     private final LagControl lag;
     private final DeliveryRule rule;
     private final ClaimedBuckets claimed;
+    private final EarlierMessages earlier;
     private final Consumers consumers;
     private final UnackedMessages unacked;
     private final DeadLettering deadLetters;
@@ -70,7 +71,8 @@ public final class ElasticFeed implements Feed {
         this.loads = ready.parts().loads();
         this.lag = ready.parts().lag();
         this.rule = new DeliveryRule(buckets, consumers.control());
-        this.claimed = new ClaimedBuckets(buckets);
+        this.claimed = new ClaimedBuckets(buckets, consumers.control());
+ this.earlier = ready.parts().earlier();
         this.consumers = consumers;
         this.unacked = unacked;
         this.deadLetters = deadLetters;
@@ -85,6 +87,23 @@ public final class ElasticFeed implements Feed {
     @Override
     public QueueLimits limits() {
         return limits;
+    }
+
+    /**
+     * Takes over the unsettled deliveries after a change of the key or tenant. Each then holds its new bucket, as one does
+     * that a consumer keeps across a failover.
+     */
+    public void takeOver(Feed replaced) {
+        unacked.replaceAll(old -> {
+            QueueEntry entry = ready.takeOver(old);
+            held(entry, entry.consumer());
+            earlier.held(entry.position());
+            return entry;
+        });
+        if (replaced instanceof ElasticFeed elastic) {
+            claimed.takeOver(elastic.claimed);
+            claimed.positions().forEach(earlier::held);
+        }
     }
 
     // Dropping the queue's oldest messages.
@@ -392,13 +411,16 @@ public final class ElasticFeed implements Feed {
     @Override
     public void settled(QueueEntry entry) {
         buckets.release((BucketEntry) entry);
+ earlier.settled(entry.position());
     }
 
     @Override
     public int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer) {
         if (claim.bucket() == Delivery.NO_BUCKET) {
-            return Resumed.GONE;
-        }
+            return Resumed.GONE; } else if (earlier.include(claim.position())) {
+ earlier.held(claim.position());
+ return claimed.holdAll(claim.position());
+}
         BucketLine line = buckets.line(claim.bucket());
         noteReceiver(line.number(), consumer);
         return claimed.hold(line, claim.position(), consumer);
@@ -411,7 +433,7 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public void releaseBucket(Delivery delivery) {
-        claimed.release(delivery);
+        if (claimed.release(delivery)) { earlier.settled(delivery.position()); }
     }
 
     // Saving and restoring the table of the buckets' owners.

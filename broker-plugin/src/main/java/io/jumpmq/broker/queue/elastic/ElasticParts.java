@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The parts of one elastic queue.
  *
- * @param tenants null unless the queue is declared with tenants, and so is the survey
+ * @param tenants null unless the queue has tenants, and so is the survey
  */
 record ElasticParts(
         Buckets buckets,
@@ -33,4 +33,4 @@ record ElasticParts(
         TrafficMeter traffic,
         LagControl lag,
         ConsumerReview review,
-        @Nullable TenantSurvey survey) {}
+        @Nullable TenantSurvey survey, EarlierMessages earlier) {}

@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.KeyLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
+import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.tenant.Tenant;
@@ -12,7 +13,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -34,7 +34,8 @@ public final class KeyLookup {
 
     /** A tenant whose counts include all its messages; null if some of them may not have been read yet. */
     public @Nullable Tenant countedTenant(String name) {
-        Tenant tenant = Objects.requireNonNull(parts.tenants()).find(name);
+        Tenants<TenantBacklog> tenants = parts.tenants();
+ Tenant tenant = tenants == null ? null : tenants.find(name);
         return tenant == null || tenant.number() == Tenants.NO_NUMBER ? null : tenant;
     }
 

@@ -27,6 +27,9 @@ public final class ForwardPaging {
     private final Sum total;
     private final Set<ForwardedMessage> inFlight = new LinkedHashSet<>();
     private final Set<ForwardedMessage> waiting = new LinkedHashSet<>();
+    /** The messages in flight that the queue no longer counts. The log may not know that they have died. */
+    private final Set<ForwardedMessage> uncounted = new LinkedHashSet<>();
+
     private long waitingBytes;
     private List<ForwardedMessage> loading = List.of();
 
@@ -50,6 +53,7 @@ public final class ForwardPaging {
     void update(ForwardedMessage message) {
         QueueEntry entry = message.entry();
         inFlight.remove(message);
+ uncounted.remove(message);
         if (waiting.remove(message)) {
             waitingBytes -= entry.footprint();
         }
@@ -61,8 +65,7 @@ public final class ForwardPaging {
             waitingBytes += entry.footprint();
             storage.noteMayPageOut();
         } else if (message.isCounted) {
-            inFlight.add(message);
-        }
+            inFlight.add(message); } else { uncounted.add(message); }
     }
 
     private void recordReceipts(ForwardedMessage message) {
@@ -129,6 +132,10 @@ public final class ForwardPaging {
 
     public void forEachHeld(Consumer<QueueEntry> visitor) {
         held().map(ForwardedMessage::entry).forEach(visitor);
+    }
+
+    public void forEachUncounted(Consumer<QueueEntry> visitor) {
+        uncounted.forEach(message -> visitor.accept(message.entry()));
     }
 
     void clear(Consumer<QueueEntry> removed) {

@@ -1,8 +1,10 @@
 package io.jumpmq.broker.queue.log;
 
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener.Loaded;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
 import io.jumpmq.broker.queue.stored.Priorities;
 
 /**
@@ -83,6 +85,12 @@ public interface MessageLog {
      * called on the queue's loop.
      */
     void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver);
+
+    /**
+     * Describes what the log holds at this call, for a queue that starts to run on it or changes its key. The receiver is
+     * called on the queue's loop.
+     */
+    void recover(QueueSettings settings, Receiver<Recovered> receiver);
 
     /**
      * Runs an action on the queue's loop once all earlier writes are safe. The action never runs if this leader is

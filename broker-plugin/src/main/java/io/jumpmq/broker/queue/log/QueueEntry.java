@@ -65,6 +65,20 @@ public class QueueEntry {
                 : new Stamped(message, position, expiresAtMillis, priority, stamp);
     }
 
+    /** Takes the place of another entry for the same message, which must not be used afterwards. */
+    public void takeOver(QueueEntry other) {
+        acquiredCount = other.acquiredCount;
+        deliveryCount = other.deliveryCount;
+        logged = other.logged;
+        persistent = other.persistent;
+        headersCounted = other.headersCounted;
+        annotated = other.annotated;
+        relayed = other.relayed;
+        fetched = other.fetched;
+        consumer = other.consumer;
+        confirm = other.confirm;
+    }
+
     /** The stamp of its publish; null unless its origin may resend that publish. */
     public @Nullable Stamp stamp() {
         return null;

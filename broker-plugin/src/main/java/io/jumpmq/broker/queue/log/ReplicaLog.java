@@ -1,10 +1,8 @@
 package io.jumpmq.broker.queue.log;
 
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.Inventory;
-import io.jumpmq.broker.queue.stored.LogListener.Recovered;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +32,5 @@ public interface ReplicaLog extends MessageLog {
 
     void inventory(Receiver<Inventory> receiver);
 
-    /** Describes what the log holds now, for a queue that starts to run on it. */
-    void recover(QueueSettings settings, Receiver<Recovered> receiver);
+    
 }

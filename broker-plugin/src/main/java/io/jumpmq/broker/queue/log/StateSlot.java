@@ -25,7 +25,9 @@ public enum StateSlot {
     STAMPS(9),
 
     /** The position of an ordered ring's gate, and when it released which messages. */
-    GATE(8);
+    GATE(8),
+    /** From which position on the messages were stored under the current key and tenant. */
+    KEY_CHANGE(10);
 
     /** The slot's number in stored records. It must not change. */
     final byte number;

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.log;
 
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Priorities;
@@ -231,6 +232,11 @@ public final class WriteBehindLog implements MessageLog {
     @Override
     public void read(long from, int maxMessages, int maxBytes, Receiver<LogListener.Loaded> receiver) {
         caughtUp().read(from, maxMessages, maxBytes, receiver);
+    }
+
+    @Override
+    public void recover(QueueSettings settings, Receiver<LogListener.Recovered> receiver) {
+        caughtUp().recover(settings, receiver);
     }
 
     @Override

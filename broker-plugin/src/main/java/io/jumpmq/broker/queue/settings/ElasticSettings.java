@@ -1,10 +1,11 @@
 package io.jumpmq.broker.queue.settings;
 
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of an elastic queue. The first three are fixed when it is declared.
+ * The rules of an elastic queue.
  *
  * @param hashHeader the header that holds a message's key
  * @param hashProperty the property that holds it. If both are null, the key is the routing key
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param ttlMillis how long an absent named member is remembered after that
  * @param operatorWeights by member id, as {@link Weights}; these override the consumers' own weights
  * @param tenants null unless the queue has tenants
+ * @param keyChanges how often an operator has changed what a message's key or tenant is. Making the queue elastic counts
  */
 public record ElasticSettings(
         int buckets,
@@ -22,8 +24,7 @@ public record ElasticSettings(
         long graceMillis,
         long ttlMillis,
         Map<String, Integer> operatorWeights,
-        Balance balance,
-        @Nullable TenantSettings tenants) {
+        Balance balance, @Nullable TenantSettings tenants, int keyChanges) {
     /** The bucket prefetch of a queue that sets none: each key, and not each bucket, has one unsettled delivery. */
     public static final int PER_KEY = -1;
 
@@ -45,6 +46,11 @@ public record ElasticSettings(
     /** The factor that turns the members' weights into whole numbers; see {@link Weights}. */
     public int weightScale() {
         return Weights.scaleOf(operatorWeights.values());
+    }
+
+    /** Settings of a queue whose key and tenant are as declared. */
+    public ElasticSettings(int buckets, @Nullable String hashHeader, @Nullable String hashProperty, int bucketPrefetch, long graceMillis, long ttlMillis, Map<String, Integer> operatorWeights, Balance balance, @Nullable TenantSettings tenants) {
+        this(buckets, hashHeader, hashProperty, bucketPrefetch, graceMillis, ttlMillis, operatorWeights, balance, tenants, 0);
     }
 
     /** Settings without tenants. */
@@ -75,5 +81,14 @@ public record ElasticSettings(
     /** Whether the queue knows a key as {@code TENANT/KEY}, because the key itself does not contain its tenant. */
     public boolean qualifiesKeys() {
         return tenants != null && tenants.header() != null && !tenants.header().equals(hashHeader);
+    }
+
+    /** Whether each message has the same key and tenant under both settings. */
+    boolean findsKeysAs(ElasticSettings other) {
+        return Objects.equals(hashHeader, other.hashHeader)
+                && Objects.equals(hashProperty, other.hashProperty)
+                && (tenants == null || other.tenants == null
+                        ? tenants == null && other.tenants == null
+                        : Objects.equals(tenants.header(), other.tenants.header()) && tenants.word() == other.tenants.word());
     }
 }

@@ -135,7 +135,17 @@ public record QueueSettings(
         return elastic != null || retry.isEnabled();
     }
 
-    /** Whether the other settings agree with these in everything that is fixed when a queue is declared. */
+    /** See {@link ElasticSettings#keyChanges}. */
+    public int keyChanges() {
+        return elastic == null ? 0 : elastic.keyChanges();
+    }
+
+    /** Whether each message has the same key and tenant under both settings. In a plain queue it has neither. */
+    public boolean findsKeysAs(QueueSettings other) {
+        return elastic == null || other.elastic == null ? elastic == null && other.elastic == null : elastic.findsKeysAs(other.elastic);
+    }
+
+    /** Whether a queue can take the other settings without sorting its messages again. */
     public boolean mayBecome(QueueSettings next) {
         return durable == next.durable
                 && autoDelete == next.autoDelete
@@ -144,7 +154,7 @@ public record QueueSettings(
                 && singleActiveConsumer == next.singleActiveConsumer
                 && (elastic == null
                         ? next.elastic == null
-                        : next.elastic != null && elastic.buckets() == next.elastic.buckets());
+                        : next.elastic != null && elastic.buckets() == next.elastic.buckets()) && keyChanges() == next.keyChanges();
     }
 
     /** A classic queue without any special rule. */

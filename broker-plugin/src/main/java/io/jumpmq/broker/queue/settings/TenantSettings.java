@@ -4,7 +4,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How an elastic queue finds a message's tenant, which is fixed when it is declared, and the tenants' rules.
+ * How an elastic queue finds a message's tenant, and the tenants' rules.
  *
  * @param header the header that names the tenant; null if a word of the key does
  * @param word the number of that dot-separated word, counted from 1; 0 if a header names the tenant

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param pause null unless an operator has paused the whole queue
  * @param outage null unless all keys fail
  * @param tenants null unless the queue has tenants
+ * @param keyChange null unless a change of the queue's key or tenant is still taking effect
  */
 public record ElasticFigures(
         int members,
@@ -36,7 +37,7 @@ public record ElasticFigures(
         Failures failures,
         @Nullable PausePeriod pause,
         @Nullable OutageFigures outage,
-        @Nullable TenantFigures tenants) {
+        @Nullable TenantFigures tenants, @Nullable KeyChangeFigures keyChange) {
 
     public long longestWaitMillis(long nowMillis) {
         return Math.max(0, nowMillis - waitingSinceMillis);

@@ -141,7 +141,7 @@ public interface LogListener {
      * @param ready the other messages, grouped by ascending priority. A group's priority may exceed the queue's
      *     maximum, and priorities that the queue treats alike may share a group. {@code MessageLog.load} selects
      *     messages by these same values
-     * @param buckets the ready messages that have a bucket
+     * @param buckets the ready messages of an elastic queue. One that was stored without a bucket has the bucket 0
      * @param table an elastic queue's table of bucket owners, as {@code MessageLog.saveTable} saved it last; null if
      *     there is none, or it was lost
      * @param states the ascending positions of the state records, which the other fields leave out

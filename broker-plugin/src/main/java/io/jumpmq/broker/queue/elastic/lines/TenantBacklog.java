@@ -33,7 +33,7 @@ public final class TenantBacklog extends TenantShare {
         this.byAge = byAge;
     }
 
-    /** Whether it is the one tenant of a queue that is declared without tenants. The log then stores the buckets. */
+    /** Whether it is the one tenant of a queue without tenants. The log then stores the buckets. */
     public boolean isImplicit() {
         return isImplicit;
     }

@@ -9,7 +9,8 @@ import java.util.function.ObjIntConsumer;
 /**
  * The messages that wait to be sorted into their buckets. A published message normally enters its tenant's shared line at
  * once. It waits in an {@link UnsortedLine} instead if there are too many shared lines. So does every message of a queue
- * with tenants after a restart, because the log's index has its tenant but not its bucket.
+ * with tenants after a restart, because the log's index has its tenant but not its bucket, and every message
+ * after a change of the queue's key or tenant.
  *
  * <p>Order rests on one invariant: each sorted message of a tenant is older than all its unsorted ones.
  */

@@ -205,7 +205,7 @@ public final class BucketPaging {
         found.ready().forEach(pager::recover);
         Set<MessageLine> lines = new LinkedHashSet<>();
         found.buckets().forEach((position, bucket) -> {
-            MessageLine line = entries.lineOfStored(bucket);
+            MessageLine line = entries.lineOfStored(position, bucket);
             if (line.pagedOut().size() == 0) {
                 lines.add(line);
             }

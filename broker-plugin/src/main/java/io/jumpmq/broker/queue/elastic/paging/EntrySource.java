@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.lines.UnsortedLine;
+import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.broker.queue.tenant.TenantNames;
@@ -21,18 +22,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the key, tenant and bucket of an elastic queue's published and stored messages, and creates their entries. If the
- * queue is declared without tenants, all its messages belong to one {@linkplain TenantBacklog#isImplicit implicit} tenant.
+ * queue has no tenants, all its messages belong to one {@linkplain TenantBacklog#isImplicit implicit} tenant.
  */
 public final class EntrySource {
     private final Buckets buckets;
     private final MessageKeys messageKeys;
     private final KeySpread spread;
 
-    /** Null unless the queue is declared with tenants. */
+    /** Null unless the queue has tenants. */
     private final @Nullable Tenants<TenantBacklog> tenants;
 
     /** The implicit tenant, or the tenant of the message that {@link #prepare} has just accepted. */
     private @Nullable TenantBacklog known;
+
+    private long keyChangePosition;
 
     public EntrySource(
             Buckets buckets, MessageKeys messageKeys, KeySpread spread, @Nullable Tenants<TenantBacklog> tenants) {
@@ -70,6 +73,15 @@ public final class EntrySource {
         return new BucketEntry(message, position, expiresAtMillis, stamp, bucket, hash, tenant);
     }
 
+    /** See {@code BucketBacklog.takeOver}. */
+    public BucketEntry takeOver(QueueEntry earlier) {
+        Message message = earlier.message();
+        long hash = messageKeys.hashOf(message);
+        BucketEntry entry = new BucketEntry(message, earlier.position(), earlier.expiresAtMillis(), earlier.stamp(), buckets.lineOfKey(hash).number(), hash, tenantOf(message));
+        entry.takeOver(earlier);
+        return entry;
+    }
+
     /** Finds or adds a message's tenant. */
     private TenantBacklog tenantOf(Message message) {
         return tenants == null ? Objects.requireNonNull(known) : tenants.of(messageKeys.tenantOf(message));
@@ -91,9 +103,16 @@ public final class EntrySource {
                 message, stored.position(), stored.expiresAtMillis(), stored.stamp(), bucket.number(), hash, tenant);
     }
 
+    /** Ignores the stored buckets and tenants of the messages before a position, which are those of an earlier key. */
+    public void distrustBefore(long position) {
+        keyChangePosition = position;
+    }
+
     /** The line in which a recovered message starts; see {@link LogListener.Stored#bucket}. */
-    MessageLine lineOfStored(int storedBucket) {
-        if (tenants == null) {
+    MessageLine lineOfStored(long position, int storedBucket) {
+        if (position < keyChangePosition || (tenants == null && commonLine().count() > 0)) {
+            return commonLine();
+        } else if (tenants == null) {
             return buckets.table().open(Objects.requireNonNull(known), buckets.line(storedBucket));
         }
         TenantBacklog tenant = tenants.ofStored(storedBucket);
@@ -104,7 +123,7 @@ public final class EntrySource {
     public List<MessageLine> linesOf(LogListener.Stored stored) {
         Stream<MessageLine> byKey =
                 linesOf(messageKeys.hashOf(stored.message()), find(messageKeys.tenantOf(stored.message())));
-        return Stream.concat(byKey, Stream.of(lineOfStored(stored.bucket()))).toList();
+        return Stream.concat(byKey, Stream.of(lineOfStored(stored.position(), stored.bucket()))).toList();
     }
 
     /** The lines that may have messages of a key, as operators type it. */
