@@ -251,7 +251,7 @@ public final class Assignment {
                     buckets.append(members.get(owner).id(), 1);
                 }
             }
-            known = new RingState<>(HashAlgorithm.JUMP, epoch, buckets.done());
+            known = new RingState<>(HashAlgorithm.JUMP, 0, epoch, buckets.done());
             table = known;
         }
         return known;

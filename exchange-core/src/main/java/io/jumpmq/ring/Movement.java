@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * otherwise puts it into any of the m − n new buckets with equal probability. Shrinking is the inverse. So the
  * probability that a key moves from bucket i to bucket j is 1/max(n, m) if i = j, 1/(n·m) if the larger of the two
  * buckets exists in only one state, and 0 otherwise. All shares are multiples of 1/(n·m), so this class counts in exact
- * integers. If the two states use different hash algorithms, every pair of buckets has probability 1/(n·m).
+ * integers. If the two states use different hash algorithms or seeds, every pair of buckets has probability 1/(n·m).
  *
  * <p>An empty ring has no destination for any key, which is represented by null.
  */
@@ -75,7 +75,7 @@ public final class Movement<D> {
         if (n == 0 && m == 0) {
             return new Movement<>(1, Map.of(), 1, Map.of(), Map.of());
         }
-        int common = before.algorithm() == after.algorithm() ? Math.min(n, m) : 0;
+        int common = before.algorithm() == after.algorithm() && before.seed() == after.seed() ? Math.min(n, m) : 0;
         Map<Pair<D>, Long> handedOver = new LinkedHashMap<>();
         long perBucket = common; // 1/max(n, m) in units of 1/(n·m).
         long kept = 0;

@@ -29,6 +29,9 @@ public final class Ring<D> {
     /** The largest epoch. No real ring reaches it, and a higher one would soon overflow. */
     public static final long MAX_EPOCH = 1L << 62;
 
+    /** The largest {@linkplain RingState#seed seed}. */
+    public static final long MAX_SEED = 0xffff_ffffL;
+
     /** Each destination's buckets. This index is derived from the array, so that freeing a bucket needs no search. */
     private final Map<D, BucketSet> owned = new HashMap<>();
 
@@ -192,7 +195,7 @@ public final class Ring<D> {
 
     private RingChange<D> publish(Buckets.Edit<D> edit, int changes) {
         RingState<D> before = state;
-        RingState<D> after = new RingState<>(before.algorithm(), before.epoch() + changes, edit.done());
+        RingState<D> after = new RingState<>(before.algorithm(), before.seed(), before.epoch() + changes, edit.done());
         state = after;
         return new RingChange<>(before, after);
     }

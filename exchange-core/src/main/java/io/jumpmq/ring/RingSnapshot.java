@@ -8,13 +8,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A ring's state as bytes, and its digest. Version 1:
+ * A ring's state as bytes, and its digest:
  *
  * <pre>
  * magic      4 bytes   'J' 'R' 'N' 'G'
- * version    1 byte    1
+ * version    1 byte    1, or 2 if the seed is not 0
  * epoch      8 bytes   big-endian
  * algorithm  text      its name
+ * seed       8 bytes   big-endian, only in version 2
  * owners     varint    how many destinations, then each as bytes, in the order of their lowest buckets
  * runs       varint    how many runs, then each as owner number and length (two varints), from bucket 0 on
  * check      8 bytes   big-endian, XXH3-64 of all preceding bytes
@@ -26,6 +27,7 @@ import java.util.Map;
 public final class RingSnapshot {
     private static final byte[] MAGIC = {'J', 'R', 'N', 'G'};
     private static final int VERSION = 1;
+    private static final int SEEDED_VERSION = 2;
     private static final int ALGORITHM_OFFSET = MAGIC.length + 1 + Long.BYTES;
 
     private RingSnapshot() {}
@@ -33,7 +35,7 @@ public final class RingSnapshot {
     public static <D> byte[] encode(RingState<D> state, DestinationCodec<D> codec) {
         SnapshotWriter writer = new SnapshotWriter();
         writer.writeBytes(MAGIC);
-        writer.write(VERSION);
+        writer.write(state.seed() == 0 ? VERSION : SEEDED_VERSION);
         writer.writeLong(state.epoch());
         writeRouting(state, codec, writer);
         byte[] body = writer.toByteArray();
@@ -42,7 +44,7 @@ public final class RingSnapshot {
     }
 
     /**
-     * A 64-bit digest of everything that determines routing: the algorithm and the array, but not the epoch. States
+     * A 64-bit digest of everything that determines routing: the algorithm, the seed and the array, but not the epoch. States
      * with equal digests route every key alike, apart from a collision with probability 2⁻⁶⁴. States with different
      * digests normally route some keys differently; one exception is two rings that have the same single destination.
      */
@@ -55,6 +57,9 @@ public final class RingSnapshot {
 
     private static <D> void writeRouting(RingState<D> state, DestinationCodec<D> codec, SnapshotWriter writer) {
         writer.writeBlock(state.algorithm().toString().getBytes(StandardCharsets.UTF_8));
+        if (state.seed() != 0) {
+            writer.writeLong(state.seed());
+        }
         Map<D, Integer> owners = new LinkedHashMap<>();
         SnapshotWriter runs = new SnapshotWriter();
         int[] count = new int[1];
@@ -81,9 +86,10 @@ public final class RingSnapshot {
             throw new RingFormatException(0, "missing 'JRNG' header");
         }
         int version = Byte.toUnsignedInt(reader.take(1)[0]);
-        if (version != VERSION) {
+        if (version != VERSION && version != SEEDED_VERSION) {
             throw new RingFormatException(
-                    MAGIC.length, "unsupported version " + version + " (expected " + VERSION + ")");
+                    MAGIC.length,
+                    "unsupported version " + version + " (expected " + VERSION + " or " + SEEDED_VERSION + ")");
         }
         int checkOffset = bytes.length - Long.BYTES;
         if (checkOffset < ALGORITHM_OFFSET
@@ -93,10 +99,20 @@ public final class RingSnapshot {
         reader.endAt(checkOffset);
         long epoch = reader.takeEpoch();
         HashAlgorithm algorithm = readAlgorithm(reader);
+        long seed = version == VERSION ? 0 : readSeed(reader);
         Object[] owners = readOwners(reader, codec);
         Buckets<D> buckets = readRuns(reader, owners);
         reader.requireEnd();
-        return new RingState<>(algorithm, epoch, buckets);
+        return new RingState<>(algorithm, seed, epoch, buckets);
+    }
+
+    private static long readSeed(SnapshotReader reader) {
+        int offset = reader.offset();
+        long seed = reader.takeLong();
+        if (seed < 1 || seed > Ring.MAX_SEED) {
+            throw new RingFormatException(offset, "seed " + seed + " is out of range");
+        }
+        return seed;
     }
 
     private static HashAlgorithm readAlgorithm(SnapshotReader reader) {

@@ -16,18 +16,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RingState<D> {
     private final HashAlgorithm algorithm;
+    private final long seed;
     private final long epoch;
     private final Buckets<D> buckets;
 
-    RingState(HashAlgorithm algorithm, long epoch, Buckets<D> buckets) {
+    RingState(HashAlgorithm algorithm, long seed, long epoch, Buckets<D> buckets) {
         this.algorithm = algorithm;
+        this.seed = seed;
         this.epoch = epoch;
         this.buckets = buckets;
     }
 
     /** A ring without buckets, at epoch 0. */
     public static <D> RingState<D> empty(HashAlgorithm algorithm) {
-        return new RingState<>(algorithm, 0, Buckets.none());
+        return new RingState<>(algorithm, 0, 0, Buckets.none());
     }
 
     /** Consecutive buckets of one destination. */
@@ -62,12 +64,29 @@ public final class RingState<D> {
             edit.append(run.destination, run.length);
             weights.put(run.destination, weight + run.length);
         }
-        return new RingState<>(algorithm, epoch, edit.done());
+        return new RingState<>(algorithm, 0, epoch, edit.done());
     }
 
     /** The hash algorithm that maps keys to this ring's buckets. */
     public HashAlgorithm algorithm() {
         return algorithm;
+    }
+
+    /** Rings with different seeds place keys independently of each other. It is 0 unless {@link #withSeed} has set it. */
+    public long seed() {
+        return seed;
+    }
+
+    /**
+     * A copy with another seed.
+     *
+     * @throws IllegalArgumentException if the seed is not from 0 to {@value Ring#MAX_SEED}
+     */
+    public RingState<D> withSeed(long newSeed) {
+        if (newSeed < 0 || newSeed > Ring.MAX_SEED) {
+            throw new IllegalArgumentException("a seed must be from 0 to " + Ring.MAX_SEED + ", not " + newSeed);
+        }
+        return new RingState<>(algorithm, newSeed, epoch, buckets);
     }
 
     /** How often the array has changed since the ring was created. */
@@ -95,7 +114,7 @@ public final class RingState<D> {
     /** The destination of the key with this hash (by {@link #algorithm()}), or null when the ring is empty. */
     public @Nullable D destinationOf(long hash) {
         int count = buckets.size();
-        return count == 0 ? null : buckets.get(algorithm.bucket(hash, count));
+        return count == 0 ? null : buckets.get(algorithm.bucket(hash, seed, count));
     }
 
     /** The destination of a key, or null when the ring is empty. */
@@ -134,6 +153,7 @@ public final class RingState<D> {
         return this == other
                 || (other instanceof RingState<?> that
                         && algorithm == that.algorithm
+                        && seed == that.seed
                         && epoch == that.epoch
                         && sameBuckets(that.buckets));
     }
@@ -152,11 +172,12 @@ public final class RingState<D> {
 
     @Override
     public int hashCode() {
-        return Objects.hash(algorithm, epoch, buckets.size());
+        return Objects.hash(algorithm, seed, epoch, buckets.size());
     }
 
     @Override
     public String toString() {
-        return "ring of " + bucketCount() + " buckets, " + algorithm + ", epoch " + epoch;
+        return "ring of " + bucketCount() + " buckets, " + algorithm + (seed == 0 ? "" : ", seed " + seed) + ", epoch "
+                + epoch;
     }
 }

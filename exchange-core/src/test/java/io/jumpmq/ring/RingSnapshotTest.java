@@ -103,7 +103,7 @@ class RingSnapshotTest {
             if (bit < 4 * 8) {
                 problem = "missing 'JRNG' header at offset 0";
             } else if (bit < 5 * 8) {
-                problem = "unsupported version " + (1 ^ 1 << (bit % 8)) + " (expected 1) at offset 4";
+                problem = "unsupported version " + (1 ^ 1 << (bit % 8)) + " (expected 1 or 2) at offset 4";
             } else {
                 problem = CHECKSUM + (whole.length - 8);
             }
@@ -130,7 +130,14 @@ class RingSnapshotTest {
         String ab = "02 0161 0162";
         return Stream.of(
                 List.of("0", "missing 'JRNG' header", "4a524e48 01 0000000000000003" + jump + "00 00"),
-                List.of("4", "unsupported version 2 (expected 1)", "4a524e47 02 0000000000000003" + jump + "00 00"),
+                List.of(
+                        "4",
+                        "unsupported version 3 (expected 1 or 2)",
+                        "4a524e47 03 0000000000000003" + jump + "00 00"),
+                List.of(
+                        "18",
+                        "seed 0 is out of range",
+                        "4a524e47 02 0000000000000003" + jump + "0000000000000000 00 00"),
                 List.of("5", "negative epoch -2", "4a524e47 01 fffffffffffffffe" + jump + "00 00"),
                 List.of("13", "unknown hash algorithm 'jumq'", HEAD + "04 6a756d71" + "00 00"),
                 List.of("14", "length 100 exceeds the 4 bytes remaining", HEAD + "64 6a756d70"),

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
  *
  * <ol>
  * <li>{@code hash(key)} gives the key's 64-bit hash.
- * <li>{@link #bucket} picks one of {@code n} buckets, each with probability 1/n over random keys. When {@code n} grows
+ * <li>{@code bucket} picks one of {@code n} buckets, each with probability 1/n over random keys. When {@code n} grows
  *     by one, a key either stays or moves to the new bucket.
  * </ol>
  *
@@ -173,6 +173,23 @@ public enum HashAlgorithm {
      * @throws IllegalArgumentException when {@code buckets} is less than 1
      */
     public abstract int bucket(long hash, int buckets);
+
+    /**
+     * The bucket of a hash in a ring that has a seed. The buckets of one key under different seeds are independent.
+     * Seed 0 gives the same bucket as {@link #bucket(long, int)}.
+     *
+     * @throws IllegalArgumentException when {@code buckets} is less than 1
+     */
+    public final int bucket(long hash, long seed, int buckets) {
+        return bucket(seed == 0 ? hash : mix(hash ^ mix(seed)), buckets);
+    }
+
+    /** Stafford's variant 13 of the MurmurHash3 finalizer. It is a bijection, so it adds no collisions. */
+    private static long mix(long value) {
+        long mixed = (value ^ value >>> 30) * 0xbf58476d1ce4e5b9L;
+        mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;
+        return mixed ^ mixed >>> 31;
+    }
 
     /** The name in arguments, settings and files, as {@link #named} takes it. */
     @Override
