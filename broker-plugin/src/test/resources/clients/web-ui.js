@@ -266,6 +266,18 @@ const scenarios = {
       assert.ok(wide <= 0, `the page is ${wide} pixels wider than ${width}`);
     }
 
+    // A weight is pinned and unpinned, and set back.
+    await page.getByLabel('Weight of green', {exact: true}).fill('5');
+    await page.getByRole('button', {name: 'Set and pin'}).click();
+    await page.getByRole('table', {name: 'Pinned weights'}).getByText('green').waitFor();
+    await page.getByRole('button', {name: 'Unpin…'}).click();
+    await page.getByRole('dialog').getByRole('button', {name: 'Unpin'}).click();
+    await page.getByRole('table', {name: 'Pinned weights'}).waitFor({state: 'detached'});
+    await api('POST', ['bindings', '/', 'e', 'orders', 'q', 'green'], {routing_key: '2'});
+    await page.getByText("a bind has changed the weight of queue 'green' from 5").waitFor();
+    await api('PUT', ['rings', '/', 'orders', 'weights'], {weights: {green: 2}});
+    await page.getByText('a bind has changed the weight').waitFor({state: 'detached'});
+
     // Typed and dragged; nothing changes before "Apply".
     await page.getByLabel('Weight of red', {exact: true}).fill('4');
     const slider = page.getByLabel('Weight of blue, by dragging');

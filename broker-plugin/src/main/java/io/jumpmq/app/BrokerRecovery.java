@@ -23,6 +23,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.management.node.Availability;
+import io.jumpmq.management.node.KeptObjects;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.NodeSettings;
 import io.jumpmq.security.LoginGuard;
@@ -266,6 +267,7 @@ final class BrokerRecovery {
                 broker,
                 new Connections(),
                 new Availability(),
+                new KeptObjects(),
                 memory,
                 settings.dataDirectory,
                 new NodeSettings(

@@ -8,6 +8,7 @@ import io.jumpmq.broker.shovel.Shovels;
 import io.jumpmq.management.api.IgnoredSettingsLog;
 import io.jumpmq.management.api.QueueEventLog;
 import io.jumpmq.management.api.ReplicationLog;
+import io.jumpmq.management.api.RingLog;
 import io.jumpmq.management.metrics.AlarmLog;
 import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.Node;
@@ -75,6 +76,7 @@ final class RunningBroker implements AutoCloseable {
         this.watchdog =
                 new Watchdog(node, store, cluster, settings.cluster != null && settings.cluster.pausesInMinority());
         node.broker().listen(new ReplicationLog(node));
+        node.broker().listen(new RingLog(node.broker().catalog()));
         IgnoredSettingsLog.follow(node.broker());
         node.broker().queues().reportTo(QueueEventLog::log);
         this.authenticator = settings.authenticator(node.broker(), guard);

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.decision.ElasticUpgrade;
 import io.jumpmq.broker.catalog.decision.OptionUpgrade;
 import io.jumpmq.broker.catalog.decision.OrderingRules;
+import io.jumpmq.broker.catalog.decision.RingUpgrade;
 import io.jumpmq.broker.catalog.decision.UnlimitedDeliveries;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.CatalogRecorder;
@@ -272,6 +273,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
                 catalog().cluster().requireProposable(batch.commands().get(i));
                 ElasticUpgrade.requireProposable(batch.commands().get(i), catalog());
                 OrderingRules.requireProposable(batch.commands().get(i), catalog());
+                RingUpgrade.requireProposable(batch.commands().get(i), catalog());
                 OptionUpgrade.requireProposable(batch.commands().get(i), catalog());
                 UnlimitedDeliveries.requireKnown(
                         batch.commands().get(i), catalog().cluster());

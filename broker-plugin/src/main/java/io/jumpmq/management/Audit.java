@@ -60,6 +60,8 @@ final class Audit {
             "keys",
             "overrides",
             "pattern",
+            "pin",
+            "pins",
             "priority",
             "queues",
             "read",

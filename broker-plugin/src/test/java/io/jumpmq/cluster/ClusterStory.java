@@ -37,7 +37,7 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A seeded simulation of a cluster of whole brokers. Clients of all nodes declare, delete, bind, unbind and set
+ * A seeded simulation of a cluster of whole brokers. Clients of all nodes declare, delete, bind, unbind, and set and pin
  * weights. Meanwhile nodes join and leave, are killed and restart, and lose power within a write; disks fill up, clocks
  * jump, leadership is transferred, and the network is slow or cut in one or both directions. {@link RaftInvariants} and
  * {@link RingInvariants} hold all the time. Then the faults end, and the cluster must converge:
@@ -104,6 +104,12 @@ final class ClusterStory extends Story {
                         .filter(one -> !one.answer.isCompletedExceptionally())
                         .count());
         counts.add("failed writes", cluster.failedWrites());
+        counts.add(
+                "pins",
+                vhost(cluster.nodes().get(0).broker().broker().catalog())
+                        .operatorWeights()
+                        .pins(RING)
+                        .size());
         counts.add("elections", cluster.invariants().elections());
         counts.add("entries", cluster.invariants().applied());
     }
@@ -309,7 +315,7 @@ final class ClusterStory extends Story {
         }
     }
 
-    private static Command declareRing(ClusteredNode node) {
+    private Command declareRing(ClusteredNode node) {
         return new Command.DeclareExchange(
                 VHOST,
                 RING,
@@ -317,7 +323,7 @@ final class ClusterStory extends Story {
                 true,
                 false,
                 false,
-                FieldTable.EMPTY,
+                FieldTable.of(Map.of("hash-seed", random.nextInt(2))),
                 node.broker().broker().operator());
     }
 
@@ -325,7 +331,7 @@ final class ClusterStory extends Story {
         Broker broker = node.broker().broker();
         String queue = QUEUES.get(random.nextInt(QUEUES.size()));
         int weight = 1 + random.nextInt(50);
-        switch (random.nextInt(16)) {
+        switch (random.nextInt(19)) {
             case 0, 1, 2 -> ask(node, declare(queue, broker.operator(), false));
             case 3 ->
                 ask(
@@ -371,8 +377,19 @@ final class ClusterStory extends Story {
                         node,
                         new Command.SetGlobalParameter("large", "x".repeat(random.nextInt(MAX_ENTRY_BYTES))),
                         new Command.ClearGlobalParameter("large"));
+            case 12, 13 -> pin(node, queue, random.nextInt(5) == 0 ? 0 : weight);
+            case 14 -> ask(node, new Command.UnpinWeight(VHOST, RING, DestinationKind.QUEUE, queue));
             default -> ask(node, bind(queue, weight, broker.operator()));
         }
+    }
+
+    private void pin(ClusteredNode node, String queue, int weight) {
+        List<Command.Weight> weights = List.of(new Command.Weight(DestinationKind.QUEUE, queue, weight));
+        ask(
+                node,
+                declare(queue, node.broker().broker().operator(), false),
+                new Command.SetWeights(VHOST, RING, weights, OptionalLong.empty()),
+                new Command.PinWeights(VHOST, RING, weights));
     }
 
     private static Command declare(String queue, ConnectionId connection, boolean exclusive) {

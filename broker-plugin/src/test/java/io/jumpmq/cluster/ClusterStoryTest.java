@@ -31,6 +31,7 @@ class ClusterStoryTest {
             assertThat(counts.of("entries")).isGreaterThan(10L * seeds.count());
             assertThat(counts.of("crashes")).isGreaterThan(seeds.count());
             assertThat(counts.of("cuts")).isGreaterThan(seeds.count());
+            assertThat(counts.of("pins")).isGreaterThan(seeds.count() / 4);
             assertThat(counts.of("elections")).isGreaterThan(seeds.count());
             assertThat(counts.of("failed writes")).isGreaterThan(seeds.count() / 2);
         });

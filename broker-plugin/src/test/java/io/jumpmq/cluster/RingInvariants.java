@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Checks after each log entry on each node that every bucket belongs to a binding, and that all nodes have equal rings
+ * Checks after each log entry on each node that every bucket belongs to a binding, that a pinned destination has its pinned weight or none, and that all nodes have equal rings
  * at equal indexes.
  */
 final class RingInvariants {
@@ -45,6 +45,11 @@ final class RingInvariants {
                     RingState<RingMember> ring = router.state();
                     rings.put(vhost.name() + exchange.name(), new Version(ring.epoch(), Rings.digest(ring)));
                     expect(node, index, buckets(ring), weights(catalog, vhost, exchange));
+                    Map<String, Integer> pinned = buckets(ring);
+                    vhost.operatorWeights()
+                            .pins(exchange.name())
+                            .forEach(pin -> pinned.replace(pin.destination(), pin.weight()));
+                    expect(node, index, buckets(ring), pinned);
                 }
             }
         }

@@ -11,6 +11,7 @@ import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.management.http.HttpThreads;
 import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.Control;
+import io.jumpmq.management.node.KeptObjects;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.NodeSettings;
 import io.jumpmq.plugin.ExchangeType;
@@ -50,6 +51,7 @@ final class ChangingRoutes {
                     broker,
                     new Connections(),
                     new Availability(),
+                    new KeptObjects(),
                     memory,
                     null,
                     new NodeSettings("", 1, 1, "3.10.8"),

@@ -61,6 +61,8 @@ public sealed interface Change {
      * An exchange was declared.
      *
      * @param home the node, with its incarnation, on which it was declared
+     * @param seeded whether it is a ring whose {@code hash-seed} is in effect. The arguments do not tell, because earlier
+     *     releases stored that argument and ignored it
      */
     record ExchangeDeclared(
             String vhost,
@@ -70,8 +72,22 @@ public sealed interface Change {
             boolean autoDelete,
             boolean internal,
             FieldTable arguments,
-            Incarnation home)
+            Incarnation home,
+            boolean seeded)
             implements Change {
+        /** Declares an exchange without a seed. */
+        public ExchangeDeclared(
+                String vhost,
+                String name,
+                String type,
+                boolean durable,
+                boolean autoDelete,
+                boolean internal,
+                FieldTable arguments,
+                Incarnation home) {
+            this(vhost, name, type, durable, autoDelete, internal, arguments, home, false);
+        }
+
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.exchangeDeclared(this);
@@ -519,6 +535,23 @@ public sealed interface Change {
         }
     }
 
+    /** Records or replaces the {@link OperatorWeight} of a ring's destination. It does not change the ring. */
+    record OperatorWeightSet(String vhost, String exchange, OperatorWeight weight) implements Change {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.operatorWeightSet(this);
+        }
+    }
+
+    /** Removes the {@link OperatorWeight} of a ring's destination. It does not change the ring. */
+    record OperatorWeightRemoved(String vhost, String exchange, DestinationKind kind, String destination)
+            implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.operatorWeightRemoved(this);
+        }
+    }
+
     /**
      * Adds an entry to a ring's history, ahead of the change that it describes.
      *
@@ -717,6 +750,10 @@ public sealed interface Change {
         R ringRestored(RingRestored change);
 
         R weightsSet(WeightsSet change);
+
+        R operatorWeightSet(OperatorWeightSet change);
+
+        R operatorWeightRemoved(OperatorWeightRemoved change);
 
         R ringNoted(RingNoted change);
 

@@ -42,6 +42,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean exchangeDeleted(Change.ExchangeDeleted deleted) {
         vhost(deleted.vhost(), deleted).exchanges.remove(deleted.name());
         vhost(deleted.vhost(), deleted).ringWaits().exchangeDeleted(deleted.name());
+        vhost(deleted.vhost(), deleted).operatorWeights().deleted(DestinationKind.EXCHANGE, deleted.name());
         return true;
     }
 
@@ -190,6 +191,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
             catalog.deleted(queue);
             vhost(deleted.vhost(), deleted).countIdSource(queue.settings(), -1);
             vhost(deleted.vhost(), deleted).ringWaits().deleted(queue);
+            vhost(deleted.vhost(), deleted).operatorWeights().deleted(DestinationKind.QUEUE, deleted.name());
             queue.delete();
             observer.queueDeleted(queue);
         }
@@ -238,6 +240,23 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         ring.setWeights(Rings.wanted(vhost, set.weights()));
         follow(vhost.requireExchange(set.exchange()), ring.bindingKeys());
         return true;
+    }
+
+    @Override
+    public Boolean operatorWeightSet(Change.OperatorWeightSet set) {
+        VirtualHost vhost = vhost(set.vhost(), set);
+        vhost.requireExchange(set.exchange());
+        vhost.requireDestination(set.weight().kind(), set.weight().destination());
+        vhost.operatorWeights().put(set.exchange(), set.weight());
+        return false;
+    }
+
+    @Override
+    public Boolean operatorWeightRemoved(Change.OperatorWeightRemoved removed) {
+        vhost(removed.vhost(), removed)
+                .operatorWeights()
+                .remove(removed.exchange(), removed.kind(), removed.destination());
+        return false;
     }
 
     @Override

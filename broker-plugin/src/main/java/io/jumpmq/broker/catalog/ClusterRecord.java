@@ -102,6 +102,12 @@ public final class ClusterRecord {
     /** Once all members know this version, a queue that refuses one message of a transfer refuses those behind it. */
     public static final int ORDERED_TRANSFERS = 7;
 
+    /** Once all members know this version, the catalog records each {@link OperatorWeight}, and can pin it. */
+    public static final int OPERATOR_WEIGHTS = 8;
+
+    /** Once all members know this version, the argument {@code hash-seed} of a new ring takes effect. */
+    public static final int HASH_SEEDS = 8;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 

@@ -282,6 +282,11 @@ public sealed interface Command {
         public Unbind with(FieldTable others) {
             return new Unbind(vhost, source, kind, destination, key, others, connection);
         }
+
+        /** Returns a copy with another key. */
+        public Unbind withKey(String other) {
+            return new Unbind(vhost, source, kind, destination, other, arguments, connection);
+        }
     }
 
     /** Deletes the exclusive queues of a closed connection. */
@@ -549,6 +554,28 @@ public sealed interface Command {
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.setWeights(this);
+        }
+    }
+
+    /** A command that only nodes which support {@linkplain OperatorWeight pins} can read. */
+    sealed interface OfPins extends InVirtualHost {}
+
+    /**
+     * Pins weights, so that binds no longer change them. It does not change the ring: each destination must have its
+     * weight already, or be off the ring.
+     */
+    record PinWeights(String vhost, String exchange, List<Weight> weights) implements OfPins {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.pinWeights(this);
+        }
+    }
+
+    /** Ends a pin. The destination keeps its weight until it is bound again. */
+    record UnpinWeight(String vhost, String exchange, DestinationKind kind, String destination) implements OfPins {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.unpinWeight(this);
         }
     }
 
@@ -834,6 +861,10 @@ public sealed interface Command {
         R deletePolicy(DeletePolicy command);
 
         R setWeights(SetWeights command);
+
+        R pinWeights(PinWeights command);
+
+        R unpinWeight(UnpinWeight command);
 
         R restoreRing(RestoreRing command);
 

@@ -4,6 +4,7 @@ import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.plugin.NewExchange;
 import io.jumpmq.plugin.RefusedException;
 import io.jumpmq.plugin.Router;
+import io.jumpmq.value.FieldTable;
 import java.util.function.Function;
 
 /**
@@ -23,8 +24,13 @@ public final class DelayedExchange implements ExchangeType {
 
     /** The name of the type by which an exchange routes. */
     static String routingType(Change.ExchangeDeclared declared) {
-        String inner = declared.type().equals(NAME) ? declared.arguments().text(ROUTING_TYPE) : null;
-        return inner == null ? declared.type() : inner;
+        return routingType(declared.type(), declared.arguments());
+    }
+
+    /** The name of the type by which an exchange with this type and these arguments routes. */
+    public static String routingType(String type, FieldTable arguments) {
+        String inner = type.equals(NAME) ? arguments.text(ROUTING_TYPE) : null;
+        return inner == null ? type : inner;
     }
 
     @Override

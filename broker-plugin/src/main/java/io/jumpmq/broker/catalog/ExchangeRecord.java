@@ -152,6 +152,16 @@ public final class ExchangeRecord implements Destination {
         return router instanceof ConsistentHashRouter;
     }
 
+    /** Its ring's seed; 0 if it has no ring. */
+    public long seed() {
+        return router instanceof ConsistentHashRouter ring ? ring.state().seed() : 0;
+    }
+
+    /** Whether it is a ring that an earlier release declared with a {@code hash-seed}, which therefore has no effect. */
+    public boolean ignoresSeed() {
+        return hasRing() && !declared.seeded() && RingSettings.asksForSeed(arguments());
+    }
+
     /** The ordering settings of an ordered ring; null for any other exchange. */
     public @Nullable RingOrdering ordering() {
         return ordering;

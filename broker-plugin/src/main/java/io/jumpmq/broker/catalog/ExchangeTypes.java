@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.exchange.Declaration;
 import io.jumpmq.broker.exchange.ModulusHashExchange;
 import io.jumpmq.broker.exchange.RandomExchange;
@@ -79,6 +80,12 @@ public final class ExchangeTypes {
 
     /** The parameters from which an exchange's {@link Router} is created. */
     public static NewExchange wanted(Change.ExchangeDeclared declared) {
-        return new Declaration(declared.vhost(), declared.name(), declared.arguments());
+        boolean ignoresSeed = !declared.seeded()
+                && DelayedExchange.routingType(declared).equals(ConsistentHashExchange.NAME)
+                && declared.arguments().has(ConsistentHashExchange.SEED);
+        return new Declaration(
+                declared.vhost(),
+                declared.name(),
+                ignoresSeed ? declared.arguments().without(ConsistentHashExchange.SEED) : declared.arguments());
     }
 }

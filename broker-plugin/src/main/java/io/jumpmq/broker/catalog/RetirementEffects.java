@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -144,7 +145,9 @@ public final class RetirementEffects {
                 if (running != null
                         && (returns.contains(ended)
                                 || changes.stream().noneMatch(other -> supersedesBinds(other, running)))) {
-                    running.binds().forEach(bind -> all.add(bindingOf(vhost, running, bind, returns.contains(ended))));
+                    running.binds()
+                            .forEach(bind -> bindingOf(vhost, running, bind, returns.contains(ended))
+                                    .ifPresent(all::add));
                 }
             }
         }
@@ -163,13 +166,23 @@ public final class RetirementEffects {
     }
 
     /** Validates the bind again, because the ring may have grown to its limit since it was accepted. */
-    private static Change bindingOf(VirtualHost vhost, Retirement running, DeferredBind bind, boolean isRingEmptied) {
-        if (!isRingEmptied) {
-            Command.Weight weight =
-                    new Command.Weight(DestinationKind.QUEUE, running.queue(), Integer.parseInt(bind.key()));
+    private static Optional<Change.BindingAdded> bindingOf(
+            VirtualHost vhost, Retirement running, DeferredBind bind, boolean isRingEmptied) {
+        Optional<Change.BindingAdded> binding = vhost.operatorWeights()
+                .pinned(new Change.BindingAdded(
+                        vhost.name(),
+                        running.exchange(),
+                        DestinationKind.QUEUE,
+                        running.queue(),
+                        bind.key(),
+                        bind.arguments()));
+        if (binding.isPresent() && !isRingEmptied) {
+            Command.Weight weight = new Command.Weight(
+                    DestinationKind.QUEUE,
+                    running.queue(),
+                    Integer.parseInt(binding.get().key()));
             Rings.requireRoom(Rings.require(vhost, running.exchange()).state(), Rings.wanted(vhost, List.of(weight)));
         }
-        return new Change.BindingAdded(
-                vhost.name(), running.exchange(), DestinationKind.QUEUE, running.queue(), bind.key(), bind.arguments());
+        return binding;
     }
 }

@@ -1,10 +1,15 @@
 package io.jumpmq.broker.catalog;
 
+import static io.jumpmq.broker.exchange.ConsistentHashExchange.SEED;
+
+import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.value.FieldTable;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the settings that a ring takes from its exchange's arguments or from a policy. */
@@ -20,8 +25,9 @@ public final class RingSettings {
     /** The policy keys; the arguments have the prefix {@code x-}. */
     public static final List<String> KEYS = List.of(ORDERED, TIMEOUT, RETIRE_AFTER);
 
-    static final List<String> ARGUMENTS =
-            KEYS.stream().map(RingSettings::argument).toList();
+    /** The arguments that a ring may have without effect; see {@link #whyIgnored}. */
+    static final List<String> ARGUMENTS = Stream.concat(KEYS.stream().map(RingSettings::argument), Stream.of(SEED))
+            .toList();
 
     private RingSettings() {}
 
@@ -49,12 +55,22 @@ public final class RingSettings {
         return isValid ? value : null;
     }
 
+    /** Whether the arguments have a {@code hash-seed} other than 0, valid or not. */
+    public static boolean asksForSeed(FieldTable arguments) {
+        return arguments.has(SEED)
+                && !ConsistentHashExchange.seed(arguments.get(SEED)).equals(OptionalLong.of(0));
+    }
+
     /** The arguments with an invalid value, each with the reason. */
     public static Map<String, String> faults(FieldTable arguments) {
         Map<String, String> faults = new LinkedHashMap<>();
         KEYS.stream()
                 .filter(key -> arguments.has(argument(key)) && read(key, arguments) == null)
                 .forEach(key -> faults.put(argument(key), expected(key)));
+        if (arguments.has(SEED)
+                && ConsistentHashExchange.seed(arguments.get(SEED)).isEmpty()) {
+            faults.put(SEED, ConsistentHashExchange.VALID_SEEDS);
+        }
         return faults;
     }
 
@@ -68,6 +84,10 @@ public final class RingSettings {
         Object value = parse(key, given);
         if (!(exchange.router() instanceof ConsistentHashRouter router)) {
             return "it applies only to consistent-hash exchanges";
+        } else if (key.equals(SEED)) {
+            return exchange.ignoresSeed()
+                    ? "the exchange was declared before seeds existed, and keeps its placement; delete it and declare it again"
+                    : null;
         } else if (value == null) {
             return expected(key);
         } else if (!value.equals(setting(key, exchange.arguments(), exchange.policy()))) {

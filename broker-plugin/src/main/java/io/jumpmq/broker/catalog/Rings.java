@@ -240,7 +240,8 @@ public final class Rings {
             runs.add(new RingState.Run<>(new RingMember(destination), run.weight()));
         }
         try {
-            return RingState.of(now.algorithm(), Math.max(now.epoch() + 1, array.epoch()), runs);
+            return RingState.of(now.algorithm(), Math.max(now.epoch() + 1, array.epoch()), runs)
+                    .withSeed(now.seed());
         } catch (IllegalArgumentException e) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, String.valueOf(e.getMessage()));
         }

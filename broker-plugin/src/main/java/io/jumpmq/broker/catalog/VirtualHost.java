@@ -41,6 +41,7 @@ public final class VirtualHost {
     private final String name;
     private final RingWaits ringWaits = new RingWaits();
     private final Retirements retirements = new Retirements();
+    private final OperatorWeights operatorWeights = new OperatorWeights();
     private final VhostCounters counters = new VhostCounters();
     private volatile Change.VhostCreated created;
     private volatile VhostLimits limits = VhostLimits.NONE;
@@ -135,6 +136,11 @@ public final class VirtualHost {
     /** The queues that have left this virtual host's rings and are moving their remaining messages to other queues. */
     public Retirements retirements() {
         return retirements;
+    }
+
+    /** The weights that operators have set or pinned on this virtual host's rings. */
+    public OperatorWeights operatorWeights() {
+        return operatorWeights;
     }
 
     /** Whether a queue is on an ordered ring, or has yet to settle its messages from before a change of one. */

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -33,14 +34,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The argument {@code hash-header} (or {@code x-hash-on}) hashes a header, and {@code hash-property} hashes the
  * property message_id, correlation_id or timestamp. Without them, the routing key is hashed. {@code hash-algorithm} (or
- * {@code x-algorithm}) names a {@link HashAlgorithm}.
+ * {@code x-algorithm}) names a {@link HashAlgorithm}, and {@code hash-seed} gives the ring its {@linkplain RingState#seed seed}.
  */
 public final class ConsistentHashExchange implements ExchangeType {
     public static final String NAME = "x-consistent-hash";
 
+    public static final String SEED = "hash-seed";
+
+    /** Describes the valid values of {@link #SEED}. */
+    public static final String VALID_SEEDS = "expected a whole number from 0 to " + Ring.MAX_SEED;
+
     /** All arguments that this type reads. {@code EffectsTest} fails unless each has a test that shows its effect. */
     public static final List<String> ARGUMENTS =
-            List.of("hash-header", "x-hash-on", "hash-property", "hash-algorithm", "x-algorithm");
+            List.of("hash-header", "x-hash-on", "hash-property", "hash-algorithm", "x-algorithm", SEED);
 
     private static final List<String> PROPERTIES = List.of("correlation_id", "message_id", "timestamp");
 
@@ -68,12 +74,24 @@ public final class ConsistentHashExchange implements ExchangeType {
                     "Unsupported property: " + property + "; expected one of " + String.join(", ", PROPERTIES));
         }
         String algorithm = argument(arguments, "hash-algorithm", "x-algorithm", "the name of an algorithm");
+        Object given = arguments.getOrDefault(SEED, 0);
+        long seed = seed(given)
+                .orElseThrow(() -> new RefusedException("invalid arg '" + SEED + "' for an exchange of type '" + NAME
+                        + "': " + VALID_SEEDS + ", not " + given));
         try {
             return new ConsistentHashRouter(
-                    algorithm == null ? HashAlgorithm.JUMP : HashAlgorithm.named(algorithm), header, property);
+                    algorithm == null ? HashAlgorithm.JUMP : HashAlgorithm.named(algorithm), seed, header, property);
         } catch (IllegalArgumentException e) {
             throw new RefusedException(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Reads a value of {@link #SEED}, which may be an integer or its text; empty if it is invalid. */
+    public static OptionalLong seed(@Nullable Object value) {
+        String text = String.valueOf(value);
+        return text.matches("[0-9]{1,18}") && Long.parseLong(text) <= Ring.MAX_SEED
+                ? OptionalLong.of(Long.parseLong(text))
+                : OptionalLong.empty();
     }
 
     private static @Nullable String argument(
@@ -116,8 +134,8 @@ public final class ConsistentHashExchange implements ExchangeType {
         private final SharedHotKeys hotKeys = new SharedHotKeys();
         private final RingHistory history = new RingHistory();
 
-        ConsistentHashRouter(HashAlgorithm algorithm, @Nullable String header, @Nullable String property) {
-            this.ring = new Ring<>(algorithm);
+        ConsistentHashRouter(HashAlgorithm algorithm, long seed, @Nullable String header, @Nullable String property) {
+            this.ring = new Ring<>(RingState.<RingMember>empty(algorithm).withSeed(seed));
             this.algorithm = algorithm;
             this.source = new KeySource(header, property);
         }
@@ -277,6 +295,9 @@ public final class ConsistentHashExchange implements ExchangeType {
             if (state.algorithm() != algorithm) {
                 throw new IllegalArgumentException(
                         "the snapshot's algorithm is " + state.algorithm() + ", the exchange's " + algorithm);
+            } else if (state.seed() != state().seed()) {
+                throw new IllegalArgumentException(
+                        "the snapshot's seed is " + state.seed() + ", the exchange's " + state().seed());
             }
             ring = new Ring<>(state);
             Map<RingMember, Integer> weights = state.weights();
@@ -373,9 +394,10 @@ public final class ConsistentHashExchange implements ExchangeType {
          * @param afterEpoch only the detours that began after this ring epoch count
          */
         public @Nullable Destination destinationOf(long hash, long afterEpoch) {
-            RingMember member = ring.state().destinationOf(hash);
+            RingState<RingMember> state = ring.state();
+            RingMember member = state.destinationOf(hash);
             for (Detour detour : detours) {
-                if (detour.ringEpoch() > afterEpoch && detour.takes(algorithm, hash)) {
+                if (detour.ringEpoch() > afterEpoch && detour.takes(state, hash)) {
                     return detour.queue();
                 }
             }

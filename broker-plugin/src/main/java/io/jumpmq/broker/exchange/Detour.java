@@ -1,7 +1,7 @@
 package io.jumpmq.broker.exchange;
 
 import io.jumpmq.plugin.Destination;
-import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.ring.RingState;
 import java.util.Collections;
 import java.util.List;
 
@@ -14,7 +14,7 @@ import java.util.List;
  * @param buckets the buckets that the queue owned, ascending
  */
 public record Detour(Destination queue, long ringEpoch, int bucketCount, List<Integer> buckets) {
-    boolean takes(HashAlgorithm algorithm, long hash) {
-        return Collections.binarySearch(buckets, algorithm.bucket(hash, bucketCount)) >= 0;
+    boolean takes(RingState<?> ring, long hash) {
+        return Collections.binarySearch(buckets, ring.algorithm().bucket(hash, ring.seed(), bucketCount)) >= 0;
     }
 }

@@ -65,6 +65,9 @@ final class ExchangeVerbs {
                 "message",
                 "Consistent hashing ring state for exchange '" + exchange + "' in vhost '" + ctl.vhost + "'");
         document.put("algorithm", ring.path("algorithm").asText());
+        if (ring.path("seed").asLong() != 0) {
+            document.put("seed", ring.path("seed").asLong());
+        }
         document.put("buckets", buckets);
         ctl.print(MAPPER.valueToTree(document), text.toString());
     }

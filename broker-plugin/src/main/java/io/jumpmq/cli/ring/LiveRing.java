@@ -38,6 +38,10 @@ public final class LiveRing {
      * The ring as it is now. A destination that is an exchange has a prefix before its name; see {@link RingFile#name}.
      */
     public RingState<String> state() {
+        return withPins().state();
+    }
+
+    PinnedRing withPins() {
         return RingFile.parse(document());
     }
 
@@ -75,8 +79,9 @@ public final class LiveRing {
 
     /** The ring as it was before a change in its history. */
     RingState<String> before(long epoch) {
-        return RingFile.parse(
-                client.get(ManagementClient.path("rings", vhost, exchange, "history", Long.toString(epoch), "export")));
+        return RingFile.parse(client.get(
+                        ManagementClient.path("rings", vhost, exchange, "history", Long.toString(epoch), "export")))
+                .state();
     }
 
     JsonNode history() {
@@ -128,11 +133,11 @@ public final class LiveRing {
     }
 
     /**
-     * Sets the weights atomically, if the ring still has this epoch.
+     * Sets the weights atomically, and pins them on request, if the ring still has this epoch.
      *
      * @return the broker's answer, which includes the resulting ring on each node
      */
-    JsonNode set(Map<String, Integer> weights, long ifEpoch, boolean ignoresPauses) {
+    JsonNode set(Map<String, Integer> weights, boolean pins, long ifEpoch, boolean ignoresPauses) {
         List<Map<String, Object>> wanted = new ArrayList<>();
         weights.forEach((name, weight) -> wanted.add(Map.of(
                 "destination",
@@ -142,7 +147,15 @@ public final class LiveRing {
                 "weight",
                 weight)));
         return client.put(
-                path("weights") + "?await=all" + pauses(ignoresPauses), Map.of("weights", wanted, "if_epoch", ifEpoch));
+                path("weights") + "?await=all" + pauses(ignoresPauses),
+                pins
+                        ? Map.of("weights", wanted, "if_epoch", ifEpoch, "pin", true)
+                        : Map.of("weights", wanted, "if_epoch", ifEpoch));
+    }
+
+    void unpin(String name) {
+        client.delete(ManagementClient.path(
+                "rings", vhost, exchange, "pins", RingFile.isExchange(name) ? "e" : "q", RingFile.plain(name)));
     }
 
     /**

@@ -36,12 +36,17 @@ final class MovedTraffic {
 
     /** A line for each warning about a ring change. */
     String warnings() {
-        String lines = preview.path("warnings")
+        String lines = warningLines(preview);
+        return lines.isEmpty() ? "" : "\n" + lines;
+    }
+
+    /** A line for each entry in a document's field {@code warnings}. */
+    static String warningLines(JsonNode document) {
+        return document.path("warnings")
                 .valueStream()
                 .map(warning -> "WARNING: "
                         + RingReport.printable(warning.path("message").asText()) + ".\n")
                 .collect(Collectors.joining());
-        return lines.isEmpty() ? "" : "\n" + lines;
     }
 
     /** The share of the messages whose keys move; empty if there has been no traffic. */

@@ -41,7 +41,8 @@ final class RabbitMqRingState {
             runs.add(new RingState.Run<>(queue.textValue(), 1));
         }
         String algorithm = document.path("algorithm").asText(HashAlgorithm.RABBITMQ.toString());
-        return RingState.of(HashAlgorithm.named(algorithm), 0, runs);
+        return RingState.of(HashAlgorithm.named(algorithm), 0, runs)
+                .withSeed(document.path("seed").asLong());
     }
 
     /**

@@ -2,6 +2,7 @@ package io.jumpmq.cli.ring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.ring.Ring;
@@ -40,6 +41,15 @@ public final class RingArguments {
         } catch (IllegalArgumentException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** The value of {@code --hash-seed}; 0 if it is not given. */
+    public static long seed(@Nullable String text) {
+        return text == null
+                ? 0
+                : ConsistentHashExchange.seed(text)
+                        .orElseThrow(() -> new UsageException(
+                                "--hash-seed: " + ConsistentHashExchange.VALID_SEEDS + ", not '" + text + "'"));
     }
 
     static int buckets(long count) {

@@ -20,6 +20,7 @@ public final class RingCommands {
                 .addSubcommand(new RingShowCommand(console))
                 .addSubcommand(new RingPreviewCommand(console))
                 .addSubcommand(new RingSetCommand(console))
+                .addSubcommand(new RingUnpinCommand(console))
                 .addSubcommand(new RingDiffCommand(console))
                 .addSubcommand(new RingCheckCommand(console))
                 .addSubcommand(new RingDrainCommand(console))

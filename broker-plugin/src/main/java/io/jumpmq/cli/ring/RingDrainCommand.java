@@ -125,7 +125,7 @@ final class RingDrainCommand implements Callable<Integer> {
         RingPlan<String> plan = RingPlan.of(before, weights);
         RingHealth health = ring.health();
         MovedTraffic traffic = health.forecast(plan.change(), move ? weights.keySet() : Set.of());
-        console.print(RingReport.plan(ring.title(), plan, traffic, Format.text));
+        console.print(RingReport.plan(ring.title(), plan, traffic, Map.of(), Format.text));
         if (move) {
             double otherShare = plan.change().movement().flows().stream()
                     .filter(flow -> !weights.containsKey(flow.from()))
@@ -141,7 +141,7 @@ final class RingDrainCommand implements Callable<Integer> {
         } else if (move) {
             ring.retire(queues, before.epoch(), traffic.movesPausedKeys());
         } else {
-            ring.set(weights, before.epoch(), traffic.movesPausedKeys());
+            ring.set(weights, false, before.epoch(), traffic.movesPausedKeys());
         }
         for (String name : weights.keySet()) {
             console.print("Done: " + name + " is off the ring. "

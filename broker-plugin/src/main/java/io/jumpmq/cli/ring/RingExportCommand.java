@@ -2,7 +2,6 @@ package io.jumpmq.cli.ring;
 
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
-import io.jumpmq.ring.RingState;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +12,7 @@ import picocli.CommandLine.Parameters;
 /** {@code jumpmq ring export}: writes a running broker's ring to a file. */
 @Command(
         name = "export",
-        description = "Writes the exact bucket assignment of an exchange to a ring file.",
+        description = "Writes the exact bucket assignment and the pins of an exchange to a ring file.",
         mixinStandardHelpOptions = true)
 final class RingExportCommand implements Callable<Integer> {
     private final Console console;
@@ -37,11 +36,11 @@ final class RingExportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        RingState<String> state = broker.ring(RingArguments.given(exchange)).state();
+        PinnedRing ring = broker.ring(RingArguments.given(exchange)).withPins();
         if (file == null) {
-            console.print(RingFile.text(state));
+            console.print(RingFile.text(ring));
         } else {
-            RingFile.write(file, state);
+            RingFile.write(file, ring);
         }
         return ExitCodes.OK;
     }

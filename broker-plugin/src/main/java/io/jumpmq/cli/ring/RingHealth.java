@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.management.api.RingForecast;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
@@ -34,6 +35,7 @@ final class RingHealth {
             "verdict",
             "load",
             "ignored_settings",
+            "warnings",
             "p_value",
             "hot_keys",
             "ordered",
@@ -71,6 +73,23 @@ final class RingHealth {
         this.ring = ring;
         destinations.putAll(others);
         ring.path("destinations").forEach(destination -> destinations.put(RingReport.nameOf(destination), destination));
+        for (JsonNode pin : ring.path("pins")) {
+            if (others.get(RingReport.nameOf(pin)) instanceof ObjectNode offRing) {
+                offRing.put("pinned", true);
+            }
+        }
+    }
+
+    /** Refuses a broker of an earlier release, which would ignore a request to pin. */
+    void requirePins() {
+        if (!ring.has("pins")) {
+            throw new RefusedException("this broker runs a release without pins: upgrade it first");
+        }
+    }
+
+    /** Whether a bind has replaced a weight that an operator had set. */
+    boolean hasUndoneWeights() {
+        return ring.path("warnings").findValuesAsText("kind").contains("weight_undone");
     }
 
     private JsonNode destination(String name) {
@@ -96,7 +115,7 @@ final class RingHealth {
 
     /**
      * Warning lines for the destinations that are down or impaired, one for each kind of problem, and a line for each
-     * ignored setting and each abandoned or retired queue that has messages.
+     * ignored setting, each of the broker's warnings, and each abandoned or retired queue that has messages.
      */
     String banner() {
         StringBuilder text = new StringBuilder();
@@ -137,7 +156,10 @@ final class RingHealth {
                                     + ignored.path("reason").asText()))
                     .append(".\n");
         }
-        return text + RetirementReport.abandoned(ring) + RetirementReport.stranded(ring);
+        return text
+                + MovedTraffic.warningLines(ring)
+                + RetirementReport.abandoned(ring)
+                + RetirementReport.stranded(ring);
     }
 
     /** Whether a queue has messages and no consumer, while other queues of the ring have consumers. */

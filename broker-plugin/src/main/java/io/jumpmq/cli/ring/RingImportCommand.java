@@ -2,7 +2,6 @@ package io.jumpmq.cli.ring;
 
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.ring.RingChange;
-import io.jumpmq.ring.RingState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -41,8 +40,8 @@ final class RingImportCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         LiveRing ring = broker.ringToChange(RingArguments.given(exchange));
-        RingState<String> wanted = RingFile.read(RingArguments.given(file));
-        RingChange<String> change = new RingChange<>(ring.state(), wanted);
-        return replacement.run(ring, change, ring.health(change), console);
+        PinnedRing wanted = RingFile.readWithPins(RingArguments.given(file));
+        RingChange<String> change = new RingChange<>(ring.state(), wanted.state());
+        return replacement.run(ring, change, wanted.pins(), ring.health(change), console);
     }
 }

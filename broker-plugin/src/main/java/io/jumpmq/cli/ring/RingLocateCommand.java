@@ -44,6 +44,9 @@ final class RingLocateCommand implements Callable<Integer> {
             description = "The hash algorithm: jump (default), jump-back or rabbitmq.")
     private @Nullable String algorithm;
 
+    @Option(names = "--hash-seed", paramLabel = "N", description = "The seed, with --buckets. Default: 0.")
+    private @Nullable String seed;
+
     @Option(names = "--buckets", paramLabel = "N", description = "The number of buckets, instead of EXCHANGE.")
     private @Nullable Long buckets;
 
@@ -89,7 +92,14 @@ final class RingLocateCommand implements Callable<Integer> {
     private Keys.Taker printer(List<String> keys) {
         if (file == null && exchange == null && buckets != null) {
             return printer(
-                    RingArguments.algorithm(algorithm), RingArguments.buckets(buckets), null, RingHealth.UNKNOWN);
+                    RingArguments.algorithm(algorithm),
+                    RingArguments.seed(seed),
+                    RingArguments.buckets(buckets),
+                    null,
+                    RingHealth.UNKNOWN);
+        }
+        if (seed != null) {
+            throw new UsageException("--hash-seed needs --buckets; an exchange or a ring file has its own seed");
         }
         if (algorithm != null || buckets != null || (file != null && exchange != null)) {
             throw new UsageException(
@@ -109,14 +119,15 @@ final class RingLocateCommand implements Callable<Integer> {
         if (ring.bucketCount() == 0) {
             throw new UsageException(title + " is an empty ring: it routes no key");
         }
-        return printer(ring.algorithm(), ring.bucketCount(), ring, health);
+        return printer(ring.algorithm(), ring.seed(), ring.bucketCount(), ring, health);
     }
 
     private static byte[] cell(String destination) {
         return RingReport.printable(RingFile.shown(destination)).getBytes(UTF_8);
     }
 
-    private Keys.Taker printer(HashAlgorithm by, int count, @Nullable RingState<String> ring, RingHealth health) {
+    private Keys.Taker printer(
+            HashAlgorithm by, long ringSeed, int count, @Nullable RingState<String> ring, RingHealth health) {
         OutputStream out = console.rawOut();
         Keys.Taker[] decoder = new Keys.Taker[1];
         Map<String, byte[]> names = new HashMap<>();
@@ -129,7 +140,7 @@ final class RingLocateCommand implements Callable<Integer> {
             } else {
                 hash[0] = by.hash(bytes, offset, length);
             }
-            int bucket = by.bucket(hash[0], count);
+            int bucket = by.bucket(hash[0], ringSeed, count);
             try {
                 out.write(bytes, offset, length);
                 out.write('\t');

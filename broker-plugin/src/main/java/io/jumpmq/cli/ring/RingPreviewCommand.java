@@ -49,14 +49,27 @@ final class RingPreviewCommand implements Callable<Integer> {
     public Integer call() {
         WantedWeights wanted = WantedWeights.of(file, arguments, weights);
         if (file != null) {
-            RingPlan<String> plan = RingArguments.plan(RingFile.read(file), wanted.weights(), console);
-            console.print(RingReport.planOfFile(file.toString(), plan, wanted.weights(), format));
+            PinnedRing before = RingFile.readWithPins(file);
+            RingPlan<String> plan = RingArguments.plan(before.state(), wanted.weights(), console);
+            console.print(RingReport.planOfFile(
+                    file.toString(),
+                    plan,
+                    wanted.weights(),
+                    before.pinsAfter(RingArguments.weights(wanted.weights()), false),
+                    format));
             return ExitCodes.OK;
         }
         LiveRing ring = broker.ring(wanted.exchange());
-        RingPlan<String> plan = RingArguments.plan(ring.state(), wanted.weights(), console);
+        PinnedRing before = ring.withPins();
+        RingPlan<String> plan = RingArguments.plan(before.state(), wanted.weights(), console);
         RingHealth health = ring.health(plan.change());
-        console.print(RingReport.preview(ring.title(), plan, ring.nodes(), health, format));
+        console.print(RingReport.preview(
+                ring.title(),
+                plan,
+                ring.nodes(),
+                health,
+                before.pinsAfter(RingArguments.weights(wanted.weights()), false),
+                format));
         health.warnOf(plan.change(), console);
         return ExitCodes.OK;
     }

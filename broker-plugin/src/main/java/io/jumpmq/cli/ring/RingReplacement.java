@@ -5,6 +5,7 @@ import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.ring.RingChange;
 import java.io.IOException;
+import java.util.Map;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -19,19 +20,25 @@ final class RingReplacement {
     /**
      * Previews the change, applies it if the user consents, and returns the exit code. The broker refuses the change if
      * the ring has changed since {@code change.before()}.
+     *
+     * @param pins the weights to pin; the ring keeps its other pins
      */
-    int run(LiveRing ring, RingChange<String> change, RingHealth health, Console console) throws IOException {
+    int run(LiveRing ring, RingChange<String> change, Map<String, Integer> pins, RingHealth health, Console console)
+            throws IOException {
+        if (!pins.isEmpty()) {
+            health.requirePins();
+        }
         MovedTraffic traffic = health.forecast(change);
-        console.print(RingReport.difference(change, traffic));
+        console.print(RingReport.difference(change, traffic) + RingReport.pins(RingReport.PINNED_AFTERWARDS, pins));
         health.warnOf(change, console);
-        if (dryRun || RingFile.digest(change.before()).equals(RingFile.digest(change.after()))) {
+        if (dryRun || (pins.isEmpty() && RingFile.digest(change.before()).equals(RingFile.digest(change.after())))) {
             return ExitCodes.OK;
         }
         if (!consent.given(console, change.movement().total(), traffic)) {
             return ExitCodes.NO;
         }
         ring.restore(
-                Json.MAPPER.readTree(RingFile.text(change.after())),
+                Json.MAPPER.readTree(RingFile.text(new PinnedRing(change.after(), pins))),
                 change.before().epoch(),
                 traffic.movesPausedKeys());
         console.print("Done: epoch " + ring.state().epoch() + ".\n");

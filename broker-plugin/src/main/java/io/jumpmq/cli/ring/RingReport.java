@@ -20,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Rings and their changes, as text for people and as values for JSON. */
@@ -28,11 +29,13 @@ public final class RingReport {
     private static final int WIDEST_MATRIX = 8;
     private static final int MAX_FLOWS = 20;
     private static final int LONGEST_LABEL = 40;
+    static final String PINNED_AFTERWARDS = "Pinned afterwards";
     static final String NO_DESTINATION = "(none)";
 
     private RingReport() {}
 
-    static String show(String title, RingState<String> state, RingHealth health) {
+    static String show(String title, PinnedRing ring, RingHealth health) {
+        RingState<String> state = ring.state();
         StringBuilder text = new StringBuilder(head(title, state)).append(health.banner());
         Map<String, Integer> weights = state.weights();
         int width = nameWidth(weights.keySet());
@@ -46,7 +49,23 @@ public final class RingReport {
                 .append(bar((double) weight / max))
                 .append(health.mark(name))
                 .append('\n'));
-        return text.append(health.table()).toString();
+        return text.append(pins("Pinned", ring.pins())).append(health.table()).toString();
+    }
+
+    /** A paragraph that lists pinned weights; empty if there are none. */
+    static String pins(String heading, Map<String, Integer> pins) {
+        return pins.isEmpty()
+                ? ""
+                : pins.entrySet().stream()
+                        .map(pin -> cell(pin.getKey()) + "=" + pin.getValue())
+                        .collect(Collectors.joining(", ", "\n" + heading + ": ", "\n"));
+    }
+
+    /** Pinned weights by their destinations' display names. */
+    static Map<String, Integer> json(Map<String, Integer> pins) {
+        Map<String, Integer> json = new LinkedHashMap<>();
+        pins.forEach((name, weight) -> json.put(RingFile.shown(name), weight));
+        return json;
     }
 
     /**
@@ -158,18 +177,22 @@ public final class RingReport {
         return InertWriter.escape(text.replaceAll("\\p{Cc}", "\uFFFD"));
     }
 
-    static String plan(String title, RingPlan<String> plan, MovedTraffic traffic, Format format) {
+    /** Describes a plan, with the pins that the ring has afterwards. */
+    static String plan(
+            String title, RingPlan<String> plan, MovedTraffic traffic, Map<String, Integer> pins, Format format) {
         return format == Format.json
-                ? Json.pretty(json(plan, traffic))
-                : plan(title, plan, movement(plan.change(), traffic));
+                ? Json.pretty(json(plan, traffic, pins))
+                : plan(title, plan, pins, movement(plan.change(), traffic));
     }
 
-    private static String plan(String title, RingPlan<String> plan, String movement) {
+    private static String plan(String title, RingPlan<String> plan, Map<String, Integer> pins, String movement) {
         RingState<String> before = plan.change().before();
         RingState<String> after = plan.change().after();
         StringBuilder text = new StringBuilder(head(title, before));
         if (plan.commands().isEmpty()) {
-            return text.append("\nNothing to do: the ring has these weights already.\n")
+            return text.append(pins.isEmpty() ? "\nNothing to do" : "\nNo keys move")
+                    .append(": the ring has these weights already.\n")
+                    .append(pins(PINNED_AFTERWARDS, pins))
                     .toString();
         }
         text.append("\nCommands\n");
@@ -178,6 +201,7 @@ public final class RingReport {
         return text.append('\n')
                 .append(comparison(before, after))
                 .append(movement)
+                .append(pins(PINNED_AFTERWARDS, pins))
                 .toString();
     }
 
@@ -185,20 +209,22 @@ public final class RingReport {
      * Describes a planned change of weights for a ring file. If the ring uses RabbitMQ's hash algorithm, it also shows
      * which keys the same change would move on RabbitMQ.
      */
-    static String planOfFile(String title, RingPlan<String> plan, List<String> weights, Format format) {
+    static String planOfFile(
+            String title, RingPlan<String> plan, List<String> weights, Map<String, Integer> pins, Format format) {
         RingState<String> before = plan.change().before();
-        if (before.algorithm() != HashAlgorithm.RABBITMQ || before.bucketCount() == 0) {
-            return plan(title, plan, MovedTraffic.ofFile(plan.change()), format);
+        if (before.algorithm() != HashAlgorithm.RABBITMQ || before.seed() != 0 || before.bucketCount() == 0) {
+            return plan(title, plan, MovedTraffic.ofFile(plan.change()), pins, format);
         }
         RingChange<String> onRabbitMq = RabbitMqRingState.change(before, RingArguments.weights(weights));
         if (format == Format.json) {
-            Map<String, Object> json = json(plan, MovedTraffic.ofFile(plan.change()));
+            Map<String, Object> json = json(plan, MovedTraffic.ofFile(plan.change()), pins);
             json.put("rabbitmq", json(onRabbitMq, null));
             return Json.pretty(json);
         }
         return plan(
                 title,
                 plan,
+                pins,
                 movement(plan.change(), " on JumpMQ")
                         + movement(onRabbitMq, " on RabbitMQ, by unbinding and binding in the order given")
                         + minimum(plan.change())
@@ -206,16 +232,22 @@ public final class RingReport {
     }
 
     /** Describes a plan, and the current ring on each node. */
-    static String preview(String title, RingPlan<String> plan, JsonNode nodes, RingHealth health, Format format) {
+    static String preview(
+            String title,
+            RingPlan<String> plan,
+            JsonNode nodes,
+            RingHealth health,
+            Map<String, Integer> pins,
+            Format format) {
         MovedTraffic traffic = health.forecast(plan.change());
         if (format == Format.json) {
-            Map<String, Object> json = json(plan, traffic);
+            Map<String, Object> json = json(plan, traffic, pins);
             json.put("moved_to_down", health.movedToDown(plan.change()));
             nodes.properties().forEach(field -> json.put(field.getKey(), field.getValue()));
             return Json.pretty(json);
         }
         String each = nodes(nodes);
-        return plan(title, plan, traffic, format) + (each.isEmpty() ? "" : "\nCurrent ring\n" + each);
+        return plan(title, plan, traffic, pins, format) + (each.isEmpty() ? "" : "\nCurrent ring\n" + each);
     }
 
     static String difference(RingChange<String> change, MovedTraffic traffic) {
@@ -230,6 +262,7 @@ public final class RingReport {
     static Map<String, Object> json(RingState<String> state) {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("algorithm", state.algorithm().toString());
+        json.put("seed", state.seed());
         json.put("epoch", state.epoch());
         json.put("digest", RingFile.digest(state));
         json.put("buckets", state.bucketCount());
@@ -256,9 +289,10 @@ public final class RingReport {
         return json;
     }
 
-    private static Map<String, Object> json(RingPlan<String> plan, MovedTraffic traffic) {
+    private static Map<String, Object> json(RingPlan<String> plan, MovedTraffic traffic, Map<String, Integer> pins) {
         Map<String, Object> json = json(plan.change(), plan.commands());
         traffic.addTo(json);
+        json.put("pins", json(pins));
         return json;
     }
 
@@ -292,7 +326,7 @@ public final class RingReport {
                 "%s: %,d buckets, %s, epoch %d, digest %s%n",
                 title,
                 state.bucketCount(),
-                state.algorithm(),
+                state.algorithm() + (state.seed() == 0 ? "" : " with seed " + state.seed()),
                 state.epoch(),
                 RingFile.digest(state));
     }

@@ -7,6 +7,7 @@ import io.jumpmq.ring.RingState;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -61,7 +62,7 @@ final class RingRevertCommand implements Callable<Integer> {
                             + health.listed(gone) + ". Declare them again, or use 'jumpmq ring set'");
         }
         console.print("Reverting to the ring before epoch " + epoch + ".\n");
-        return replacement.run(ring, change, health, console);
+        return replacement.run(ring, change, Map.of(), health, console);
     }
 
     private static void requireInHistory(LiveRing ring, long epoch) {

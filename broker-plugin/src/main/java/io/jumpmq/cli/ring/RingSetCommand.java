@@ -11,6 +11,7 @@ import io.jumpmq.ring.RingState;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,6 +40,14 @@ final class RingSetCommand implements Callable<Integer> {
             paramLabel = "NAME",
             description = "The hash algorithm of a new ring file: jump (default), jump-back or rabbitmq.")
     private @Nullable String algorithm;
+
+    @Option(names = "--hash-seed", paramLabel = "N", description = "The seed of a new ring file. Default: 0.")
+    private @Nullable String seed;
+
+    @Option(
+            names = "--pin",
+            description = "Keep these weights against later binds and load_definitions, until 'ring unpin'.")
+    private boolean pin;
 
     @Option(names = "--dry-run", description = "Show the effect without changing anything.")
     private boolean dryRun;
@@ -80,36 +89,48 @@ final class RingSetCommand implements Callable<Integer> {
         routers.check(file == null);
         drain.check(file == null);
         WantedWeights wanted = WantedWeights.of(file, arguments, List.of());
+        Map<String, Integer> weights = RingArguments.weights(wanted.weights());
         if (file != null) {
-            RingPlan<String> plan = RingArguments.plan(current(file), wanted.weights(), console);
+            PinnedRing current = current(file);
+            RingPlan<String> plan = RingArguments.plan(current.state(), wanted.weights(), console);
+            Map<String, Integer> pins = current.pinsAfter(weights, pin);
             if (!dryRun) {
-                RingFile.write(file, plan.change().after());
+                RingFile.write(file, new PinnedRing(plan.change().after(), pins));
             }
-            console.print(RingReport.planOfFile(file.toString(), plan, wanted.weights(), format));
+            console.print(RingReport.planOfFile(file.toString(), plan, wanted.weights(), pins, format));
             return ExitCodes.OK;
         }
         if (algorithm != null) {
             throw new UsageException("an exchange's algorithm is fixed when it is declared; omit --algorithm");
+        } else if (seed != null) {
+            throw new UsageException("an exchange's seed is fixed when it is declared; omit --hash-seed");
         }
         LiveRing ring = dryRun ? broker.ring(wanted.exchange()) : broker.ringToChange(wanted.exchange());
-        RingState<String> before = ring.state();
+        PinnedRing current = ring.withPins();
+        RingState<String> before = current.state();
         if (ifEpoch != null && ifEpoch != before.epoch()) {
             throw new RefusedException("the ring of '" + wanted.exchange() + "' is at epoch " + before.epoch()
                     + ", not " + ifEpoch + "; check it with 'jumpmq ring show' and retry");
         }
         RingPlan<String> plan = RingArguments.plan(before, wanted.weights(), console);
         RingHealth health = ring.health(plan.change());
+        if (pin) {
+            health.requirePins();
+        }
+        Map<String, Integer> pins = current.pinsAfter(weights, pin);
         MovedTraffic traffic = health.forecast(plan.change());
-        console.print(RingReport.plan(wanted.exchange(), plan, traffic, format));
+        console.print(RingReport.plan(wanted.exchange(), plan, traffic, pins, format));
         health.warnOf(plan.change(), console);
         drain.check(ring, plan.change());
-        if (dryRun || plan.commands().isEmpty()) {
+        // Setting the weight that a bind has chosen accepts it, and so ends the problem of an undone weight.
+        boolean changesNothing = plan.commands().isEmpty() && pins.equals(current.pins()) && !health.hasUndoneWeights();
+        if (dryRun || changesNothing) {
             return dryRun ? ExitCodes.OK : await(ring, wanted, before.epoch());
         }
         if (!consent.given(console, plan.change().movement().total(), traffic)) {
             return ExitCodes.NO;
         }
-        JsonNode done = ring.set(RingArguments.weights(wanted.weights()), before.epoch(), traffic.movesPausedKeys());
+        JsonNode done = ring.set(weights, pin, before.epoch(), traffic.movesPausedKeys());
         if (format == Format.text) {
             console.print("Done: epoch " + ring.state().epoch() + ".\n" + RingReport.nodes(done));
         }
@@ -123,15 +144,20 @@ final class RingSetCommand implements Callable<Integer> {
                 : code;
     }
 
-    private RingState<String> current(Path path) {
+    private PinnedRing current(Path path) {
         if (!Files.exists(path)) {
-            return RingState.empty(RingArguments.algorithm(algorithm));
+            return PinnedRing.withoutPins(
+                    RingState.<String>empty(RingArguments.algorithm(algorithm)).withSeed(RingArguments.seed(seed)));
         }
-        RingState<String> state = RingFile.read(path);
+        PinnedRing ring = RingFile.readWithPins(path);
+        RingState<String> state = ring.state();
         if (algorithm != null && state.algorithm() != RingArguments.algorithm(algorithm)) {
             throw new UsageException(path + " uses the algorithm '" + state.algorithm()
                     + "'; another algorithm would move nearly every key, so create a new file for it");
+        } else if (seed != null && state.seed() != RingArguments.seed(seed)) {
+            throw new UsageException(path + " has the seed " + state.seed()
+                    + "; another seed would move nearly every key, so create a new file for it");
         }
-        return state;
+        return ring;
     }
 }

@@ -6,7 +6,6 @@ import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.UsageException;
-import io.jumpmq.ring.RingState;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -54,25 +53,28 @@ final class RingShowCommand implements Callable<Integer> {
             if (exchange != null || observed) {
                 throw new UsageException("--file cannot be combined with EXCHANGE or --observed");
             }
-            print(file.toString(), RingFile.read(file), RingHealth.UNKNOWN);
+            print(file.toString(), RingFile.readWithPins(file), RingHealth.UNKNOWN);
             return ExitCodes.OK;
         }
         LiveRing ring = broker.ring(RingArguments.required(exchange));
         if (observed && format == Format.json) {
             console.print(Json.pretty(ring.uniformity()));
         } else {
-            print(ring.title(), ring.state(), ring.health());
+            print(ring.title(), ring.withPins(), ring.health());
         }
         return ExitCodes.OK;
     }
 
-    private void print(String title, RingState<String> state, RingHealth health) {
+    private void print(String title, PinnedRing ring, RingHealth health) {
         if (format == Format.json) {
-            ObjectNode json = Json.MAPPER.valueToTree(RingReport.json(state));
+            ObjectNode json = Json.MAPPER.valueToTree(RingReport.json(ring.state()));
+            if (!ring.pins().isEmpty()) {
+                json.set("pins", Json.MAPPER.valueToTree(RingReport.json(ring.pins())));
+            }
             health.addTo(json);
             console.print(Json.pretty(json));
         } else {
-            console.print(RingReport.show(title, state, health) + health.waits() + health.traffic(observed));
+            console.print(RingReport.show(title, ring, health) + health.waits() + health.traffic(observed));
         }
     }
 }

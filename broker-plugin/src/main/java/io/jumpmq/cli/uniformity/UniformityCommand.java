@@ -51,6 +51,7 @@ public final class UniformityCommand implements Callable<Integer> {
             "--buckets",
             "--file",
             "--algorithm",
+            "--hash-seed",
             "--by-message",
             "--column",
             "--count-column",
@@ -83,6 +84,12 @@ public final class UniformityCommand implements Callable<Integer> {
             paramLabel = "NAME",
             description = "The hash algorithm: jump (default), jump-back or rabbitmq.")
     private @Nullable String algorithm;
+
+    @Option(
+            names = "--hash-seed",
+            paramLabel = "N",
+            description = "The ring's hash-seed, with --weights or --buckets. Default: 0.")
+    private @Nullable String seed;
 
     @Option(
             names = "--weights",
@@ -188,9 +195,9 @@ public final class UniformityCommand implements Callable<Integer> {
      * names and weights.
      */
     @SuppressWarnings("ArrayRecordComponent") // Private, and never compared.
-    private record Target(HashAlgorithm algorithm, List<String> names, int[] weights, int[] owners) {
+    private record Target(HashAlgorithm algorithm, long seed, List<String> names, int[] weights, int[] owners) {
         int ownerOf(long hash) {
-            return owners[algorithm.bucket(hash, owners.length)];
+            return owners[algorithm.bucket(hash, seed, owners.length)];
         }
     }
 
@@ -204,6 +211,9 @@ public final class UniformityCommand implements Callable<Integer> {
             if (algorithm != null) {
                 throw new UsageException(
                         "--algorithm cannot be combined with --file or --exchange, which name their own algorithm");
+            } else if (seed != null) {
+                throw new UsageException(
+                        "--hash-seed cannot be combined with --file or --exchange, which have their own seed");
             }
             return ofRing(file == null ? live.ring() : RingFile.read(file));
         }
@@ -217,7 +227,7 @@ public final class UniformityCommand implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         }
-        return ofRing(ring.state());
+        return ofRing(ring.state().withSeed(RingArguments.seed(seed)));
     }
 
     private static Target ofRing(RingState<String> state) {
@@ -233,6 +243,7 @@ public final class UniformityCommand implements Callable<Integer> {
         });
         return new Target(
                 state.algorithm(),
+                state.seed(),
                 names,
                 weights.values().stream().mapToInt(Integer::intValue).toArray(),
                 owners);

@@ -55,8 +55,8 @@ final class GossipEndpoint implements GossipOutput {
     private final boolean isNode;
     private final String version;
 
-    /** The names of the {@link OlderRouters} that are up, by gossip id. */
-    private final Map<Long, String> olderRouters = new LinkedHashMap<>();
+    /** The {@link OlderRouters} that are up, by gossip id. */
+    private final Map<Long, OlderRouters.Running> olderRouters = new LinkedHashMap<>();
 
     /** The routers that have not left, including those that are down. Any thread may read. */
     private final Map<NodeId, Member> routers = new ConcurrentHashMap<>();
@@ -133,8 +133,10 @@ final class GossipEndpoint implements GossipOutput {
      */
     void publish(LogEntry entry) {
         byte[] payload = entry.encode();
-        boolean mustBeFetched =
-                payload.length > Gossip.MAX_PAYLOAD_BYTES || (olderRouter().isPresent() && !entry.suitsOlderRouters());
+        boolean mustBeFetched = payload.length > Gossip.MAX_PAYLOAD_BYTES
+                || olderRouter()
+                        .filter(oldest -> !entry.suits(oldest.release()))
+                        .isPresent();
         if (entries.head(LOG_STREAM) < entry.index() - 1) {
             skipTo(entry.index() - 1);
         }
@@ -182,8 +184,9 @@ final class GossipEndpoint implements GossipOutput {
         if (router != null && member.state() != Member.State.LEFT) {
             routers.put(router.id(), member);
         }
-        if (router != null && member.isUp() && isOlder(member)) {
-            olderRouters.put(member.id(), router.name());
+        OlderRouters release = olderRelease(member);
+        if (router != null && member.isUp() && release != null) {
+            olderRouters.put(member.id(), new OlderRouters.Running(router.name(), release));
         } else {
             olderRouters.remove(member.id());
         }
@@ -215,19 +218,17 @@ final class GossipEndpoint implements GossipOutput {
     }
 
     /**
-     * Whether a router runs release 0.2.0, which cannot read newer catalog changes. Always false if this process
-     * reports 0.2.0 too, as development builds after that release do.
+     * The release of a router that cannot read all catalog changes; null for any other. Always null if this process
+     * reports the same version, as development builds after a release do.
      */
-    boolean isOlder(Member member) {
+    @Nullable OlderRouters olderRelease(Member member) {
         RouterIdentity router = RouterIdentity.of(member);
-        return router != null
-                && router.version().equals("0.2.0")
-                && !router.version().equals(version);
+        return router == null || router.version().equals(version) ? null : OlderRouters.of(router.version());
     }
 
-    /** The name of any {@linkplain #isOlder 0.2.0 router} that is up. Call it on the catalog's loop. */
-    Optional<String> olderRouter() {
-        return olderRouters.values().stream().findFirst();
+    /** The oldest of the {@link OlderRouters} that are up. Call it on the catalog's loop. */
+    Optional<OlderRouters.Running> olderRouter() {
+        return olderRouters.values().stream().min(Comparator.comparing(OlderRouters.Running::release));
     }
 
     private static MemberState stateOf(Member member) {

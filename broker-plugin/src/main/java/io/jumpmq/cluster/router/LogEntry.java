@@ -20,8 +20,8 @@ record LogEntry(long previous, long index, List<Change> changes) {
         return !(change instanceof Change.LogApplied || change instanceof Change.RequestDecided);
     }
 
-    boolean suitsOlderRouters() {
-        return changes.stream().allMatch(OlderRouters::reads);
+    boolean suits(OlderRouters routers) {
+        return changes.stream().allMatch(routers::reads);
     }
 
     byte[] encode() {

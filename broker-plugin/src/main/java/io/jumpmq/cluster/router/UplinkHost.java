@@ -34,7 +34,9 @@ final class UplinkHost implements LaneHandler {
     private final Fragments fragments = new Fragments(UplinkCodec.MAX_BYTES);
     private @Nullable Lane lane;
     private @Nullable Member router;
-    private boolean isOlder;
+
+    /** The router's release if it cannot read all changes. */
+    private @Nullable OlderRouters older;
 
     /** Whether the router's release is too old to read the catalog's changes, so that the lane is about to close. */
     private boolean isRefused;
@@ -68,7 +70,7 @@ final class UplinkHost implements LaneHandler {
         switch (kind) {
             case UplinkCodec.HELLO -> {
                 router = UplinkCodec.MEMBER.read(in);
-                isOlder = host.endpoint().isOlder(router);
+                older = host.endpoint().olderRelease(router);
                 host.endpoint().learn(List.of(router));
                 respond(
                         id,
@@ -109,7 +111,9 @@ final class UplinkHost implements LaneHandler {
     private void write(ByteBuf out, Outcome outcome) {
         UplinkCodec.writeOutcome(
                 out,
-                isOlder && outcome.failure() == null ? new Outcome.Committed(readable(outcome.changes())) : outcome);
+                outcome.failure() == null && older != null
+                        ? new Outcome.Committed(readable(outcome.changes()))
+                        : outcome);
     }
 
     /**
@@ -117,19 +121,22 @@ final class UplinkHost implements LaneHandler {
      * would need for routing, the router is refused.
      */
     private List<Change> readable(List<Change> changes) {
-        Optional<String> feature = OlderRouters.unsupportedIn(changes);
+        OlderRouters release = older;
+        if (release == null) {
+            return changes;
+        }
+        Optional<String> feature = release.unsupportedIn(changes);
         if (feature.isPresent() && !isRefused) {
             isRefused = true;
             String reason =
                     "the cluster uses " + feature.get() + ", which this router's release lacks: upgrade the router";
             loop.schedule(() -> close(reason), REFUSAL_MILLIS);
         }
-        return changes.stream().filter(OlderRouters::reads).toList();
+        return changes.stream().filter(release::reads).toList();
     }
 
     private List<Change> snapshot() {
-        List<Change> all = broker.commands().snapshot();
-        return isOlder ? readable(all) : all;
+        return readable(broker.commands().snapshot());
     }
 
     /**
@@ -144,7 +151,7 @@ final class UplinkHost implements LaneHandler {
             return;
         }
         ByteBuf out = Fragments.newMessage().writeLong(id);
-        feed.writeSince(out, sentIndex, isOlder, this::snapshot);
+        feed.writeSince(out, sentIndex, older, this::snapshot);
         sentIndex = Math.max(sentIndex, feed.index());
         content.accept(out);
         if (isRefused) {

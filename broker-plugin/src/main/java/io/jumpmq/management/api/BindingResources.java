@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,7 +128,24 @@ public final class BindingResources {
         List<Change.BindingAdded> all = bindings(List.of(call.visibleVhost()), between(call, kind));
         return named(all, call.at("key"), PropertiesKey::of)
                 .or(() -> named(all, call.at("key"), PropertiesKey::legacy))
+                .or(() -> named(asBound(call.visibleVhost(), all), call.at("key"), PropertiesKey::of))
                 .orElseThrow(HttpError::notFound);
+    }
+
+    /** The bindings whose weights are pinned, each with the key that its client has bound it with. */
+    private static List<Change.BindingAdded> asBound(VirtualHost vhost, List<Change.BindingAdded> bindings) {
+        return bindings.stream()
+                .flatMap(one -> Stream.ofNullable(
+                                vhost.operatorWeights().pin(one.source(), one.kind(), one.destination()))
+                        .filter(pin -> !pin.boundKey().isEmpty())
+                        .map(pin -> new Change.BindingAdded(
+                                one.vhost(),
+                                one.source(),
+                                one.kind(),
+                                one.destination(),
+                                pin.boundKey(),
+                                one.arguments())))
+                .toList();
     }
 
     private static Optional<Change.BindingAdded> named(

@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import static io.jumpmq.security.Permission.Operation.CONFIGURE;
 import static io.jumpmq.security.Permission.Operation.READ;
 import static io.jumpmq.security.Permission.Operation.WRITE;
 
@@ -17,6 +18,8 @@ record Needs(List<Operation> onQueue, List<Operation> onExchange) {
     static final Needs VHOST_ACCESS = new Needs(List.of(), List.of());
     static final Needs READ_QUEUE = new Needs(List.of(READ), List.of());
     static final Needs CHANGE_QUEUE = new Needs(List.of(WRITE, READ), List.of());
+    static final Needs RING_WEIGHT = new Needs(List.of(WRITE), List.of(READ));
+    static final Needs CONFIGURE_QUEUE = new Needs(List.of(CONFIGURE), List.of());
     static final Needs RETIREMENT = new Needs(List.of(WRITE, READ), List.of(WRITE, READ));
 
     void requireOnQueue(Call call, String queue) {

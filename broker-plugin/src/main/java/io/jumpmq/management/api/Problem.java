@@ -42,7 +42,7 @@ final class Problem {
     private final Map<String, @Nullable Object> row = new LinkedHashMap<>();
 
     /**
-     * @param type {@code queue}, {@code shovel}, {@code vhost} or {@code node}
+     * @param type {@code queue}, {@code exchange}, {@code shovel}, {@code vhost} or {@code node}
      * @param vhost null for a node
      */
     Problem(String type, @Nullable String vhost, String name) {

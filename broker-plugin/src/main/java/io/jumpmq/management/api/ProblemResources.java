@@ -4,6 +4,7 @@ import static io.jumpmq.management.api.Problem.Severity.CRITICAL;
 import static io.jumpmq.management.api.Problem.Severity.WARNING;
 import static io.jumpmq.management.api.Problem.counted;
 
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.MemberState;
@@ -60,7 +61,10 @@ final class ProblemResources {
         long omitted = 0;
         for (Part part : parts.apply(PART)) {
             Map<String, @Nullable Object> reported = Listing.map(part.document());
-            rows.addAll(Listing.maps(reported.get("problems")));
+            // Several nodes may report the same difference from their definitions, or the same nested ring.
+            Listing.maps(reported.get("problems")).stream()
+                    .filter(row -> !rows.contains(row))
+                    .forEach(rows::add);
             omitted += Listing.number(reported, "omitted");
             MemberState member = part.from();
             if (part.document() == null
@@ -80,7 +84,11 @@ final class ProblemResources {
                 .values()
                 .forEach(shovel -> addShovel(rows, shovel));
         ReplicaHealth health = new ReplicaHealth(node);
-        call.visibleVhosts().forEach(vhost -> addDownQueues(rows, vhost, health));
+        for (VirtualHost vhost : call.visibleVhosts()) {
+            addDownQueues(rows, vhost, health);
+            vhost.exchanges()
+                    .forEach(ring -> rows.addAll(UndoneWeight.problems(vhost, ring, System.currentTimeMillis())));
+        }
         Map<String, Object> document = limited(rows, omitted);
         document.put(
                 "problems",
@@ -99,6 +107,13 @@ final class ProblemResources {
 
     private Answer own(Call call) {
         List<Map<String, @Nullable Object>> rows = QueueProblems.of(node, call);
+        for (VirtualHost vhost : call.visibleVhosts()) {
+            rows.addAll(node.keptObjects().problems(vhost));
+            vhost.exchanges().stream()
+                    .filter(ExchangeRecord::hasRing)
+                    .flatMap(NestedRing::starvedBy)
+                    .forEach(nested -> rows.add(nested.problem()));
+        }
         String whyNot = node.whyNotServing();
         if (!whyNot.isEmpty()) {
             boolean isDrained = node.availability().isDrained();

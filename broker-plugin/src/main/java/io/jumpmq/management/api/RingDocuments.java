@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
@@ -18,6 +19,8 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts rings to JSON documents for the API, and to and from ring files ({@code docs/ring-file.md}). */
@@ -25,11 +28,18 @@ public final class RingDocuments {
     private static final int FILE_VERSION = 1;
     private static final String EXCHANGE = "exchange";
 
-    private RingDocuments() {}
-
-    private static boolean isQueue(RingMember member) {
-        return DestinationKind.of(member.destination()) == DestinationKind.QUEUE;
+    /** The contents of a ring file. */
+    public record Contents(Command.RingArray array, long seed, List<Command.Weight> pins) {
+        /** Says why the file cannot be restored to an exchange with this seed; empty if it can. */
+        public Optional<String> misfit(long exchangeSeed) {
+            return seed == exchangeSeed
+                    ? Optional.empty()
+                    : Optional.of("cannot restore a ring with the seed " + seed + ": the exchange's hash-seed is "
+                            + exchangeSeed);
+        }
     }
+
+    private RingDocuments() {}
 
     static String digest(RingState<RingMember> state) {
         return HexFormat.of().toHexDigits(Rings.digest(state));
@@ -45,6 +55,19 @@ public final class RingDocuments {
         map.put("destination", Documents.name(member.destination()));
         map.put("destination_type", Documents.kind(member.destination()));
         return map;
+    }
+
+    /** A ring's pins, each with its destination and weight. */
+    static List<Map<String, Object>> pins(VirtualHost vhost, String exchange) {
+        return vhost.operatorWeights().pins(exchange).stream()
+                .map(pin -> Map.<String, Object>of(
+                        "destination",
+                        pin.destination(),
+                        "destination_type",
+                        Documents.kind(pin.kind()),
+                        "weight",
+                        pin.weight()))
+                .toList();
     }
 
     /** The whole bucket array, run-length encoded as pairs of a destination's index and a length. */
@@ -111,20 +134,29 @@ public final class RingDocuments {
         return map;
     }
 
-    /** The fields of a ring file. */
-    public static Map<String, @Nullable Object> file(RingState<RingMember> state) {
+    /** The fields of a ring file. It has a seed and pins only if the ring does, so that earlier releases can read it. */
+    public static Map<String, @Nullable Object> file(RingState<RingMember> state, List<Command.Weight> pins) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("version", FILE_VERSION);
         map.put("algorithm", state.algorithm().toString());
+        if (state.seed() != 0) {
+            map.put("seed", state.seed());
+        }
         map.put("epoch", state.epoch());
         map.put("digest", digest(state));
-        List<List<Object>> runs = new ArrayList<>();
-        state.forEachRun((member, length) -> {
-            String name = Documents.name(member.destination());
-            runs.add(isQueue(member) ? List.of(name, length) : List.of(name, length, EXCHANGE));
-        });
-        map.put("buckets", runs);
+        map.put("buckets", entries(array(state).runs()));
+        if (!pins.isEmpty()) {
+            map.put("pins", entries(pins));
+        }
         return map;
+    }
+
+    private static List<List<Object>> entries(List<Command.Weight> weights) {
+        return weights.stream()
+                .map(one -> one.kind() == DestinationKind.QUEUE
+                        ? List.<Object>of(one.destination(), one.weight())
+                        : List.<Object>of(one.destination(), one.weight(), EXCHANGE))
+                .toList();
     }
 
     /** A ring's state in the form that the catalog command to restore a ring takes. */
@@ -140,7 +172,7 @@ public final class RingDocuments {
      *
      * @throws HttpError if they are not a valid ring file
      */
-    public static Command.RingArray array(Fields fields) {
+    public static Contents read(Fields fields) {
         fields.require("version", "algorithm", "epoch", "digest", "buckets");
         if (fields.number("version", 0) != FILE_VERSION) {
             throw HttpError.badRequest(
@@ -156,30 +188,32 @@ public final class RingDocuments {
         } catch (IllegalArgumentException e) {
             throw HttpError.badRequest(String.valueOf(e.getMessage()));
         }
-        JsonNode buckets = fields.node().get("buckets");
-        if (!buckets.isArray()) {
-            throw HttpError.badRequest("buckets must be an array");
-        }
-        List<Command.Weight> runs = new ArrayList<>();
-        List<RingState.Run<String>> names = new ArrayList<>();
-        for (int i = 0; i < buckets.size(); i++) {
-            Command.Weight run = run(i, buckets.get(i));
-            runs.add(run);
-            names.add(new RingState.Run<>(
-                    run.kind() == DestinationKind.QUEUE ? run.destination() : '\0' + run.destination(), run.weight()));
-        }
-        requireDigest(algorithm, epoch, names, fields.requiredText("digest"));
-        return new Command.RingArray(algorithm, epoch, runs);
+        Contents contents = new Contents(
+                new Command.RingArray(algorithm, epoch, entries(fields, "buckets")),
+                fields.number("seed", 0),
+                fields.has("pins") ? entries(fields, "pins") : List.of());
+        requireDigest(contents, fields.requiredText("digest"));
+        return contents;
     }
 
-    private static Command.Weight run(int index, JsonNode run) {
+    private static List<Command.Weight> entries(Fields fields, String name) {
+        JsonNode entries = fields.node().get(name);
+        if (!entries.isArray()) {
+            throw HttpError.badRequest(name + " must be an array");
+        }
+        return IntStream.range(0, entries.size())
+                .mapToObj(i -> entry(name, i, entries.get(i)))
+                .toList();
+    }
+
+    private static Command.Weight entry(String field, int index, JsonNode run) {
         boolean isExchange = run.size() == 3 && EXCHANGE.equals(run.get(2).textValue());
         if (!run.isArray()
                 || (run.size() != 2 && !isExchange)
                 || !run.get(0).isTextual()
                 || !run.get(1).isInt()) {
             throw HttpError.badRequest(
-                    "buckets[" + index + "] must be [\"name\", count] or [\"name\", count," + " \"exchange\"]");
+                    field + "[" + index + "] must be [\"name\", count] or [\"name\", count," + " \"exchange\"]");
         }
         return new Command.Weight(
                 isExchange ? DestinationKind.EXCHANGE : DestinationKind.QUEUE,
@@ -187,12 +221,20 @@ public final class RingDocuments {
                 run.get(1).intValue());
     }
 
-    private static void requireDigest(
-            HashAlgorithm algorithm, long epoch, List<RingState.Run<String>> names, String digest) {
+    private static void requireDigest(Contents contents, String digest) {
+        Command.RingArray array = contents.array();
+        List<RingState.Run<String>> names = array.runs().stream()
+                .map(run -> new RingState.Run<>(
+                        run.kind() == DestinationKind.QUEUE ? run.destination() : '\0' + run.destination(),
+                        run.weight()))
+                .toList();
         String own;
         try {
             own = HexFormat.of()
-                    .toHexDigits(RingSnapshot.digest(RingState.of(algorithm, epoch, names), DestinationCodec.TEXT));
+                    .toHexDigits(RingSnapshot.digest(
+                            RingState.of(array.algorithm(), array.epoch(), names)
+                                    .withSeed(contents.seed()),
+                            DestinationCodec.TEXT));
         } catch (IllegalArgumentException e) {
             throw HttpError.badRequest(String.valueOf(e.getMessage()));
         }

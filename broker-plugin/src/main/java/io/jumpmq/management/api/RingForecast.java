@@ -19,6 +19,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,6 +87,11 @@ public final class RingForecast<D> {
      * up each hot key's old and new destination. For the other messages it assumes the share of keys that move.
      */
     public Map<String, @Nullable Object> document() {
+        return document(List.of());
+    }
+
+    /** As {@link #document()}, with further warnings that only the broker's objects reveal. */
+    Map<String, @Nullable Object> document(List<RingWarnings.Warning> further) {
         List<Map<String, @Nullable Object>> movedKeys = new ArrayList<>();
         double moved = 0;
         double others = 1;
@@ -126,11 +132,9 @@ public final class RingForecast<D> {
                         .valueStream()
                         .map(JsonNode::asText)
                         .toList());
-        map.put(
-                "warnings",
-                new RingWarnings<>(change, names)
-                        .ofExchange(
-                                destinations, retiring, status.path("ordered").asBoolean()));
+        List<RingWarnings.Warning> warnings = new RingWarnings<>(change, names)
+                .ofExchange(destinations, retiring, status.path("ordered").asBoolean());
+        map.put("warnings", Stream.concat(warnings.stream(), further.stream()).toList());
         return map;
     }
 

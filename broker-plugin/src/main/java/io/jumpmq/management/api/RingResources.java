@@ -76,6 +76,14 @@ final class RingResources {
                 .get(ring + "/locate", this::locate)
                 .askLarge(ring + "/preview", Call::visibleVhost, this::preview)
                 .putLarge(ring + "/weights", RingResources::requireChangeable, this::setWeights)
+                .delete(
+                        ring + "/pins/q/{destination}",
+                        RingResources::requireChangeable,
+                        call -> unpin(call, DestinationKind.QUEUE))
+                .delete(
+                        ring + "/pins/e/{destination}",
+                        RingResources::requireChangeable,
+                        call -> unpin(call, DestinationKind.EXCHANGE))
                 .get(
                         ring + "/uniformity",
                         call -> Listing.of(
@@ -84,12 +92,17 @@ final class RingResources {
                 .get(ring + "/history/{epoch}/revert", this::previewRevert)
                 .post(ring + "/history/{epoch}/revert", RingResources::requireChangeable, call -> {
                     VirtualHost vhost = call.vhost();
-                    return restore(call, vhost, before(call, router(call, vhost)));
+                    return restore(call, vhost, before(call, router(call, vhost)), List.of());
                 })
                 .get(
                         ring + "/history/{epoch}/export",
-                        call -> export(call, changeAt(call, router(call)).before()))
-                .get(ring + "/export", call -> export(call, router(call).state()));
+                        call -> export(call, changeAt(call, router(call)).before(), List.of()))
+                .get(
+                        ring + "/export",
+                        call -> export(
+                                call,
+                                router(call).state(),
+                                call.visibleVhost().operatorWeights().pins(call.at("exchange"))));
     }
 
     /**
@@ -142,6 +155,7 @@ final class RingResources {
             map.put("vhost", exchange.vhost());
             map.put("exchange", exchange.name());
             map.put("algorithm", state.algorithm().toString());
+            map.put("seed", state.seed());
             map.putAll(RingDocuments.head(state));
             map.put("destinations", state.weights().size());
             map.put("ordered", exchange.ordering() != null);
@@ -158,6 +172,7 @@ final class RingResources {
         map.put("vhost", call.at("vhost"));
         map.put("exchange", call.at("exchange"));
         map.put("algorithm", state.algorithm().toString());
+        map.put("seed", state.seed());
         map.put("hash_on", router.hashedOn());
         map.putAll(RingDocuments.head(state));
         map.putAll(status.document(call, state));
@@ -174,10 +189,11 @@ final class RingResources {
             throw new HttpError(404, "empty_ring", "this exchange has no bindings, so it routes no key");
         }
         long hash = router.hash(key);
-        int bucket = state.algorithm().bucket(hash, state.bucketCount());
+        int bucket = state.algorithm().bucket(hash, state.seed(), state.bucketCount());
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("key", new String(key, UTF_8));
         map.put("algorithm", state.algorithm().toString());
+        map.put("seed", state.seed());
         map.put("hash", HexFormat.of().toHexDigits(hash));
         map.put("bucket", bucket);
         map.put("bucket_count", state.bucketCount());
@@ -248,9 +264,9 @@ final class RingResources {
         return Answer.of(status.change(call, change, pauses.before(call, change)));
     }
 
-    private static Answer export(Call call, RingState<RingMember> state) {
+    private static Answer export(Call call, RingState<RingMember> state, List<Command.Weight> pins) {
         RingMemory.reserveRuns(call, state);
-        return Answer.of(RingDocuments.file(state));
+        return Answer.of(RingDocuments.file(state, pins));
     }
 
     private Answer setWeights(Call call) {
@@ -264,7 +280,15 @@ final class RingResources {
                 vhost,
                 router,
                 new Command.SetWeights(vhost.name(), call.at("exchange"), weights, ifEpoch(fields)),
+                fields.truth("pin", false) ? weights : List.of(),
                 entry -> gives(entry.change(), weights));
+    }
+
+    private static Answer unpin(Call call, DestinationKind kind) {
+        VirtualHost vhost = call.vhost();
+        call.require(vhost, Operation.WRITE, Documents.kind(kind), call.at("destination"));
+        call.carryOut(new Command.UnpinWeight(vhost.name(), call.at("exchange"), kind, call.at("destination")));
+        return Answer.done();
     }
 
     /** Checks the permissions of a bind or an unbind for each destination that a request names. */
@@ -286,7 +310,11 @@ final class RingResources {
     }
 
     private Answer restore(Call call) {
-        return restore(call, call.vhost(), RingDocuments.array(call.json()));
+        RingDocuments.Contents file = RingDocuments.read(call.json());
+        file.misfit(router(call, call.vhost()).state().seed()).ifPresent(reason -> {
+            throw HttpError.badRequest(reason);
+        });
+        return restore(call, call.vhost(), file.array(), file.pins());
     }
 
     /** The ring's state before the change that led to the epoch in the path. */
@@ -307,7 +335,7 @@ final class RingResources {
                                 + ": only the most recent changes are kept"));
     }
 
-    private Answer restore(Call call, VirtualHost vhost, Command.RingArray array) {
+    private Answer restore(Call call, VirtualHost vhost, Command.RingArray array, List<Command.Weight> pins) {
         ConsistentHashRouter router = router(call, vhost);
         String epoch = call.query("if_epoch");
         OptionalLong ifEpoch;
@@ -318,6 +346,7 @@ final class RingResources {
         }
         RingState<RingMember> replaced = router.state();
         requireDestinations(call, vhost, replaced, array.runs());
+        requireDestinations(call, vhost, replaced, pins);
         replaced.weights().keySet().stream()
                 .map(RingMember::destination)
                 .forEach(old -> call.require(vhost, Operation.WRITE, Documents.kind(old), old.name()));
@@ -331,21 +360,28 @@ final class RingResources {
                 vhost,
                 router,
                 new Command.RestoreRing(vhost.name(), call.at("exchange"), array, ifEpoch),
+                pins,
                 entry -> entry.user().equals(call.user().name()));
     }
 
+    /** Carries out a command that changes the ring, and pins weights in the same step. */
     private Answer change(
             Call call,
             VirtualHost vhost,
             ConsistentHashRouter router,
             Command command,
+            List<Command.Weight> pins,
             Predicate<RingHistory.Entry> isIts) {
         pauses.requireConsent(call, command);
         RingChange<RingMember> change;
         changing.lock();
         try {
             long since = router.state().epoch();
-            call.withoutQuery().carryOut(command);
+            if (pins.isEmpty()) {
+                call.withoutQuery().carryOut(command);
+            } else {
+                call.withoutQuery().carryOut(command, new Command.PinWeights(vhost.name(), call.at("exchange"), pins));
+            }
             change = made(router, since, isIts);
             LOG.info(
                     "user '{}' changed the ring of exchange '{}' in vhost '{}': epoch {} to {}, {} % of keys move",

@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -70,6 +71,14 @@ final class RingStatus {
         map.put(
                 "abandoned",
                 new UnservedQueues(unserved.apply(call.withoutQuery().withoutBody())).abandoned(exchange));
+        map.put("pins", RingDocuments.pins(call.visibleVhost(), exchange.name()));
+        map.put(
+                "warnings",
+                Stream.concat(
+                                UndoneWeight.on(call.visibleVhost(), exchange).stream()
+                                        .map(UndoneWeight::warning),
+                                NestedRing.starvedBy(exchange).map(NestedRing::warning))
+                        .toList());
         return Documents.ignored(map, IgnoredSettings.of(exchange));
     }
 
@@ -152,7 +161,11 @@ final class RingStatus {
         status.putAll(order.document(plain));
         status.put(RingPauses.FIELD, pausedKeys);
         Map<String, @Nullable Object> map = RingDocuments.change(change, new RingReachability(node));
-        map.putAll(RingForecast.of(change, Json.node(Json.text(status))).document());
+        ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
+        List<RingWarnings.Warning> nested =
+                NestedRing.joining(exchange, change).map(NestedRing::warning).toList();
+        map.putAll(RingForecast.of(change, Json.node(Json.text(status))).document(nested));
+        map.put("pins", RingDocuments.pins(call.visibleVhost(), call.at("exchange")));
         RingPauses.hide(call, Listing.maps(map.get("moved_paused_keys")));
         return visible(call, map, "moved_hot_keys");
     }
@@ -187,6 +200,15 @@ final class RingStatus {
             Map<String, @Nullable Object> queue = documents.getOrDefault(member.destination(), Map.of());
             destination.put("state", queue.getOrDefault("state", destination.get("state")));
             BACKLOG.forEach(field -> destination.put(field, isDown(destination) ? null : queue.get(field)));
+            destination.put(
+                    "pinned",
+                    call.visibleVhost()
+                                    .operatorWeights()
+                                    .pin(
+                                            call.at("exchange"),
+                                            DestinationKind.of(member.destination()),
+                                            member.destination().name())
+                            != null);
             destination.put("settle_rate", settleRate(queue));
             destination.put(ReplicaDocuments.REPLICATION, queue.get(ReplicaDocuments.REPLICATION));
             all.add(destination);

@@ -120,6 +120,10 @@ public final class RingWarnings<D> {
                             .filter(one -> documents.apply(one).path("messages").isNull()),
                     risk + "The backlog of these destinations is unknown: ");
         }
+        Stream<D> pinned = whose(RingChange.Weight::changed)
+                .filter(one -> !retiring.contains(one)
+                        && documents.apply(one).path("pinned").asBoolean());
+        add(all, "pinned", pinned, "these destinations stay pinned, so a bind will not change their new weights: ");
         all.addAll(ofBuckets());
         return all;
     }

@@ -1,6 +1,7 @@
 package io.jumpmq.management.definitions;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.MemberWeight;
@@ -132,7 +133,11 @@ final class DefinitionExport {
                 if (exchange.hasRing()) {
                     // An import removes the bindings of queues that the ring lacks.
                     RingState<RingMember> state = vhost.retirements().withDeferredBindings(vhost, exchange.name());
-                    ring(exchange, state, isOmitted).ifPresent(rings::add);
+                    List<Command.Weight> pins = vhost.operatorWeights().pins(exchange.name()).stream()
+                            .filter(pin -> pin.kind() == DestinationKind.EXCHANGE
+                                    || !isOmitted.test(vhost.requireQueue(pin.destination())))
+                            .toList();
+                    ring(exchange, state, pins, isOmitted).ifPresent(rings::add);
                 }
             }
             Stream.concat(catalog.bindings(vhost).stream(), vhost.retirements().deferredBindings(vhost.name()).stream())
@@ -162,23 +167,26 @@ final class DefinitionExport {
     }
 
     /**
-     * A ring's definition. It is omitted if the ring is empty, or has a queue that is not exported, since an import
+     * A ring's definition. It is omitted if the ring is empty and has no pins, or has a queue that is not exported, since an import
      * could then not restore the ring.
      */
     private static Optional<Map<String, @Nullable Object>> ring(
-            ExchangeRecord exchange, RingState<RingMember> state, Predicate<QueueRecord> isOmitted) {
+            ExchangeRecord exchange,
+            RingState<RingMember> state,
+            List<Command.Weight> pins,
+            Predicate<QueueRecord> isOmitted) {
         for (RingMember member : state.weights().keySet()) {
             if (member.destination() instanceof QueueRecord queue && isOmitted.test(queue)) {
                 return Optional.empty();
             }
         }
-        if (state.bucketCount() == 0) {
+        if (state.bucketCount() == 0 && pins.isEmpty()) {
             return Optional.empty();
         }
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("vhost", exchange.vhost());
         map.put("exchange", exchange.name());
-        map.putAll(RingDocuments.file(state));
+        map.putAll(RingDocuments.file(state, pins));
         return Optional.of(map);
     }
 }

@@ -5,13 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ElasticType;
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.MemberWeight;
+import io.jumpmq.broker.catalog.OperatorWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueArguments;
@@ -29,10 +32,12 @@ import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.AccessResources;
+import io.jumpmq.management.api.DefinitionDifferences;
 import io.jumpmq.management.api.Documents;
 import io.jumpmq.management.api.GlobalParameterResources;
 import io.jumpmq.management.api.MemberResources;
 import io.jumpmq.management.api.MissingReplicas;
+import io.jumpmq.management.api.NestedRing;
 import io.jumpmq.management.api.PolicyResources;
 import io.jumpmq.management.api.RingDocuments;
 import io.jumpmq.management.api.RuntimeParameters;
@@ -45,7 +50,10 @@ import io.jumpmq.management.definitions.ImportCommands.Stage;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.ObjectNames;
+import io.jumpmq.management.node.KeptObjects;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingState;
 import io.jumpmq.text.Suggestion;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -56,6 +64,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -64,7 +73,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One import of a definitions document. Elements that JumpMQ does not support are skipped and reported. The rest is
  * imported as a whole or not at all. An element that exists already with the same definition stays unchanged. Existing
- * users, permissions, policies and other settings are overwritten with the file's values.
+ * users, permissions, policies and other settings are overwritten with the file's values. Pins hold.
+ *
+ * <p>A queue, exchange or ring that exists with another definition fails the import, except at a node's start. Then the
+ * object is <i>kept</i>, and whatever else the file says about it is imported as far as it fits.
  */
 final class DefinitionImport {
     private static final String QUEUE_TYPE = "x-queue-type";
@@ -82,6 +94,7 @@ final class DefinitionImport {
     private final Node node;
     private final @Nullable String into;
     private final int nodes;
+    private final boolean isStartup;
     private final ImportCommands commands = new ImportCommands();
     private final ImportReport report = new ImportReport();
 
@@ -90,6 +103,21 @@ final class DefinitionImport {
      * too.
      */
     private final Set<List<String>> skipped = new HashSet<>();
+
+    /** The queues and exchanges that are kept although they differ from the file, named as in {@link #skipped}. */
+    private final Set<List<String>> kept = new HashSet<>();
+
+    /** The kept exchanges that route by another type than in the file, each as a list of its virtual host and name. */
+    private final Set<List<String>> retyped = new HashSet<>();
+
+    /** The seeds of the file's exchanges, each by a list of its virtual host and name. */
+    private final Map<List<String>, Long> seeds = new HashMap<>();
+
+    /** The file's bindings with the elements that define them. */
+    private final Map<Element, Command.Bind> bindings = new LinkedHashMap<>();
+
+    /** The exchanges whose rings in the file have no seed, each as a list of the file's virtual host and name. */
+    private final Set<List<String>> unseededRings = new HashSet<>();
 
     /** The file's policies that make rings ordered. */
     private final List<Command.SetPolicy> ordering = new ArrayList<>();
@@ -117,7 +145,8 @@ final class DefinitionImport {
      * @param into the virtual host that receives all elements, whichever one they name; null to import into the whole
      *     broker
      */
-    DefinitionImport(Node node, @Nullable String into) {
+    DefinitionImport(Node node, @Nullable String into, boolean isStartup) {
+        this.isStartup = isStartup;
         this.node = node;
         this.into = into;
         this.nodes = node.cluster().members().size();
@@ -136,6 +165,12 @@ final class DefinitionImport {
         isRabbitMqExport = !isJumpMqExport && (document.has("rabbit_version") || document.has("rabbitmq_version"));
         buffers = isJumpMqExport ? ExportedBuffers.in(document) : ExportedBuffers.NONE;
         importer = user;
+        document.node()
+                .path(DefinitionSection.RINGS.key())
+                .valueStream()
+                .filter(ring -> !ring.has("seed"))
+                .forEach(ring -> unseededRings.add(List.of(
+                        ring.path("vhost").asText(), ring.path("exchange").asText())));
         for (DefinitionSection section : DefinitionSection.values()) {
             int index = 0;
             for (Fields fields : document.objects(section.key())) {
@@ -145,6 +180,7 @@ final class DefinitionImport {
         document.node().properties().forEach(section -> skipIfUnknown(section.getKey(), section.getValue()));
         commands.carryOut(node.broker().commands(), user);
         policies.forEach(this::warnOfPolicies);
+        bindings.forEach(this::warnOfBinding);
         declaredShovels.forEach(
                 (element, shovel) -> ShovelParameters.warnings(node, shovel).forEach(element::warn));
         report.log();
@@ -167,6 +203,23 @@ final class DefinitionImport {
             if (element != null) {
                 element.warn(conflict.message());
             }
+        }
+    }
+
+    /** Warns of a binding whose weight a pin overrides, and of a {@link NestedRing}. */
+    private void warnOfBinding(Element element, Command.Bind bind) {
+        VirtualHost vhost = node.broker().catalog().vhost(bind.vhost());
+        ExchangeRecord source = vhost == null ? null : vhost.exchange(bind.source());
+        if (vhost == null || source == null) {
+            return;
+        }
+        OperatorWeight pin = vhost.operatorWeights().pin(bind.source(), bind.kind(), bind.destination());
+        if (pin != null && !Integer.toString(pin.weight()).equals(bind.key())) {
+            element.warn("its weight is pinned at " + pin.weight() + "; 'jumpmq ring unpin' ends that");
+        }
+        if (bind.kind() == DestinationKind.EXCHANGE) {
+            NestedRing.of(source, vhost.exchange(bind.destination()))
+                    .ifPresent(nested -> element.warn(nested.message()));
         }
     }
 
@@ -195,6 +248,9 @@ final class DefinitionImport {
         final Fields fields;
         final String name;
         final String place;
+
+        /** Whether it refers to a kept object, which may refuse what the file's object would accept. */
+        boolean concernsKept;
 
         Element(DefinitionSection section, int index, Fields fields) {
             this.section = section;
@@ -226,7 +282,7 @@ final class DefinitionImport {
 
         void add(Command... carriedOut) {
             for (Command command : carriedOut) {
-                commands.add(stageOf(section, command), place, command);
+                also(command);
             }
             report.imported(section, item());
             fields.node()
@@ -238,7 +294,29 @@ final class DefinitionImport {
 
         /** Adds a further command for this element, after the element itself was added. */
         void also(Command command) {
-            commands.add(stageOf(section, command), place, command);
+            commands.add(stageOf(section, command), place, command, this::isDispensable);
+        }
+
+        private boolean isDispensable(String refusal) {
+            if (concernsKept) {
+                warn("it does not fit an object that was kept: " + refusal);
+            }
+            return concernsKept;
+        }
+
+        /** At startup, skips this element and lists a problem if an existing object differs from it. Returns whether one does. */
+        boolean keepIfDifferent(String kind, String object, KeptObjects.Comparison comparison) {
+            VirtualHost vhost = node.broker().catalog().vhost(vhost());
+            Optional<Map<String, @Nullable Object>> problem =
+                    isStartup && vhost != null ? comparison.problem(vhost) : Optional.empty();
+            problem.ifPresent(row -> {
+                skip(row.get("cause") + " " + row.get("advice") + " Next: " + row.get("command"));
+                concernsKept = true;
+                if (kept.add(List.of(vhost(), kind, object))) {
+                    node.keptObjects().add(vhost(), comparison);
+                }
+            });
+            return problem.isPresent();
         }
 
         void skip(String reason) {
@@ -502,14 +580,20 @@ final class DefinitionImport {
             arguments = arguments.with(QUEUE_TYPE, new LongString(type.getBytes(UTF_8)));
         }
         arguments = withoutInvalid(element, arguments, QueueOption.faults(arguments));
-        element.add(new Command.DeclareQueue(
+        Command.DeclareQueue declare = new Command.DeclareQueue(
                 element.vhost(),
                 name,
                 fields.truth("durable", true),
                 false,
                 fields.truth("auto_delete", false),
                 arguments,
-                node.broker().operator()));
+                node.broker().operator());
+        VirtualHost vhost = node.broker().catalog().vhost(element.vhost());
+        if (!isStartup || vhost == null || vhost.queue(name) == null) {
+            element.add(declare);
+        } else if (!element.keepIfDifferent("queue", name, DefinitionDifferences.of(declare))) {
+            element.add(); // A declaration could be refused for a value that is only spelt differently.
+        }
         List<MemberWeight> weights = MemberResources.weights(fields.object("member_weights"));
         if (!weights.isEmpty()) {
             element.also(new Command.SetMemberWeights(element.vhost(), name, weights));
@@ -557,20 +641,53 @@ final class DefinitionImport {
                     + alternativeTo(routingType));
             return;
         }
-        FieldTable arguments = element.arguments();
-        if (routingType.equals(ConsistentHashExchange.NAME)) {
-            arguments = withoutInvalid(element, arguments, RingSettings.faults(arguments));
-        }
-        warn(element, IgnoredSettings.ofExchange(type, routingType, arguments));
-        element.add(new Command.DeclareExchange(
+        Command.DeclareExchange declare = new Command.DeclareExchange(
                 element.vhost(),
                 name,
                 type,
                 fields.truth("durable", true),
                 fields.truth("auto_delete", false),
                 fields.truth("internal", false),
-                arguments,
-                node.broker().operator()));
+                element.arguments(),
+                node.broker().operator());
+        ExchangeRecord existing = existingExchange(element.vhost(), name);
+        if (isStartup && existing != null) {
+            if (!element.keepIfDifferent("exchange", name, DefinitionDifferences.of(declare))) {
+                warn(element, IgnoredSettings.ofExchange(type, routingType, declare.arguments()));
+                element.add(declare.with(existing.arguments())); // Restores a delayed exchange's lost holding queue.
+            } else if (!routingType.equals(existing.routingType())) {
+                retyped.add(List.of(element.vhost(), name));
+            }
+            return;
+        }
+        FieldTable arguments = declare.arguments();
+        if (routingType.equals(ConsistentHashExchange.NAME)) {
+            arguments = withoutInvalid(element, arguments, ringFaults(fields, arguments));
+            seeds.put(
+                    List.of(element.vhost(), name),
+                    ConsistentHashExchange.seed(arguments.get(ConsistentHashExchange.SEED))
+                            .orElse(0));
+        }
+        warn(element, IgnoredSettings.ofExchange(type, routingType, arguments));
+        element.add(declare.with(arguments));
+    }
+
+    /** A ring's invalid arguments. A seed is among them if it had no effect on the exported ring. */
+    private Map<String, String> ringFaults(Fields exchange, FieldTable arguments) {
+        Map<String, String> faults = RingSettings.faults(arguments);
+        if (RingSettings.asksForSeed(arguments)
+                && unseededRings.contains(
+                        List.of(exchange.node().path("vhost").asText(), exchange.requiredText("name")))) {
+            faults.putIfAbsent(
+                    ConsistentHashExchange.SEED,
+                    "the file's ring has no seed, and keeps its placement; to use the seed, remove the ring from the file");
+        }
+        return faults;
+    }
+
+    private @Nullable ExchangeRecord existingExchange(String vhostName, String name) {
+        VirtualHost vhost = node.broker().catalog().vhost(vhostName);
+        return vhost == null ? null : vhost.exchange(name);
     }
 
     private String alternativeTo(String type) {
@@ -595,57 +712,121 @@ final class DefinitionImport {
         }
         if (skipped.contains(List.of(element.vhost(), "exchange", source))) {
             element.skip("its source was skipped");
+        } else if (retyped.contains(List.of(element.vhost(), source))) {
+            element.skip("its source was kept with another type, for which the binding would mean something else");
         } else if (skipped.contains(List.of(element.vhost(), type, destination))) {
             element.skip("its destination was skipped");
         } else {
-            element.add(new Command.Bind(
+            element.concernsKept = kept.contains(List.of(element.vhost(), "exchange", source))
+                    || kept.contains(List.of(element.vhost(), type, destination));
+            Command.Bind bind = new Command.Bind(
                     element.vhost(),
                     source,
                     type.equals("queue") ? DestinationKind.QUEUE : DestinationKind.EXCHANGE,
                     destination,
                     fields.text("routing_key", ""),
                     element.arguments(),
-                    node.broker().operator()));
+                    node.broker().operator());
+            element.add(bind);
+            bindings.put(element, bind);
         }
     }
 
     private void addRing(Element element, Fields fields) {
+        String vhost = element.vhost();
         String exchange = element.objectName("exchange");
-        Command.RingArray written = RingDocuments.array(fields);
-        List<Command.Weight> runs = written.runs().stream()
-                .map(run -> new Command.Weight(run.kind(), element.resolve(run.destination()), run.weight()))
-                .toList();
-        if (skipped.contains(List.of(element.vhost(), "exchange", exchange))) {
+        RingDocuments.Contents written = RingDocuments.read(fields);
+        Command.RingArray array = new Command.RingArray(
+                written.array().algorithm(),
+                written.array().epoch(),
+                resolved(element, written.array().runs()));
+        RingDocuments.Contents ring =
+                new RingDocuments.Contents(array, written.seed(), resolved(element, written.pins()));
+        if (skipped.contains(List.of(vhost, "exchange", exchange))) {
             element.skip("its exchange was skipped");
             return;
-        } else if (runs.stream()
-                .anyMatch(run ->
-                        skipped.contains(List.of(element.vhost(), Documents.kind(run.kind()), run.destination())))) {
+        } else if (array.runs().stream().anyMatch(run -> isIn(skipped, vhost, run))) {
             element.skip("one of its destinations was skipped, so the ring is built from the other bindings");
             return;
+        } else if (element.keepIfDifferent("exchange", exchange, DefinitionDifferences.of(exchange, ring))) {
+            return;
         }
-        Command.RingArray array = new Command.RingArray(written.algorithm(), written.epoch(), runs);
-        requireNoOthers(element.vhost(), exchange, array);
-        element.add(new Command.RestoreRing(element.vhost(), exchange, array, OptionalLong.empty()));
+        ExchangeRecord existing = existingExchange(vhost, exchange);
+        ring.misfit(existing == null ? seeds.getOrDefault(List.of(vhost, exchange), ring.seed()) : existing.seed())
+                .ifPresent(reason -> {
+                    throw HttpError.badRequest(reason);
+                });
+        if (existing == null || mayReplace(element, node.broker().catalog().requireVhost(vhost), exchange, array)) {
+            element.concernsKept = kept.contains(List.of(vhost, "exchange", exchange))
+                    || array.runs().stream().anyMatch(run -> isIn(kept, vhost, run));
+            element.add(new Command.RestoreRing(vhost, exchange, array, OptionalLong.empty()));
+            addPins(element, exchange, ring.pins());
+        }
+    }
+
+    private static List<Command.Weight> resolved(Element element, List<Command.Weight> weights) {
+        return weights.stream()
+                .map(one -> new Command.Weight(one.kind(), element.resolve(one.destination()), one.weight()))
+                .toList();
+    }
+
+    private static boolean isIn(Set<List<String>> objects, String vhost, Command.Weight weight) {
+        return objects.contains(List.of(vhost, Documents.kind(weight.kind()), weight.destination()));
     }
 
     /**
-     * Refuses to restore a ring that lacks a destination that is bound now, since that binding would silently be lost.
+     * Whether an existing ring may be replaced. The element is skipped if it contradicts a pin.
+     *
+     * @throws HttpError if the file's ring lacks a destination that is bound now, since that binding would silently be lost
      */
-    private void requireNoOthers(String vhostName, String exchange, Command.RingArray array) {
-        VirtualHost vhost = node.broker().catalog().vhost(vhostName);
-        if (vhost == null || vhost.exchange(exchange) == null) {
-            return;
+    private static boolean mayReplace(Element element, VirtualHost vhost, String exchange, Command.RingArray array) {
+        RingState<RingMember> now = Rings.require(vhost, exchange).state();
+        List<Destination> others = DefinitionDifferences.othersOn(now, array);
+        if (!others.isEmpty()) {
+            Destination other = others.get(0);
+            throw HttpError.badRequest(Documents.kind(other) + " '" + Documents.name(other)
+                    + "' is bound to the exchange now and is not on this ring: unbind it"
+                    + " first, or import the ring by itself");
         }
-        Set<String> wanted = new HashSet<>();
-        array.runs().forEach(run -> wanted.add(Documents.kind(run.kind()) + " '" + run.destination() + "'"));
-        for (RingMember member :
-                Rings.require(vhost, exchange).state().weights().keySet()) {
-            String bound = Documents.kind(member.destination()) + " '" + Documents.name(member.destination()) + "'";
-            if (!wanted.contains(bound)) {
-                throw HttpError.badRequest(bound + " is bound to the exchange now and is not on this ring: unbind it"
-                        + " first, or import the ring by itself");
+        Map<OperatorWeight, Integer> weights = new LinkedHashMap<>();
+        for (Command.Weight run : array.runs()) {
+            OperatorWeight set = vhost.operatorWeights().of(exchange, run.kind(), run.destination());
+            if (set != null) {
+                weights.merge(set, run.weight(), Integer::sum);
             }
+        }
+        weights.entrySet().removeIf(entry -> entry.getKey().weight() == entry.getValue());
+        Optional<OperatorWeight> pin =
+                weights.keySet().stream().filter(OperatorWeight::pinned).findFirst();
+        if (pin.isPresent()) {
+            element.skip("the weight of '" + pin.get().destination() + "' is pinned at "
+                    + pin.get().weight() + ", so the ring is built from its bindings; 'jumpmq ring unpin' ends that");
+            return false;
+        }
+        Map<RingMember, Integer> current = now.weights();
+        weights.keySet().stream()
+                .filter(set -> set.weight()
+                        == current.getOrDefault(
+                                new RingMember(vhost.requireDestination(set.kind(), set.destination())), 0))
+                .forEach(set -> element.warn("it replaces the weight " + set.weight()
+                        + " that an operator had set for '" + set.destination() + "'"));
+        return true;
+    }
+
+    /** Adds the pins of a ring, except for destinations that are pinned already. */
+    private void addPins(Element element, String exchange, List<Command.Weight> pins) {
+        VirtualHost vhost = node.broker().catalog().vhost(element.vhost());
+        List<Command.Weight> added = pins.stream()
+                .filter(pin -> !isIn(skipped, element.vhost(), pin))
+                .filter(pin ->
+                        vhost == null || vhost.operatorWeights().pin(exchange, pin.kind(), pin.destination()) == null)
+                .toList();
+        if (added.isEmpty()) {
+            return;
+        } else if (node.broker().catalog().cluster().allKnow(ClusterRecord.OPERATOR_WEIGHTS)) {
+            element.also(new Command.PinWeights(element.vhost(), exchange, added));
+        } else {
+            element.warn("its weights are not pinned: import it again when all nodes are upgraded");
         }
     }
 }

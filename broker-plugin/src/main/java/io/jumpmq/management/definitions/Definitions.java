@@ -68,13 +68,14 @@ public final class Definitions {
     }
 
     /**
-     * Imports definitions from a file's bytes. The log says what was imported and what was skipped.
+     * Imports a file of {@code load_definitions}. An existing object that differs from the file is kept, and listed as a
+     * problem. The log says what was imported and what was skipped.
      *
      * @throws IllegalArgumentException if the file is invalid; the message names the element, and nothing has changed
      */
     public void load(byte[] file) {
         try {
-            new DefinitionImport(node, null).load(new Fields(parse(file)), "");
+            new DefinitionImport(node, null, true).load(new Fields(parse(file)), "");
         } catch (HttpError e) {
             throw new IllegalArgumentException("definitions: " + e.reason(), e);
         }
@@ -93,6 +94,6 @@ public final class Definitions {
         } catch (IllegalArgumentException e) {
             throw HttpError.badRequest(String.valueOf(e.getMessage()));
         }
-        return new DefinitionImport(node, into).load(new Fields(document), user);
+        return new DefinitionImport(node, into, false).load(new Fields(document), user);
     }
 }

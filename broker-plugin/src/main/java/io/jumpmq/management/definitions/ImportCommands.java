@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
 
 /** The catalog commands of an import, each with the position of its element in the file. */
 final class ImportCommands {
@@ -33,35 +34,41 @@ final class ImportCommands {
         SHOVELS
     }
 
-    private record Step(Stage stage, String place, Command command) {}
+    private record Step(Stage stage, String place, Command command, Predicate<String> isDispensable) {}
 
     private final List<Step> steps = new ArrayList<>();
 
-    /** Adds a command. The commands of a stage run in the order in which they are added. */
-    void add(Stage stage, String place, Command command) {
-        steps.add(new Step(stage, place, command));
+    /**
+     * Adds a command. The commands of a stage run in the order in which they are added.
+     *
+     * @param isDispensable receives the reason if the command is refused, and says whether to continue without it
+     */
+    void add(Stage stage, String place, Command command, Predicate<String> isDispensable) {
+        steps.add(new Step(stage, place, command, isDispensable));
     }
 
     /**
-     * Carries out all commands, or none.
+     * Carries out all commands, apart from dispensable ones that are refused, or none.
      *
      * @throws HttpError if a command is refused; the error names its element
      */
     void carryOut(CatalogActor catalog, String user) {
-        if (steps.isEmpty()) {
-            return;
-        }
         steps.sort(Comparator.comparing(Step::stage));
-        try {
-            catalog.administer(steps.stream().map(Step::command).toList(), user).join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof RefusedCommandException refused) {
-                throw HttpError.badRequest(steps.get(refused.index()).place + ": "
-                        + refused.reason().getMessage());
-            } else if (e.getCause() instanceof AmqpException refused) {
-                throw HttpError.of(refused);
+        while (!steps.isEmpty()) {
+            try {
+                catalog.administer(steps.stream().map(Step::command).toList(), user)
+                        .join();
+                return;
+            } catch (CompletionException e) {
+                if (!(e.getCause() instanceof RefusedCommandException refused)) {
+                    throw e.getCause() instanceof AmqpException failure ? HttpError.of(failure) : e;
+                }
+                Step step = steps.remove(refused.index());
+                String reason = String.valueOf(refused.reason().getMessage());
+                if (!step.isDispensable.test(reason)) {
+                    throw HttpError.badRequest(step.place + ": " + reason);
+                }
             }
-            throw e;
         }
     }
 }

@@ -80,7 +80,7 @@ function declareForm(view) {
     durable.input.checked = true;
     const autoDelete = checkbox("Auto-delete when the last binding is removed", {});
     const internal = checkbox("Internal: clients cannot publish to it", {});
-    const args = argumentsEditor("Arguments", { "alternate-exchange": "text", "x-delayed-type": "text" });
+    const args = argumentsEditor("Arguments", { "alternate-exchange": "text", "x-delayed-type": "text", "hash-seed": "number" });
     return form({
         button: "Declare",
         fields: [

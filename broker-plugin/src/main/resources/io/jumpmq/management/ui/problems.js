@@ -5,7 +5,7 @@ import { count, duration } from "./format.js";
 import { actionButton, badge, card, confirm, field, notice, shortTable, textInput } from "./parts.js";
 import { pauseAfterAsking } from "./pause.js";
 import { moveLateMessages, retire } from "./ring-retirements.js";
-import { href } from "./routes.js";
+import { exchangeHref, href } from "./routes.js";
 
 const TONES = { critical: "bad", warning: "change", info: "plain" };
 const STUCK_KINDS = new Set(["hanging", "stuck_keys", "outage", "frequent_failures"]);
@@ -65,7 +65,7 @@ function pageOf(view, row) {
         const isSilent = row.kind === "node_absent" || row.kind === "node_unanswered";
         return view.has("administrator", "monitoring") ? href("nodes", ...(isSilent ? [] : [row.name])) : null;
     }
-    return { queue: href(...queuePath(row)), shovel: href("shovels"), vhost: href("queues") }[row.type];
+    return { queue: href(...queuePath(row)), exchange: exchangeHref(row.vhost, row.name), shovel: href("shovels"), vhost: href("queues") }[row.type];
 }
 
 function details(view, row) {
@@ -73,7 +73,7 @@ function details(view, row) {
         return h("a", { href: href("rings", row.vhost, row.exchange) }, "Show the ring");
     }
     const page = pageOf(view, row);
-    const text = { queue: "Show the queue", shovel: "Show the shovels", vhost: "Show the queues", node: "Show the node" }[row.type];
+    const text = { queue: "Show the queue", exchange: "Show the exchange", shovel: "Show the shovels", vhost: "Show the queues", node: "Show the node" }[row.type];
     return page && h("a", { href: page }, STUCK_KINDS.has(row.kind) ? "Show the stuck keys" : text);
 }
 

@@ -112,7 +112,8 @@ export class ChangePlan {
             h(
                 "div",
                 { class: "actions", "data-key": "actions" },
-                h("button", { type: "button", class: "primary", disabled: !mayApply, onclick: () => this.#apply() }, "Apply"),
+                h("button", { type: "button", class: "primary", disabled: !mayApply, onclick: () => this.#apply(false) }, "Apply"),
+                h("button", { type: "button", disabled: !mayApply, title: "Later binds keep these weights", onclick: () => this.#apply(true) }, "Set and pin"),
                 h("button", { type: "button", disabled: this.#applying, onclick: this.#reset }, "Reset"),
                 warningCount > 0 && badge(counted(warningCount, "warning"), "bad"),
             ),
@@ -151,7 +152,7 @@ export class ChangePlan {
         );
     }
 
-    async #apply() {
+    async #apply(pin) {
         const preview = this.#preview;
         const weights = this.#previewed;
         if (!(await acceptsPauses(preview))) {
@@ -161,7 +162,7 @@ export class ChangePlan {
         this.#draw();
         try {
             const result = await this.#view.send("PUT", [...this.#path, "weights"], {
-                body: { weights, if_epoch: preview.before.epoch },
+                body: { weights, pin, if_epoch: preview.before.epoch },
                 query: { ignore_pauses: movesPausedKeys(preview) },
             });
             notice(`Applied: ${percent(result.moved)} of the keys moved${withMessages(result)}, epoch ${result.after.epoch}.`);

@@ -225,6 +225,7 @@ export class WeightEditor {
                 swatch(tone),
                 h("a", { href: link }, d.destination),
                 d.destination_type === "exchange" && badge("exchange"),
+                d.pinned && badge("pinned"),
                 draft && !wrong && badge(draft.weight === 0 ? "removed" : d.weight === 0 ? "new" : `was ${d.weight}`, "change"),
                 d.state && h("small", { class: "detail" }, stateBadge(d.state), d.node),
             ),

@@ -11,6 +11,7 @@ import { forecast, withMessages } from "./ring-forecast.js";
 import { KeyTester, ringLocation } from "./ring-keys.js";
 import { lostOrderBanner, lostOrderNote, waitsCard } from "./ring-order.js";
 import { movesPausedKeys, pausesBanner } from "./ring-pauses.js";
+import { pinsCard, ringWarnings } from "./ring-pins.js";
 import { ChangePlan } from "./ring-plan.js";
 import { retirementsCard } from "./ring-retirements.js";
 import { WeightEditor } from "./ring-weights.js";
@@ -161,6 +162,7 @@ export function ringPage(view) {
     const nodes = h("div");
     const replicas = h("div");
     const retirements = h("div");
+    const pins = h("div");
     const hot = h("div");
     const history = h("div");
 
@@ -220,6 +222,7 @@ export function ringPage(view) {
             card("Weights and shares", editor.element),
             plan.element,
         ),
+        pins,
         retirements,
         h(
             "div",
@@ -239,9 +242,10 @@ export function ringPage(view) {
         const orderChanged = JSON.stringify(state.ring?.lost_order) !== JSON.stringify(ring.lost_order);
         state.ring = ring;
         ring.destinations.forEach(destination => tones.of(keyOf(destination)));
-        patch(banners, ringBanners(ring), ignoredNotes(ring), ringReplicaBanner(ring), lostOrderBanner(ring), pausesBanner(ring), waitsCard(view, ring));
+        patch(banners, ringBanners(ring), ignoredNotes(ring), ringWarnings(ring), ringReplicaBanner(ring), lostOrderBanner(ring), pausesBanner(ring), waitsCard(view, ring));
         patch(replicas, ringReplicasCard(vhost, ring));
         patch(retirements, retirementsCard(view, ring));
+        patch(pins, pinsCard(view, ring));
         editor.show(ring);
         draw();
         patch(
@@ -249,6 +253,7 @@ export function ringPage(view) {
             `${vhost} · ${ring.algorithm} · hashes the ${ring.hash_on} · epoch ${ring.epoch} · digest `,
             h("code", null, ring.digest),
             ring.ordered && " · ordered",
+            ring.seed > 0 && ` · seed ${ring.seed}`,
         );
         patch(judged, verdict(ring));
         patch(nodes, agreement(views));

@@ -333,12 +333,20 @@ class EffectsTest {
     }
 
     private static final Map<String, String> EXCHANGE_ARGUMENTS = Map.of(
-            "alternate-exchange", "conformance.RoutingTest#anAlternateExchangeGetsUnroutableMessages",
-            "hash-header", "conformance.ConsistentHashTest#aHeaderOrAPropertyCanBeHashedInsteadOfTheRoutingKey",
-            "x-hash-on", "conformance.ConsistentHashTest#argumentAliasesAreAccepted",
-            "hash-property", "conformance.ConsistentHashTest#aHeaderOrAPropertyCanBeHashedInsteadOfTheRoutingKey",
-            "hash-algorithm", "conformance.ConsistentHashTest#theRabbitmqAlgorithmPlacesEveryKeyAsRabbitmqDoes",
-            "x-algorithm", "conformance.ConsistentHashTest#argumentAliasesAreAccepted");
+            "alternate-exchange",
+            "conformance.RoutingTest#anAlternateExchangeGetsUnroutableMessages",
+            "hash-header",
+            "conformance.ConsistentHashTest#aHeaderOrAPropertyCanBeHashedInsteadOfTheRoutingKey",
+            "x-hash-on",
+            "conformance.ConsistentHashTest#argumentAliasesAreAccepted",
+            "hash-property",
+            "conformance.ConsistentHashTest#aHeaderOrAPropertyCanBeHashedInsteadOfTheRoutingKey",
+            "hash-algorithm",
+            "conformance.ConsistentHashTest#theRabbitmqAlgorithmPlacesEveryKeyAsRabbitmqDoes",
+            "hash-seed",
+            "management.HashSeedTest#nestedRingsWithDifferentSeedsFeedEveryQueue",
+            "x-algorithm",
+            "conformance.ConsistentHashTest#argumentAliasesAreAccepted");
 
     @Test
     void everyArgumentOfAnExchangeIsListed() {

@@ -83,6 +83,7 @@ class FrozenBytesTest {
             // These last fields were added later, so a record is complete without them.
             boolean hasOptionalEnd = sample.fields().endsWith("defaultQueueType=quorum)")
                     || sample.fields().contains("elastic=true")
+                    || sample.fields().endsWith("seeded=true)")
                     || sample.fields().contains("TenantOverride(")
                     || sample.fields().contains("Candidate(");
             // The optional field for the preferred leader follows a padding byte. A record without that field is

@@ -21,7 +21,7 @@ class OlderRoutersTest {
     private final CatalogUnderTest catalog = new CatalogUnderTest();
 
     private Optional<String> introducedBy(Command command) {
-        return OlderRouters.introducedBy(command, catalog.catalog);
+        return OlderRouters.RELEASE_0_2.introducedBy(command, catalog.catalog);
     }
 
     private static Command declare(Map<String, ?> arguments) {
@@ -46,7 +46,8 @@ class OlderRoutersTest {
     void aFeatureIsNotReportedAgainIfTheCatalogAlreadyUsesIt() {
         catalog.queue("first", ELASTIC);
 
-        assertThat(OlderRouters.unsupportedIn(catalog.catalog.snapshot())).isPresent();
+        assertThat(OlderRouters.RELEASE_0_2.unsupportedIn(catalog.catalog.snapshot()))
+                .isPresent();
         assertThat(introducedBy(declare(ELASTIC))).isEmpty();
     }
 
@@ -54,7 +55,7 @@ class OlderRoutersTest {
     void aRecordOfBrokenKeyOrderIsWithheldFromAnOlderRouterInsteadOfCuttingItOff() {
         Change lost = new Change.OrderLost(V, "x", new LostOrder(1, 3, "q", LostOrder.Cause.STALLED, 5));
 
-        assertThat(OlderRouters.reads(lost)).isFalse();
-        assertThat(OlderRouters.unsupportedIn(List.of(lost))).isEmpty();
+        assertThat(OlderRouters.RELEASE_0_2.reads(lost)).isFalse();
+        assertThat(OlderRouters.RELEASE_0_2.unsupportedIn(List.of(lost))).isEmpty();
     }
 }

@@ -63,8 +63,9 @@ class RetirementUpgradeTest {
 
     @Test
     void retirementsAndTheirPolicyKeyAreUnreadableForAnOlderRouter() {
-        assertThat(OlderRouters.introducedBy(RETIRE, node.catalog)).contains("retiring a queue");
-        assertThat(OlderRouters.introducedBy(POLICY, node.catalog)).contains("a policy with the key retire-after");
+        assertThat(OlderRouters.RELEASE_0_2.introducedBy(RETIRE, node.catalog)).contains("retiring a queue");
+        assertThat(OlderRouters.RELEASE_0_2.introducedBy(POLICY, node.catalog))
+                .contains("a policy with the key retire-after");
     }
 
     private void finishRetirement() {

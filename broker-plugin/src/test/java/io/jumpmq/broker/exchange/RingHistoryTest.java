@@ -34,7 +34,7 @@ class RingHistoryTest {
 
     @Test
     void theHistoryNamesADeletedQueueWithoutKeepingItInTheHeap() {
-        ConsistentHashRouter router = new ConsistentHashRouter(HashAlgorithm.JUMP, null, null);
+        ConsistentHashRouter router = new ConsistentHashRouter(HashAlgorithm.JUMP, 0, null, null);
         Destination unbound = new Queue();
         bindAndUnbind(router, unbound);
         WeakReference<Destination> deleted = bindAndUnbind(router, new Queue());

@@ -25,13 +25,13 @@ class RingFileTest {
     void aWrittenRingIsReadBack() throws IOException {
         Ring<String> ring = new Ring<>(HashAlgorithm.JUMP_BACK);
         Path file = folder.resolve("r.json");
-        RingFile.write(file, ring.state());
+        RingFile.write(file, PinnedRing.withoutPins(ring.state()));
         assertThat(RingFile.read(file)).isEqualTo(ring.state());
         ring.bind("a", 10_000);
         ring.bind("b", 3);
         ring.bind("c", 70);
         ring.remove("b");
-        RingFile.write(file, ring.state());
+        RingFile.write(file, PinnedRing.withoutPins(ring.state()));
         assertThat(RingFile.read(file)).isEqualTo(ring.state());
         try (Stream<Path> files = Files.list(folder)) {
             assertThat(files).containsExactly(file);
@@ -65,7 +65,7 @@ class RingFileTest {
         ring.bind("q1", 2);
         ring.bind("q2", 3);
         Path file = folder.resolve("r.json");
-        RingFile.write(file, ring.state());
+        RingFile.write(file, PinnedRing.withoutPins(ring.state()));
         String text = Files.readString(file);
         assertThat(text).contains(originalDamageMessage.get(0));
         Files.writeString(file, text.replace(originalDamageMessage.get(0), originalDamageMessage.get(1)));

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that key files and ring files are read alike, whatever encoding and line ends an editor gave them. */
 class SavedFilesTest {
-    private static final String RING = RingFile.text(RingState.of(
-            HashAlgorithm.JUMP, 2, List.of(new RingState.Run<>("nörth", 300), new RingState.Run<>("south", 700))));
+    private static final String RING = RingFile.text(PinnedRing.withoutPins(RingState.of(
+            HashAlgorithm.JUMP, 2, List.of(new RingState.Run<>("nörth", 300), new RingState.Run<>("south", 700)))));
 
     @TempDir
     Path folder;

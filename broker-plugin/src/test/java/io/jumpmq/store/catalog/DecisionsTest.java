@@ -338,6 +338,8 @@ class DecisionsTest {
         all.addAll(List.of(Command.InVirtualHost.class.getPermittedSubclasses()));
         all.addAll(List.of(Command.OfShovel.class.getPermittedSubclasses()));
         all.addAll(List.of(Command.OfRetirement.class.getPermittedSubclasses()));
+        all.addAll(List.of(Command.OfPins.class.getPermittedSubclasses()));
+        all.remove(Command.OfPins.class);
         all.removeAll(List.of(Command.InVirtualHost.class, Command.OfShovel.class, Command.OfRetirement.class));
         all.removeIf(Command.OfReplicas.class::isAssignableFrom); // ReplicaInvariantsTest generates these commands.
         assertThat(seen).as("kinds").isEqualTo(all);
@@ -786,7 +788,12 @@ class DecisionsTest {
                                     queue(),
                                     List.of(new TenantOverride("t", TenantOverride.Rule.RATE, "5/s")),
                                     7);
-                case 17 -> new Command.SetWeights(vhost(), exchange(), weights(), epoch());
+                case 17 ->
+                    switch (random.nextInt(4)) {
+                        case 0 -> new Command.PinWeights(vhost(), exchange(), weights());
+                        case 1 -> new Command.UnpinWeight(vhost(), exchange(), DestinationKind.QUEUE, queue());
+                        default -> new Command.SetWeights(vhost(), exchange(), weights(), epoch());
+                    };
                 case 19 ->
                     new Command.RestoreRing(
                             vhost(),

@@ -78,7 +78,8 @@ public final class ChangeCodec {
                     TRAILING_NODE));
 
     private static final TaggedCodec<Change> CHANGES = new TaggedCodec<Change>()
-            .addReadOnly(1, RecordCodec.of(Change.ExchangeDeclared.class, Map.of("home", NO_HOME)))
+            .addReadOnly(
+                    1, RecordCodec.of(Change.ExchangeDeclared.class, Map.of("home", NO_HOME, "seeded", TRAILING_FLAG)))
             .add(2, Change.ExchangeDeleted.class)
             .addReadOnly(
                     3,
@@ -116,7 +117,7 @@ public final class ChangeCodec {
                     26,
                     Change.QueueDeclared.class,
                     Map.of("owner", nullable(ConnectionId.class), "elastic", TRAILING_FLAG, "tenants", TRAILING_FLAG))
-            .add(27, Change.ExchangeDeclared.class)
+            .add(27, Change.ExchangeDeclared.class, Map.of("seeded", TRAILING_FLAG))
             .add(28, Change.NodeStarted.class)
             .add(29, Change.QueueIdsReserved.class)
             .add(30, Change.WeightsSet.class)
@@ -149,6 +150,8 @@ public final class ChangeCodec {
             .add(77, Change.RetirementEnded.class)
             .add(80, Change.ShovelSet.class)
             .add(81, Change.ShovelDeleted.class)
+            .add(85, Change.OperatorWeightSet.class)
+            .add(86, Change.OperatorWeightRemoved.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));
 
     private ChangeCodec() {}

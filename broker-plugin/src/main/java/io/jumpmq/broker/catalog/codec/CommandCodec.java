@@ -86,7 +86,9 @@ public final class CommandCodec {
             .add(80, Command.DeleteShovel.class)
             .add(81, Command.FinishShovel.class)
             .add(82, Command.RecordShovelOffset.class)
-            .add(90, Command.OverrideTenants.class);
+            .add(90, Command.OverrideTenants.class)
+            .add(95, Command.PinWeights.class)
+            .add(96, Command.UnpinWeight.class);
 
     private CommandCodec() {}
 

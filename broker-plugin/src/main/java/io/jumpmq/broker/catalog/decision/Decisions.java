@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.GroupSize;
 import io.jumpmq.broker.catalog.MemberWeight;
+import io.jumpmq.broker.catalog.OperatorWeightRules;
 import io.jumpmq.broker.catalog.PlacementTag;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -177,22 +178,45 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> bind(Command.Bind command) {
-        return RetirementRules.bind(vhost(command), command, topology.bind(vhost(command), command));
+        VirtualHost vhost = vhost(command);
+        List<Change> decided = RetirementRules.bind(vhost, command, topology.bind(vhost, command));
+        return concat(decided, OperatorWeightRules.bind(vhost, command));
     }
 
     @Override
     public List<Change> unbind(Command.Unbind command) {
-        return RetirementRules.unbind(vhost(command), command, topology.unbind(vhost(command), command));
+        VirtualHost vhost = vhost(command);
+        return RetirementRules.unbind(
+                vhost, command, topology.unbind(vhost, OperatorWeightRules.unbind(vhost, command)));
     }
 
     @Override
     public List<Change> setWeights(Command.SetWeights command) {
-        return Rings.setWeights(vhost(command), command);
+        List<Change> decided = Rings.setWeights(vhost(command), command);
+        return concat(decided, OperatorWeightRules.set(vhost(command), command, decided, catalog.cluster()));
+    }
+
+    @Override
+    public List<Change> pinWeights(Command.PinWeights command) {
+        RingUpgrade.requireProposable(command, catalog); // An older node may have joined since it was proposed.
+        return OperatorWeightRules.pin(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> unpinWeight(Command.UnpinWeight command) {
+        return OperatorWeightRules.unpin(vhost(command), command);
     }
 
     @Override
     public List<Change> restoreRing(Command.RestoreRing command) {
-        return Rings.restore(vhost(command), command);
+        List<Change> decided = Rings.restore(vhost(command), command);
+        return concat(decided, OperatorWeightRules.restore(vhost(command), command, decided, catalog.cluster()));
+    }
+
+    private static List<Change> concat(List<Change> first, List<Change> second) {
+        return second.isEmpty()
+                ? first
+                : Stream.concat(first.stream(), second.stream()).toList();
     }
 
     @Override
@@ -348,6 +372,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         DeletionProtection.requireAdmissible(command, catalog);
         Shovel.requireAdmissible(command, catalog);
         OrderingRules.requireAdmissible(command, catalog);
+        RingUpgrade.requireAdmissible(command, catalog);
         holding.requireAdmissible(command);
         PlacementTag.requireAdmissible(command, catalog);
         return lifecycle.admit(command);

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ElasticType;
 import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.value.AmqpException;
 import java.util.List;
 import java.util.Objects;
@@ -13,47 +14,66 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes which catalog changes a router of release 0.2.0 can read. The cluster enables new kinds of change without
- * waiting for routers to be upgraded. If routing does not depend on such a change, a node withholds it from an old
- * router. If routing does, the node refuses the command that would produce it.
+ * Describes which catalog changes the routers of earlier releases can read; the oldest release comes first. The cluster
+ * enables new kinds of change without waiting for routers to be upgraded. If routing does not depend on such a change,
+ * a node withholds it from an old router. If routing does, the node refuses the command that would produce it.
  */
-public final class OlderRouters {
-    /** The highest tag in {@link ChangeCodec} that release 0.2.0 knows. */
-    private static final int LAST_TAG = 72;
+public enum OlderRouters {
+    RELEASE_0_2(72),
+    RELEASES_0_3_AND_0_4(81);
 
-    private OlderRouters() {}
+    /** The highest tag in {@link ChangeCodec} that these routers know. */
+    private final int lastTag;
 
-    /**
-     * Whether this change must be withheld from a 0.2.0 router, which gets a catalog snapshot instead. These are the
-     * changes to shovels, those that record a loss of order, and those that begin or end several ring waits at once.
-     * The router still learns of the waits, because the snapshot has a separate change for each.
-     */
-    public static boolean omits(Change change) {
-        return change instanceof Change.WaitsBegun
-                || change instanceof Change.WaitsEnded
-                || change instanceof Change.OrderLost
-                || change instanceof Change.ShovelSet
-                || change instanceof Change.ShovelDeleted;
+    OlderRouters(int lastTag) {
+        this.lastTag = lastTag;
     }
 
-    /** Whether a 0.2.0 router can apply a change. */
-    public static boolean reads(Change change) {
+    /** A running router of an earlier release. */
+    public record Running(String name, OlderRouters release) {}
+
+    /** The routers of a release; null if they can read every change. */
+    public static @Nullable OlderRouters of(String version) {
+        return switch (version) {
+            case "0.2.0" -> RELEASE_0_2;
+            case "0.3.0", "0.4.0" -> RELEASES_0_3_AND_0_4;
+            default -> null;
+        };
+    }
+
+    /**
+     * Whether this change must be withheld from these routers, which get a catalog snapshot instead. That holds for
+     * operators' weights, since only nodes decide binds. For release 0.2.0, it also holds for the changes to shovels,
+     * those that record a loss of order, and those that begin or end several ring waits at once. The router still learns
+     * of the waits, because the snapshot has a separate change for each.
+     */
+    private boolean omits(Change change) {
+        if (change instanceof Change.OperatorWeightSet || change instanceof Change.OperatorWeightRemoved) {
+            return true;
+        }
+        return this == RELEASE_0_2
+                && (change instanceof Change.WaitsBegun
+                        || change instanceof Change.WaitsEnded
+                        || change instanceof Change.OrderLost
+                        || change instanceof Change.ShovelSet
+                        || change instanceof Change.ShovelDeleted);
+    }
+
+    /** Whether these routers can apply a change. */
+    public boolean reads(Change change) {
         return !omits(change) && unsupported(change) == null;
     }
 
-    /** Names the first feature in these changes that a 0.2.0 router cannot read. */
-    public static Optional<String> unsupportedIn(List<Change> changes) {
-        return changes.stream()
-                .map(OlderRouters::unsupported)
-                .filter(Objects::nonNull)
-                .findFirst();
+    /** Names the first feature in these changes that these routers cannot read. */
+    public Optional<String> unsupportedIn(List<Change> changes) {
+        return changes.stream().map(this::unsupported).filter(Objects::nonNull).findFirst();
     }
 
     /**
-     * Names the feature that a command would introduce and that a 0.2.0 router cannot read. Empty if there is none, or
+     * Names the feature that a command would introduce and that these routers cannot read. Empty if there is none, or
      * if the catalog already contains such a feature.
      */
-    public static Optional<String> introducedBy(Command command, Catalog catalog) {
+    public Optional<String> introducedBy(Command command, Catalog catalog) {
         try {
             return unsupportedIn(Decisions.decide(catalog, command))
                     .filter(feature -> unsupportedIn(catalog.snapshot()).isEmpty());
@@ -64,7 +84,19 @@ public final class OlderRouters {
         }
     }
 
-    private static @Nullable String unsupported(Change change) {
+    private @Nullable String unsupported(Change change) {
+        String feature = this == RELEASE_0_2 ? addedInRelease03(change) : null;
+        if (feature != null) {
+            return feature;
+        } else if (change instanceof Change.ExchangeDeclared exchange && exchange.seeded()) {
+            return "the argument " + ConsistentHashExchange.SEED;
+        }
+        return omits(change) || Byte.toUnsignedInt(ChangeCodec.encode(change)[0]) <= lastTag
+                ? null
+                : "the catalog record " + change.getClass().getSimpleName();
+    }
+
+    private static @Nullable String addedInRelease03(Change change) {
         if (change instanceof Change.QueueDeclared queue) {
             return ElasticType.isNamedIn(queue.arguments()) ? "the queue type elastic" : null;
         } else if (change instanceof Change.PolicySet set && RetirementRules.isNamedIn(set.policy())) {
@@ -73,11 +105,7 @@ public final class OlderRouters {
             return OptionUpgrade.isAuto(set.policy()) ? "a policy with the balance auto" : null;
         } else if (change instanceof Change.OverridesSet set) {
             return ElasticUpgrade.hasFraction(set.weights()) ? "a weight below 1" : null;
-        } else if (change instanceof Change.RetirementSet) {
-            return "retiring a queue";
         }
-        return omits(change) || Byte.toUnsignedInt(ChangeCodec.encode(change)[0]) <= LAST_TAG
-                ? null
-                : "the catalog record " + change.getClass().getSimpleName();
+        return change instanceof Change.RetirementSet ? "retiring a queue" : null;
     }
 }

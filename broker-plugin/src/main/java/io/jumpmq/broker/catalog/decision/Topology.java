@@ -63,6 +63,7 @@ final class Topology {
             Inequivalence.require(declare.autoDelete(), existing.autoDelete(), "auto_delete", existing);
             Inequivalence.require(declare.internal(), existing.internal(), "internal", existing);
             Inequivalence.require(declare.arguments(), existing.arguments(), List.of("alternate-exchange"), existing);
+            RingUpgrade.requireSameSeed(declare, existing, cluster);
             boolean mayLackQueue = existing.isDelayed() && cluster.allKnow(ClusterRecord.REPLICATION);
             return mayLackQueue ? holding.declare(vhost, declare) : List.of();
         }
@@ -82,7 +83,8 @@ final class Topology {
                 declare.autoDelete(),
                 declare.internal(),
                 declare.arguments(),
-                declare.connection().node());
+                declare.connection().node(),
+                RingUpgrade.isSeeded(declare, cluster));
         accept(() -> type.create(ExchangeTypes.wanted(declared)));
         if (!types.delays(declare.type())) {
             return List.of(declared);
@@ -200,12 +202,19 @@ final class Topology {
         VirtualHost.requireNotDefault(bind.source());
         source.requireType();
         requireShort("routing key", bind.key());
-        BindingRecord binding = new BindingRecord(destination, bind.key(), bind.arguments());
-        accept(() -> source.router().validate(binding));
-        return source.bindings.contains(binding)
-                ? List.of()
-                : List.of(new Change.BindingAdded(
-                        vhost.name(), bind.source(), bind.kind(), bind.destination(), bind.key(), bind.arguments()));
+        accept(() -> source.router().validate(new BindingRecord(destination, bind.key(), bind.arguments())));
+        Change.BindingAdded added = vhost.operatorWeights()
+                .pinned(new Change.BindingAdded(
+                        vhost.name(), bind.source(), bind.kind(), bind.destination(), bind.key(), bind.arguments()))
+                .orElse(null);
+        if (added == null) {
+            return List.of();
+        }
+        BindingRecord binding = new BindingRecord(destination, added.key(), added.arguments());
+        if (!added.key().equals(bind.key())) {
+            accept(() -> source.router().validate(binding));
+        }
+        return source.bindings.contains(binding) ? List.of() : List.of(added);
     }
 
     /**

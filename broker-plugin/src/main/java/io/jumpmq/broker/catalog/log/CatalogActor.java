@@ -60,7 +60,7 @@ public final class CatalogActor implements CatalogLog.Machine {
 
     private volatile int groupSize = ReplicaSet.DEFAULT_SIZE;
 
-    private volatile Supplier<Optional<String>> olderRouter = Optional::empty;
+    private volatile Supplier<Optional<OlderRouters.Running>> olderRouter = Optional::empty;
 
     /**
      * True while changes are applied. If it stays true after an exception, the catalog is half changed and must not be
@@ -98,10 +98,10 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Makes this actor refuse commands whose changes {@linkplain OlderRouters 0.2.0 routers} cannot read, while such a
-     * router is running. The supplier returns the name of one that is, or empty.
+     * Makes this actor refuse commands whose changes {@linkplain OlderRouters older routers} cannot read, while such a
+     * router is running. The supplier returns the oldest one that is, or empty.
      */
-    public void protectRouters(Supplier<Optional<String>> older) {
+    public void protectRouters(Supplier<Optional<OlderRouters.Running>> older) {
         olderRouter = older;
     }
 
@@ -369,12 +369,12 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     private CatalogLog.@Nullable Outcome refusalForRouters(List<Command> commands) {
-        Optional<String> router = olderRouter.get();
+        Optional<OlderRouters.Running> router = olderRouter.get();
         for (int i = 0; router.isPresent() && i < commands.size(); i++) {
-            Optional<String> feature = OlderRouters.introducedBy(commands.get(i), catalog);
+            Optional<String> feature = router.get().release().introducedBy(commands.get(i), catalog);
             if (feature.isPresent()) {
-                String text = feature.get() + " is not supported by router '" + router.get()
-                        + "', which runs an older release: finish the upgrade first";
+                String text = feature.get() + " is not supported by router '"
+                        + router.get().name() + "', which runs an older release: finish the upgrade first";
                 return new CatalogLog.Outcome.Refused(i, new AmqpException(ReplyCode.PRECONDITION_FAILED, text));
             }
         }

@@ -152,6 +152,11 @@ public final class CatalogDifference {
             return true;
         } else if (change instanceof Change.RingRestored ring) {
             return !now.containsKey(bytes) || rebound.contains(exchange(ring.vhost(), ring.exchange()));
+        } else if (change instanceof Change.OperatorWeightSet set) {
+            return !now.containsKey(bytes)
+                    || replaced.contains(exchange(set.vhost(), set.exchange()))
+                    || replaced.contains(destination(
+                            set.vhost(), set.weight().kind(), set.weight().destination()));
         } else if (change instanceof Change.RingNoted note) {
             return !keysNow.contains(exchange(note.vhost(), note.exchange()));
         }
@@ -241,6 +246,13 @@ public final class CatalogDifference {
         } else if (change instanceof Change.RetirementSet one) {
             return List.of(
                     "retirement", one.retirement().queueId(), one.retirement().exchange());
+        } else if (change instanceof Change.OperatorWeightSet one) {
+            return List.of(
+                    "operator's weight",
+                    one.vhost(),
+                    one.exchange(),
+                    one.weight().kind(),
+                    one.weight().destination());
         } else if (change instanceof Change.UserPut one) {
             return List.of("user", one.name());
         } else if (change instanceof Change.PermissionSet one) {
@@ -287,6 +299,12 @@ public final class CatalogDifference {
         } else if (change instanceof Change.RetirementSet one) {
             return new Change.RetirementEnded(
                     one.vhost(), one.retirement().exchange(), one.retirement().queue());
+        } else if (change instanceof Change.OperatorWeightSet one) {
+            return new Change.OperatorWeightRemoved(
+                    one.vhost(),
+                    one.exchange(),
+                    one.weight().kind(),
+                    one.weight().destination());
         } else if (change instanceof Change.UserPut one) {
             return new Change.UserDeleted(one.name());
         } else if (change instanceof Change.PermissionSet one) {

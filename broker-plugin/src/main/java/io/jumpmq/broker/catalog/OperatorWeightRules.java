@@ -1,0 +1,147 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.exchange.BindingRecord;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingChange;
+import io.jumpmq.ring.RingState;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what commands do to {@linkplain OperatorWeight operators' weights}, and what pins do to binds and unbinds. It
+ * changes no state.
+ *
+ * <ul>
+ *   <li>Setting weights or restoring a ring records the new weights. A pinned destination stays pinned, at its new one.
+ *   <li>A bind of a pinned destination gets the pinned weight. The pin remembers the bind's key, so that an unbind
+ *       with that key removes the binding.
+ *   <li>A pin outlasts an unbind and a retirement, so the destination returns to the ring with the pinned weight.
+ * </ul>
+ */
+public final class OperatorWeightRules {
+    private OperatorWeightRules() {}
+
+    /** Returns the changes that record the weights of a command, given its other changes. */
+    public static List<Change> set(
+            VirtualHost vhost, Command.SetWeights command, List<Change> decided, ClusterRecord cluster) {
+        boolean deletesRing = decided.contains(new Change.ExchangeDeleted(vhost.name(), command.exchange()));
+        return deletesRing || !cluster.allKnow(ClusterRecord.OPERATOR_WEIGHTS)
+                ? List.of()
+                : recordAll(vhost, command.exchange(), command.weights(), false);
+    }
+
+    /** Returns the changes that record the weights which a restored ring changes, given the command's other changes. */
+    public static List<Change> restore(
+            VirtualHost vhost, Command.RestoreRing command, List<Change> decided, ClusterRecord cluster) {
+        if (!cluster.allKnow(ClusterRecord.OPERATOR_WEIGHTS)
+                || decided.stream().noneMatch(Change.RingRestored.class::isInstance)) {
+            return List.of();
+        }
+        RingState<RingMember> before = Rings.require(vhost, command.exchange()).state();
+        List<Command.Weight> changed = new ArrayList<>();
+        new RingChange<>(before, Rings.restored(vhost, command.exchange(), command.array()))
+                .weights()
+                .forEach((member, weight) -> {
+                    if (weight.changed()) {
+                        changed.add(new Command.Weight(
+                                DestinationKind.of(member.destination()),
+                                member.destination().name(),
+                                weight.after()));
+                    }
+                });
+        return recordAll(vhost, command.exchange(), changed, false);
+    }
+
+    public static List<Change> pin(VirtualHost vhost, Command.PinWeights command) {
+        Rings.require(vhost, command.exchange());
+        ExchangeRecord ring = vhost.requireExchange(command.exchange());
+        Rings.wanted(vhost, command.weights()).forEach((destination, weight) -> {
+            BindingRecord binding = ring.current.get(destination);
+            if (binding != null && Integer.parseInt(binding.key()) != weight) {
+                throw new AmqpException(
+                        ReplyCode.PRECONDITION_FAILED,
+                        "cannot pin " + destination + " at weight " + weight + ": its weight on " + ring + " is "
+                                + binding.key());
+            }
+        });
+        return recordAll(vhost, command.exchange(), command.weights(), true);
+    }
+
+    public static List<Change> unpin(VirtualHost vhost, Command.UnpinWeight command) {
+        ExchangeRecord ring = vhost.requireExchange(command.exchange());
+        Destination destination = vhost.requireDestination(command.kind(), command.destination());
+        OperatorWeight pin = vhost.operatorWeights().pin(command.exchange(), command.kind(), command.destination());
+        if (pin == null) {
+            throw new AmqpException(ReplyCode.NOT_FOUND, destination + " is not pinned on " + ring);
+        }
+        return replace(
+                vhost,
+                command.exchange(),
+                new OperatorWeight(pin.kind(), pin.destination(), pin.weight(), pin.boundKey(), false));
+    }
+
+    /** Returns the change by which a destination's pin remembers the key of a valid bind; none if it is not pinned. */
+    public static List<Change> bind(VirtualHost vhost, Command.Bind command) {
+        OperatorWeight pin = vhost.operatorWeights().pin(command.source(), command.kind(), command.destination());
+        return pin == null
+                ? List.of()
+                : replace(
+                        vhost,
+                        command.source(),
+                        new OperatorWeight(pin.kind(), pin.destination(), pin.weight(), command.key(), true));
+    }
+
+    /** Gives an unbind the key of the actual binding, if it names a bind whose weight a pin has replaced. */
+    public static Command.Unbind unbind(VirtualHost vhost, Command.Unbind command) {
+        OperatorWeight pin = vhost.operatorWeights().pin(command.source(), command.kind(), command.destination());
+        if (pin == null || pin.boundKey().isEmpty() || !pin.boundKey().equals(command.key())) {
+            return command;
+        }
+        BindingRecord binding = bindingOf(vhost, command.source(), command.kind(), command.destination());
+        return binding == null ? command : command.withKey(binding.key());
+    }
+
+    private static List<Change> recordAll(
+            VirtualHost vhost, String exchange, List<Command.Weight> weights, boolean pins) {
+        List<Change> changes = new ArrayList<>();
+        for (Command.Weight weight : weights) {
+            OperatorWeight earlier = vhost.operatorWeights().of(exchange, weight.kind(), weight.destination());
+            String boundKey = boundKey(earlier, bindingOf(vhost, exchange, weight.kind(), weight.destination()));
+            boolean isPinned = pins || (earlier != null && earlier.pinned());
+            changes.addAll(replace(
+                    vhost,
+                    exchange,
+                    new OperatorWeight(weight.kind(), weight.destination(), weight.weight(), boundKey, isPinned)));
+        }
+        return changes;
+    }
+
+    /** The key of a destination's last bind. That is the binding's own key, unless an operator has replaced it. */
+    private static String boundKey(@Nullable OperatorWeight earlier, @Nullable BindingRecord binding) {
+        if (binding != null && (earlier == null || earlier.isUndoneAt(Integer.parseInt(binding.key())))) {
+            return binding.key();
+        }
+        return earlier == null ? "" : earlier.boundKey();
+    }
+
+    private static @Nullable BindingRecord bindingOf(
+            VirtualHost vhost, String exchange, DestinationKind kind, String destination) {
+        return vhost.requireExchange(exchange).current.get(vhost.requireDestination(kind, destination));
+    }
+
+    private static List<Change> replace(VirtualHost vhost, String exchange, OperatorWeight next) {
+        OperatorWeight earlier = vhost.operatorWeights().of(exchange, next.kind(), next.destination());
+        if (next.matters()) {
+            return next.equals(earlier)
+                    ? List.of()
+                    : List.of(new Change.OperatorWeightSet(vhost.name(), exchange, next));
+        }
+        return earlier == null
+                ? List.of()
+                : List.of(new Change.OperatorWeightRemoved(vhost.name(), exchange, next.kind(), next.destination()));
+    }
+}

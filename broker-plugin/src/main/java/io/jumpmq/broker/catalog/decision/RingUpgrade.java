@@ -1,0 +1,84 @@
+package io.jumpmq.broker.catalog.decision;
+
+import static io.jumpmq.broker.exchange.ConsistentHashExchange.SEED;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DelayedExchange;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.Inequivalence;
+import io.jumpmq.broker.catalog.RingSettings;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.List;
+import java.util.OptionalLong;
+
+/**
+ * Keeps pins and seeds compatible with earlier releases. An older node cannot read an operator's weight. It stores the
+ * argument {@code hash-seed} and ignores it, so all nodes must do the same while it is in the cluster.
+ */
+public final class RingUpgrade {
+    private RingUpgrade() {}
+
+    /** Refuses a pin, or a new ring with a seed (406), before it enters the log of a cluster with an older member. */
+    public static void requireProposable(Command command, Catalog catalog) {
+        if (command instanceof Command.OfPins && !catalog.cluster().allKnow(ClusterRecord.OPERATOR_WEIGHTS)) {
+            throw unsupported("pinning a weight");
+        } else if (command instanceof Command.DeclareExchange declare
+                && asksForSeed(declare)
+                && !catalog.cluster().allKnow(ClusterRecord.HASH_SEEDS)) {
+            VirtualHost vhost = catalog.vhost(declare.vhost());
+            if (vhost != null && vhost.exchange(declare.name()) == null) {
+                throw unsupported("the argument " + SEED);
+            }
+        }
+    }
+
+    /**
+     * Refuses to admit a node that does not support the seeds and operators' weights that exist. Comparing catalog
+     * versions is not enough: a cluster founded from a standalone node starts at a low version, but keeps that node's rings.
+     */
+    static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
+        for (VirtualHost vhost : catalog.inOrder()) {
+            if (command.catalogVersion() < ClusterRecord.OPERATOR_WEIGHTS
+                    && !vhost.operatorWeights().isEmpty()) {
+                throw AdmissionRefusal.unsupported(
+                        command, "records of the ring weights that operators have set or pinned");
+            } else if (command.catalogVersion() < ClusterRecord.HASH_SEEDS
+                    && vhost.exchanges().stream().anyMatch(exchange -> exchange.seed() != 0)) {
+                throw AdmissionRefusal.unsupported(command, "rings with a " + SEED);
+            }
+        }
+    }
+
+    /** Whether the {@code hash-seed} of a new exchange takes effect. Only then is it validated. */
+    static boolean isSeeded(Command.DeclareExchange declare, ClusterRecord cluster) {
+        return asksForSeed(declare) && cluster.allKnow(ClusterRecord.HASH_SEEDS);
+    }
+
+    /** A declaration of an existing ring may omit its seed, but not change it. An ignored seed is not compared. */
+    static void requireSameSeed(Command.DeclareExchange declare, ExchangeRecord existing, ClusterRecord cluster) {
+        if (existing.hasRing()
+                && !existing.ignoresSeed()
+                && declare.arguments().has(SEED)
+                && cluster.allKnow(ClusterRecord.HASH_SEEDS)
+                && !ConsistentHashExchange.seed(declare.arguments().get(SEED))
+                        .equals(OptionalLong.of(existing.seed()))) {
+            Inequivalence.require(declare.arguments(), existing.arguments(), List.of(SEED), existing);
+        }
+    }
+
+    private static boolean asksForSeed(Command.DeclareExchange declare) {
+        return DelayedExchange.routingType(declare.type(), declare.arguments()).equals(ConsistentHashExchange.NAME)
+                && RingSettings.asksForSeed(declare.arguments());
+    }
+
+    private static AmqpException unsupported(String what) {
+        return new AmqpException(
+                ReplyCode.PRECONDITION_FAILED,
+                what + " is not supported by all nodes of the cluster: finish the upgrade first");
+    }
+}

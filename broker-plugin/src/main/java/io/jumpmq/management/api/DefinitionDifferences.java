@@ -1,0 +1,157 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.ElasticType;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueArguments;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.management.node.KeptObjects;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingState;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Compares the elements of {@code load_definitions} with existing objects, and words each difference as a problem. */
+public final class DefinitionDifferences {
+    private static final int MAX_LISTED = 10;
+    private static final String OR_EDIT = " To keep it as it is, edit the file and restart the node.";
+
+    private DefinitionDifferences() {}
+
+    public static KeptObjects.Comparison of(Command.DeclareQueue wanted) {
+        return vhost -> Optional.ofNullable(vhost.queue(wanted.name())).flatMap(queue -> compare(wanted, queue));
+    }
+
+    public static KeptObjects.Comparison of(Command.DeclareExchange wanted) {
+        return vhost ->
+                Optional.ofNullable(vhost.exchange(wanted.name())).flatMap(exchange -> compare(wanted, exchange));
+    }
+
+    /** Finds what would keep a ring from being restored: another hash, or a destination that the file lacks. */
+    public static KeptObjects.Comparison of(String exchange, RingDocuments.Contents wanted) {
+        return vhost -> Optional.ofNullable(vhost.exchange(exchange)).flatMap(ring -> compare(wanted, ring));
+    }
+
+    private static Optional<Map<String, @Nullable Object>> compare(Command.DeclareQueue wanted, QueueRecord queue) {
+        List<String> differences = new ArrayList<>();
+        add(differences, "durable", wanted.durable(), queue.durable());
+        add(differences, "auto_delete", wanted.autoDelete(), queue.autoDelete());
+        add(differences, "exclusive", wanted.exclusive(), queue.isExclusive());
+        List<ArgumentDifference> arguments = ArgumentDifference.between(wanted.arguments(), queue.arguments());
+        boolean inPlace =
+                differences.isEmpty() && arguments.stream().allMatch(one -> one.isPlain() && changesInPlace(one));
+        arguments.forEach(one -> differences.add(one.describe()));
+        return problem("queue", queue.vhost(), queue.name(), differences)
+                .map(problem -> inPlace
+                        ? problem.next(
+                                "Change the queue in place." + OR_EDIT,
+                                change(queue, arguments).needing(Needs.CONFIGURE_QUEUE))
+                        : problem.next(
+                                "That cannot be changed in place: stop its publishers, let it drain, delete it, and restart the node."
+                                        + OR_EDIT,
+                                new NextCommand("ctl delete_queue", queue.vhost(), queue.name())
+                                        .with("--if-empty")
+                                        .needing(Needs.CONFIGURE_QUEUE)));
+    }
+
+    /** Whether {@code jumpmq queues change} can apply a difference. */
+    private static boolean changesInPlace(ArgumentDifference difference) {
+        return switch (difference.name()) {
+            case QueueArguments.TYPE ->
+                "quorum".equals(difference.current()) && ElasticType.NAME.equals(difference.wanted());
+            case "x-elastic", "x-elastic-buckets", "x-max-priority", "x-single-active-consumer" -> false;
+            default -> true;
+        };
+    }
+
+    private static NextCommand change(QueueRecord queue, List<ArgumentDifference> arguments) {
+        Stream<String> values =
+                arguments.stream().filter(one -> one.wanted() != null).map(one -> one.name() + "=" + one.wanted());
+        NextCommand command = new NextCommand(
+                "queues change",
+                queue.vhost(),
+                Stream.concat(Stream.of(queue.name()), values).toArray(String[]::new));
+        arguments.stream().filter(one -> one.wanted() == null).forEach(one -> command.with("--remove", one.name()));
+        return command;
+    }
+
+    private static Optional<Map<String, @Nullable Object>> compare(
+            Command.DeclareExchange wanted, ExchangeRecord exchange) {
+        List<String> differences = new ArrayList<>();
+        add(differences, "type", wanted.type(), exchange.type());
+        add(differences, "durable", wanted.durable(), exchange.durable());
+        add(differences, "auto_delete", wanted.autoDelete(), exchange.autoDelete());
+        add(differences, "internal", wanted.internal(), exchange.internal());
+        ArgumentDifference.between(wanted.arguments(), exchange.arguments())
+                .forEach(one -> differences.add(one.describe()));
+        return replacement(exchange, differences);
+    }
+
+    private static Optional<Map<String, @Nullable Object>> replacement(
+            ExchangeRecord exchange, List<String> differences) {
+        return problem("exchange", exchange.vhost(), exchange.name(), differences)
+                .map(problem -> problem.next(
+                        "An exchange cannot be changed in place: note its bindings, stop its publishers, delete it on its page, and restart the node."
+                                + OR_EDIT,
+                        new NextCommand("ctl list_bindings", exchange.vhost())));
+    }
+
+    private static Optional<Map<String, @Nullable Object>> compare(
+            RingDocuments.Contents wanted, ExchangeRecord exchange) {
+        if (!(exchange.router() instanceof ConsistentHashRouter router)) {
+            return replacement(exchange, List.of("it has no ring, and has one in the file"));
+        }
+        RingState<RingMember> ring = router.state();
+        List<String> differences = new ArrayList<>();
+        add(differences, "its ring's algorithm", wanted.array().algorithm(), ring.algorithm());
+        add(differences, "its ring's seed", wanted.seed(), ring.seed());
+        if (!differences.isEmpty()) {
+            return replacement(exchange, differences);
+        }
+        List<Destination> others = othersOn(ring, wanted.array());
+        others.forEach(other -> differences.add(
+                Documents.kind(other) + " '" + other.name() + "' is on its ring, and not in the file's"));
+        Stream<String> removals = others.stream().filter(Destination::isQueue).map(queue -> queue.name() + "=0");
+        String[] names = Stream.concat(Stream.of(exchange.name()), removals).toArray(String[]::new);
+        return problem("exchange", exchange.vhost(), exchange.name(), differences)
+                .map(problem -> problem.with("exchange", exchange.name())
+                        .next(
+                                "Take those destinations off the ring, and restart the node." + OR_EDIT,
+                                new NextCommand(names.length > 1 ? "ring set" : "ring show", exchange.vhost(), names)));
+    }
+
+    /** The destinations of a ring that another ring lacks. */
+    public static List<Destination> othersOn(RingState<RingMember> ring, Command.RingArray other) {
+        Set<List<Object>> wanted = new HashSet<>();
+        other.runs().forEach(run -> wanted.add(List.of(run.kind(), run.destination())));
+        return ring.weights().keySet().stream()
+                .map(RingMember::destination)
+                .filter(destination -> !wanted.contains(List.of(DestinationKind.of(destination), destination.name())))
+                .toList();
+    }
+
+    private static void add(List<String> differences, String property, Object wanted, Object current) {
+        if (!wanted.equals(current)) {
+            differences.add(ArgumentDifference.describe(property, wanted, current));
+        }
+    }
+
+    private static Optional<Problem> problem(String type, String vhost, String name, List<String> differences) {
+        String cause = "It differs from load_definitions, and was kept: "
+                + String.join("; ", differences.subList(0, Math.min(MAX_LISTED, differences.size())))
+                + (differences.size() > MAX_LISTED ? "; and " + (differences.size() - MAX_LISTED) + " more." : ".");
+        return differences.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        new Problem(type, vhost, name).is(Problem.Severity.WARNING, "definition_differs", null, cause));
+    }
+}

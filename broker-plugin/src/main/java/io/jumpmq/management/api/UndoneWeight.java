@@ -1,0 +1,107 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.OperatorWeight;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.RingHistory;
+import io.jumpmq.broker.exchange.RingMember;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An operator's weight on a ring that a later bind has replaced.
+ *
+ * @param weight the destination's weight now
+ */
+record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) {
+    private static final String KIND = "weight_undone";
+
+    /** Those of one ring, sorted by destination. */
+    static List<UndoneWeight> on(VirtualHost vhost, ExchangeRecord ring) {
+        List<OperatorWeight> all = vhost.operatorWeights().of(ring.name());
+        if (all.isEmpty() || !(ring.router() instanceof ConsistentHashRouter router)) {
+            return List.of();
+        }
+        Map<List<Object>, Integer> weights = new HashMap<>();
+        router.state().weights().forEach((member, weight) -> weights.put(nameOf(member), weight));
+        return all.stream()
+                .map(set -> new UndoneWeight(ring, set, weights.getOrDefault(nameOf(set), 0)))
+                .filter(one -> one.set.isUndoneAt(one.weight))
+                .toList();
+    }
+
+    /** A row for the list of problems for each undone weight of a ring. Its age comes from the ring's history. */
+    static List<Map<String, @Nullable Object>> problems(VirtualHost vhost, ExchangeRecord ring, long nowMillis) {
+        List<UndoneWeight> undone = on(vhost, ring);
+        Map<List<Object>, Long> ages = new HashMap<>();
+        if (!undone.isEmpty() && ring.router() instanceof ConsistentHashRouter router) {
+            for (RingHistory.Entry entry : router.history()) {
+                entry.change().weights().forEach((member, weight) -> {
+                    if (weight.changed()) {
+                        ages.putIfAbsent(nameOf(member), nowMillis - entry.atMillis());
+                    }
+                });
+                if (undone.stream().allMatch(one -> ages.containsKey(nameOf(one.set)))) {
+                    break;
+                }
+            }
+        }
+        return undone.stream()
+                .map(one -> one.problem(ages.get(nameOf(one.set))))
+                .toList();
+    }
+
+    private static List<Object> nameOf(RingMember member) {
+        return List.of(
+                DestinationKind.of(member.destination()), member.destination().name());
+    }
+
+    private static List<Object> nameOf(OperatorWeight set) {
+        return List.of(set.kind(), set.destination());
+    }
+
+    private Map<String, @Nullable Object> problem(@Nullable Long ageMillis) {
+        String cause = "A bind has changed its weight on the ring '" + ring.name() + "' from " + set.weight()
+                + ", which an operator had set, to " + weight + ".";
+        return new Problem(Documents.kind(set.kind()), ring.vhost(), set.destination())
+                .is(Problem.Severity.WARNING, KIND, ageMillis, cause)
+                .with("exchange", ring.name())
+                .next(advice() + ". To accept the weight " + weight + " instead, set that one.", command());
+    }
+
+    RingWarnings.Warning warning() {
+        return new RingWarnings.Warning(
+                KIND,
+                "a bind has changed the weight of " + destination() + " from " + set.weight()
+                        + ", which an operator had set, to " + weight + ". " + advice());
+    }
+
+    /** The line for the log. */
+    String describe(String user) {
+        return ring + ": a bind" + (user.isEmpty() ? "" : " by user '" + user + "'") + " has changed the weight of "
+                + destination() + " from " + set.weight() + ", which an operator had set, to " + weight
+                + ", so keys have moved. " + advice() + ": " + command();
+    }
+
+    private String destination() {
+        return Documents.kind(set.kind()) + " '" + set.destination() + "'";
+    }
+
+    private String advice() {
+        return "Set the weight again" + (set.kind() == DestinationKind.QUEUE ? "" : " on the ring's page")
+                + ", and pin it so that binds keep it";
+    }
+
+    /** The command line sets only the weights of queues. */
+    private NextCommand command() {
+        return set.kind() == DestinationKind.QUEUE
+                ? new NextCommand("ring set", ring.vhost(), ring.name(), set.destination() + "=" + set.weight())
+                        .with("--pin")
+                        .needing(Needs.RING_WEIGHT)
+                : new NextCommand("ring history", ring.vhost(), ring.name());
+    }
+}

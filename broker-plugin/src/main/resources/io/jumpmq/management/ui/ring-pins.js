@@ -1,0 +1,44 @@
+// The weights of a ring that an operator has pinned, and the broker's warnings about the ring.
+
+import { h } from "./dom.js";
+import { count } from "./format.js";
+import { actionButton, card, confirm, notice, table, warning } from "./parts.js";
+import { keyOf } from "./ring-figure.js";
+
+const MAX_WARNINGS = 5;
+
+/** Banners for weights that a bind has undone, and for nested rings with the same seed. */
+export function ringWarnings(ring) {
+    const more = ring.warnings.length - MAX_WARNINGS;
+    return [
+        ...ring.warnings.slice(0, MAX_WARNINGS).map(({ kind, message }, i) => warning(`${kind}-${i}`, "Warning:", `${message}.`)),
+        more > 0 && warning("more-warnings", "More warnings:", `${count(more)}. The Overview lists them.`),
+    ];
+}
+
+async function unpin(view, ring, pin) {
+    const told = [h("p", null, `It keeps the weight ${pin.weight} until it is bound again. That bind then sets the weight, which may move keys.`)];
+    if (await confirm({ title: `Unpin “${pin.destination}”?`, told, button: "Unpin" })) {
+        await view.send("DELETE", ["rings", ring.vhost, ring.exchange, "pins", pin.destination_type === "queue" ? "q" : "e", pin.destination], {});
+        notice("The weight is unpinned.");
+        await view.refresh();
+    }
+}
+
+/** The pins, including those of destinations that are off the ring; nothing if there are none. */
+export function pinsCard(view, ring) {
+    const columns = [
+        { title: "Destination", cell: pin => pin.destination },
+        { title: "Type", minor: true, cell: pin => pin.destination_type },
+        { title: "Weight", numeric: true, cell: pin => count(pin.weight) },
+        { title: "Actions", cell: pin => actionButton("Unpin…", () => unpin(view, ring, pin)) },
+    ];
+    return (
+        ring.pins.length > 0 &&
+        card(
+            "Pinned weights",
+            h("p", { class: "muted" }, "A bind of these destinations succeeds, and gets the pinned weight. Weight 0 keeps a destination off the ring."),
+            table({ caption: "Pinned weights", columns, rows: ring.pins, key: keyOf }),
+        )
+    );
+}
