@@ -359,6 +359,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
                 || command instanceof Command.SetVhostProtection
                 || command instanceof Command.SetMemberWeights
                 || command instanceof Command.OverrideTenants
+                || command instanceof Command.ChangeQueue
                 || command instanceof Command.RestoreRing;
     }
 

@@ -42,6 +42,7 @@ final class Audit {
             "auto_delete",
             "before",
             "configure",
+            "confirm",
             "count",
             "default_queue_type",
             "definition",

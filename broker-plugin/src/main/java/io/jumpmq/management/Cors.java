@@ -70,7 +70,7 @@ public record Cors(Set<String> origins, int maxAgeSeconds) {
         if (!exchange.getRequestMethod().equals(Methods.OPTIONS) || !asked.contains(Names.REQUEST_METHOD)) {
             return false;
         }
-        told.put(Names.ALLOW_METHODS, trusted ? "HEAD, GET, PUT, POST, DELETE, OPTIONS" : "HEAD, GET, OPTIONS");
+        told.put(Names.ALLOW_METHODS, trusted ? "HEAD, GET, PUT, PATCH, POST, DELETE, OPTIONS" : "HEAD, GET, OPTIONS");
         told.put(Names.MAX_AGE, maxAgeSeconds);
         if (asked.contains(Names.REQUEST_HEADERS)) {
             told.put(Names.ALLOW_HEADERS, asked.getFirst(Names.REQUEST_HEADERS));

@@ -23,6 +23,7 @@ import java.util.Map;
  * <ul>
  * <li>{@link WorkClients}: consumers fail, die and are redeployed.
  * <li>{@link QueueOperator}: operators pause keys and queues, inspect and move messages, and move leaders.
+ * <li>{@link QueueChanger}: they change the keys and tenants of queues, and make plain ones elastic.
  * <li>{@link RingOperator}, {@link RetirementChanges}: they change the ring, and retire and delete its queues.
  * <li>{@link ShovelOperator}: they redefine and restart shovels.
  * <li>{@link WorkFaults}: with most seeds, nodes crash, stall and are partitioned.
@@ -116,6 +117,12 @@ final class KeyedWorkStory extends Story {
             if (plan.hasFailures() && i == shovelStep) {
                 faults.stallShovel(shovels.routes().get((int) (seed / 2 % 3)));
             }
+            if (i % 8 == seed % 8) {
+                nodes.serving()
+                        .filter(node -> !node.isPaused())
+                        .findFirst()
+                        .ifPresent(node -> queues.changer.change(node, backloggedQueue(), "changes of queues"));
+            }
             step(dice.pick(cluster.nodes()), dice.pick(cluster.nodes()));
             clients.run(dice.below(dice.oneIn(10) ? 200 : 12));
             shovels.observe();
@@ -201,6 +208,10 @@ final class KeyedWorkStory extends Story {
         }
     }
 
+    private String backloggedQueue() {
+        return QUEUES.contains(clients.slowQueue()) && dice.oneIn(2) ? clients.slowQueue() : dice.pick(QUEUES);
+    }
+
     private void drain(ClusteredNode node) {
         if (nodes.drain(node)) {
             counts.add("drains");
@@ -251,6 +262,7 @@ final class KeyedWorkStory extends Story {
         List<String> stranded = ring.strandedOn(lost, survivor);
         if (stranded.isEmpty()) {
             strikeBesideDeadNode();
+            queues.changer.change(survivor, dice.pick(QUEUES), "changes of queues with a dead node");
             counts.add("retirements with a dead node");
             ring.retire(survivor, dice.pick(QUEUES));
         } else if (stranded.size() < QUEUES.size()) {

@@ -12,6 +12,8 @@ class KeyedWorkStoryTest {
     private static final List<String> FREQUENT_EVENTS = List.of(
             "confirms",
             "ring changes",
+            "changes of x-hash-header",
+            "queues that became elastic",
             "resends",
             "copies by consumers",
             "failures: POISON",
@@ -63,6 +65,7 @@ class KeyedWorkStoryTest {
             "automatic retirements",
             "crashes during a retirement",
             "retirements with a dead node",
+            "changes of queues with a dead node",
             "shovels with a dead node",
             "shovels held back by ELASTIC_QUEUE",
             "shovels held back by RING",
@@ -95,6 +98,7 @@ class KeyedWorkStoryTest {
             "dead letters: delivery_limit");
     private static final List<String> TENANT_EVENTS = List.of(
             "overrides of tenants",
+            "changes of x-tenant-word",
             "tenants served beside a flood",
             "floods within their rates",
             "tenants served beside an outage",

@@ -43,6 +43,7 @@ final class QueueOperator {
     private final WorkNodes nodes;
     private final WorkLedger jobs;
     private final WorkClients clients;
+    final QueueChanger changer;
 
     /** By queue, how often an operator has asked to pause or resume it. */
     private final Map<String, Integer> requests = new HashMap<>();
@@ -55,6 +56,7 @@ final class QueueOperator {
         this.nodes = context.nodes();
         this.jobs = context.jobs();
         this.clients = clients;
+        this.changer = new QueueChanger(context);
     }
 
     void transferLead(ClusteredNode node, String queue, ClusteredNode to) {
@@ -83,9 +85,10 @@ final class QueueOperator {
     void pause(String queue, String key) {
         cluster.trace("pause " + key + " in " + queue);
         int resumes = (int) counts.of("resumes");
+        BooleanSupplier isUnchanged = changer.staysUnchanged(queue);
         act(queue, Action.PAUSE, key, () -> {
             counts.add("pauses of keys");
-            if (resumes == counts.of("resumes")) {
+            if (resumes == counts.of("resumes") && isUnchanged.getAsBoolean()) {
                 jobs.paused(queue, key);
             }
         });

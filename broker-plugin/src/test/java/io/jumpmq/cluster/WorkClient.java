@@ -57,10 +57,12 @@ final class WorkClient implements SimulatedClient.Listener {
     void publish(Job job) {
         unconfirmed.put(++published, job);
         jobs.published(job, id);
-        FieldTable headers = FieldTable.of(
-                plan.hasTenants()
-                        ? Map.of("x-deduplication-header", job.id, WorkQueue.TENANT_HEADER, job.tenant())
-                        : Map.of("x-deduplication-header", job.id));
+        Map<String, String> named = new TreeMap<>(
+                Map.of("x-deduplication-header", job.id, QueueChanger.KEY_HEADER, Job.routingKeyOf(job.key, plan)));
+        if (plan.hasTenants()) {
+            named.put(WorkQueue.TENANT_HEADER, job.tenant());
+        }
+        FieldTable headers = FieldTable.of(named);
         MessageProperties properties = new MessageProperties(
                 null, null, headers, 2, null, null, null, null, null, null, null, null, null, null);
         peer.publish(

@@ -182,6 +182,10 @@ final class WorkLedger {
         paused.putIfAbsent(List.of(queue, key), new HashSet<>());
     }
 
+    void keysMayChange(String queue) {
+        paused.keySet().removeIf(place -> place.get(0).equals(queue));
+    }
+
     void resuming(String key) {
         paused.keySet().removeIf(place -> place.get(1).equals(key));
     }

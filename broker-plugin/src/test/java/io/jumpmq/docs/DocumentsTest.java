@@ -35,6 +35,7 @@ class DocumentsTest {
             "compatibility.md",
             "glossary.md",
             "http-api.md",
+            "queue-settings.md",
             "store-format.md");
 
     static Stream<Path> documents() throws IOException {

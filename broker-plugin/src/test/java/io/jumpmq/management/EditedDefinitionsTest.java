@@ -6,7 +6,7 @@ import io.jumpmq.app.CapturedLog;
 import org.junit.jupiter.api.Test;
 
 /** A node starts although {@code load_definitions} differs from its objects. */
-class EditedDefinitionsTest extends RingScene {
+class EditedDefinitionsTest extends BrokerScene {
     private static final String KIND = "definition_differs";
 
     @Test

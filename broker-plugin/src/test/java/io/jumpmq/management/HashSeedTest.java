@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The exchange argument {@code hash-seed}, and the warnings for nested rings without it. */
-class HashSeedTest extends RingScene {
+class HashSeedTest extends BrokerScene {
     private static final int KEYS = 800;
 
     /** Publishes to a ring that feeds the rings a and b, and returns the number of messages in their four queues. */

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Undone and pinned weights, as an operator sees them. The ring {@code x} has the queues a and b, with weight 1. */
-class RingPinsTest extends RingScene {
+class RingPinsTest extends BrokerScene {
     @BeforeEach
     void declare() {
         declareRing("x", "").expect(201);

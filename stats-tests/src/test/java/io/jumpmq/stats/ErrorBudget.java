@@ -9,7 +9,7 @@ final class ErrorBudget {
     static final double ALL = 1e-6;
     static final double UNIFORMITY = 0.6 * ALL;
     static final double P_VALUES = 0.05 * ALL;
-static final double SEEDS = 0.05 * ALL;
+    static final double SEEDS = 0.05 * ALL;
     static final double MOVEMENT = 0.2 * ALL;
     static final double ELASTIC = 0.1 * ALL;
 

@@ -50,9 +50,13 @@ class SeedIndependenceTest {
         for (int[] sizes : SIZES) {
             long[] cells = new long[sizes[0] * sizes[1]];
             for (long hash : hashes) {
-                cells[algorithm.bucket(hash, seeds[0], sizes[0]) * sizes[1] + algorithm.bucket(hash, seeds[1], sizes[1])]++;
+                cells[
+                        algorithm.bucket(hash, seeds[0], sizes[0]) * sizes[1]
+                                + algorithm.bucket(hash, seeds[1], sizes[1])]++;
             }
-            holm.add(name + ", seeds " + Arrays.toString(seeds) + ", buckets " + Arrays.toString(sizes), GoodnessOfFit.uniform(cells).pValue());
+            holm.add(
+                    name + ", seeds " + Arrays.toString(seeds) + ", buckets " + Arrays.toString(sizes),
+                    GoodnessOfFit.uniform(cells).pValue());
         }
     }
 }

@@ -222,6 +222,14 @@ public final class Catalog {
         return isChanged;
     }
 
+    /** Gives a queue other arguments, and returns whether its settings changed. */
+    boolean change(QueueRecord queue, Change.QueueChanged change) {
+        replicas.remove(queue);
+        boolean isChanged = queue.change(change);
+        replicas.add(queue);
+        return isChanged;
+    }
+
     void deleted(QueueRecord queue) {
         queueIds.remove(queue);
         replicas.remove(queue);
@@ -269,6 +277,10 @@ public final class Catalog {
             vhost.exchangesInOrder().forEach(exchange -> all.add(exchange.declared()));
             for (QueueRecord queue : vhost.queuesInOrder()) {
                 all.add(queue.declared());
+                Change.QueueChanged changed = queue.changed();
+                if (changed != null) {
+                    all.add(changed);
+                }
                 Change.Placement placed = queue.placed();
                 if (placed != null) {
                     all.add(placed);

@@ -110,6 +110,7 @@ public sealed interface Change {
      * @param elastic whether it is elastic. The arguments do not tell, because earlier releases stored {@code
      *     x-elastic} and ignored it
      * @param tenants whether it is elastic and has tenants. Earlier releases stored and ignored those arguments too
+     * @param texts those arguments that were declared as text, and that {@code arguments} has as numbers or booleans
      */
     record QueueDeclared(
             String vhost,
@@ -121,8 +122,24 @@ public sealed interface Change {
             @Nullable ConnectionId owner,
             FieldTable arguments,
             boolean elastic,
-            boolean tenants)
+            boolean tenants,
+            FieldTable texts)
             implements Change {
+        /** Declares a queue whose arguments are as they were given. */
+        public QueueDeclared(
+                String vhost,
+                String name,
+                long id,
+                boolean durable,
+                boolean autoDelete,
+                Incarnation home,
+                @Nullable ConnectionId owner,
+                FieldTable arguments,
+                boolean elastic,
+                boolean tenants) {
+            this(vhost, name, id, durable, autoDelete, home, owner, arguments, elastic, tenants, FieldTable.EMPTY);
+        }
+
         /** Declares a queue that is not elastic. */
         public QueueDeclared(
                 String vhost,
@@ -148,7 +165,37 @@ public sealed interface Change {
 
         /** A copy with another leader. */
         public QueueDeclared at(Incarnation newHome) {
-            return new QueueDeclared(vhost, name, id, durable, autoDelete, newHome, owner, arguments, elastic, tenants);
+            return new QueueDeclared(
+                    vhost, name, id, durable, autoDelete, newHome, owner, arguments, elastic, tenants, texts);
+        }
+
+        /** A copy with other arguments. */
+        public QueueDeclared with(FieldTable others, boolean isElastic, boolean hasTenants, FieldTable otherTexts) {
+            return new QueueDeclared(
+                    vhost, name, id, durable, autoDelete, home, owner, others, isElastic, hasTenants, otherTexts);
+        }
+    }
+
+    /**
+     * An operator has changed a queue's arguments. The first four after the id replace those of {@link QueueDeclared}.
+     *
+     * @param keyChanges how often the queue's key or tenant has changed, including this time
+     * @param earlier the arguments that the queue had before, the oldest first. Declarations may still give them
+     */
+    record QueueChanged(
+            String vhost,
+            String name,
+            long id,
+            FieldTable arguments,
+            boolean elastic,
+            boolean tenants,
+            FieldTable texts,
+            int keyChanges,
+            List<FieldTable> earlier)
+            implements Change {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.queueChanged(this);
         }
     }
 
@@ -672,6 +719,8 @@ public sealed interface Change {
         R exchangeDeleted(ExchangeDeleted change);
 
         R queueDeclared(QueueDeclared change);
+
+        R queueChanged(QueueChanged change);
 
         R queuePlaced(QueuePlaced change);
 

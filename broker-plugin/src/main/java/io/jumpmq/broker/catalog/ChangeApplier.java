@@ -67,6 +67,17 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
+    public Boolean queueChanged(Change.QueueChanged changed) {
+        VirtualHost vhost = vhost(changed.vhost(), changed);
+        QueueRecord queue = vhost.requireQueue(changed.name());
+        QueueSettings before = queue.settings();
+        if (catalog.change(queue, changed)) {
+            followSettings(vhost, queue, before);
+        }
+        return true;
+    }
+
+    @Override
     public Boolean queuePlaced(Change.QueuePlaced placed) {
         place(placed);
         return true;
@@ -477,11 +488,15 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         for (QueueRecord queue : vhost.queues.values()) {
             QueueSettings before = queue.settings();
             if (catalog.adopt(queue, EffectivePolicy.of(vhost.policies(), queue.declared()))) {
-                vhost.countIdSource(queue.settings(), 1);
-                vhost.countIdSource(before, -1);
-                observer.queueSettingsChanged(queue);
+                followSettings(vhost, queue, before);
             }
         }
+    }
+
+    private void followSettings(VirtualHost vhost, QueueRecord queue, QueueSettings before) {
+        vhost.countIdSource(queue.settings(), 1);
+        vhost.countIdSource(before, -1);
+        observer.queueSettingsChanged(queue);
     }
 
     private static Set<SourcedBinding> incoming(Destination destination) {

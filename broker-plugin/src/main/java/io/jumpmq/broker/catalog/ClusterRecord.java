@@ -108,6 +108,9 @@ public final class ClusterRecord {
     /** Once all members know this version, the argument {@code hash-seed} of a new ring takes effect. */
     public static final int HASH_SEEDS = 8;
 
+    /** Once all members know this version, a queue's arguments can change, and values given as text are kept as text. */
+    public static final int QUEUE_CHANGES = 8;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 

@@ -526,6 +526,20 @@ public sealed interface Command {
         }
     }
 
+    /**
+     * Changes a queue's arguments in place; see {@link QueueChanges}.
+     *
+     * @param values the arguments to add or replace
+     * @param earlier further arguments that declarations may give, as an export has them
+     */
+    record ChangeQueue(String vhost, String name, FieldTable values, List<String> removed, List<FieldTable> earlier)
+            implements InVirtualHost {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.changeQueue(this);
+        }
+    }
+
     /** Creates a policy, or replaces the one of that name. */
     record SetPolicy(String vhost, Policy policy) implements InVirtualHost {
         @Override
@@ -761,6 +775,8 @@ public sealed interface Command {
         R deleteExchange(DeleteExchange command);
 
         R declareQueue(DeclareQueue command);
+
+        R changeQueue(ChangeQueue command);
 
         R deleteQueue(DeleteQueue command);
 

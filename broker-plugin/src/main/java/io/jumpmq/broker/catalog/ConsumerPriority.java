@@ -21,7 +21,7 @@ public final class ConsumerPriority {
         if (!(priority instanceof Number number) || !Inequivalence.isInteger(priority)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    "invalid arg 'x-priority' for " + queue + ": " + ArgumentReader.whyNoInteger(priority));
+                    "invalid arg 'x-priority' for " + queue + ": " + SettingValues.whyNoInteger(priority));
         }
         return (int) Math.max(Integer.MIN_VALUE, Math.min(Integer.MAX_VALUE, number.longValue()));
     }

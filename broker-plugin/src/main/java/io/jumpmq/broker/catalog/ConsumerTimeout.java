@@ -25,21 +25,18 @@ public final class ConsumerTimeout {
             return OptionalLong.empty();
         }
         String text = value.toString();
-        if (!INTEGER.matcher(text).matches() || Long.parseLong(text) > ArgumentReader.MAX_MILLIS) {
+        if (!INTEGER.matcher(text).matches() || Long.parseLong(text) > SettingValues.MAX_MILLIS) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "invalid arg '" + name + "' for " + queue + ": expected an integer from 0 to "
-                            + ArgumentReader.MAX_MILLIS);
+                            + SettingValues.MAX_MILLIS);
         }
         return OptionalLong.of(Long.parseLong(text));
     }
 
     /** The stricter of a consumer's own timeout and that of its queue's operator policy; 0 means no limit. */
     public static long bounded(long ownMillis, QueueRecord queue) {
-        Policy operator = queue.policy().operatorPolicy();
-        return operator != null && operator.definition().get(Policy.CONSUMER_TIMEOUT) instanceof Long limit
-                ? EffectivePolicy.tighter(
-                        Policy.CONSUMER_TIMEOUT, ownMillis, Math.min(limit, ArgumentReader.MAX_MILLIS))
-                : ownMillis;
+        long limit = queue.policy().ofOperator(QueueSetting.CONSUMER_TIMEOUT).orElse(0);
+        return Precedence.LOWER_UNLESS_ZERO.stricter(ownMillis, Math.min(limit, SettingValues.MAX_MILLIS));
     }
 }

@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -77,47 +79,43 @@ public record EffectivePolicy(
             merged.putAll(user.definition());
         }
         if (operator != null) {
-            operator.definition()
-                    .forEach((key, bound) ->
-                            merged.merge(key, bound, (users, operators) -> combined(key, users, operators)));
+            operator.definition().forEach((key, bound) -> merged.merge(key, bound, precedenceOf(key)::ofPolicies));
         }
         return merged;
     }
 
-    private static Object combined(String key, Object users, Object operators) {
-        QueueOption option = QueueOption.of(key);
-        if (option != null && option.isRate()) {
-            return QueueOption.slower((String) users, (String) operators);
+    private static Precedence precedenceOf(String key) {
+        QueueSetting setting = QueueSetting.ofPolicyKey(key);
+        Precedence ofOthers = RingSettings.KEYS.contains(key) ? Precedence.LOWER_UNLESS_ZERO : Precedence.POLICY;
+        return setting == null
+                ? ofOthers
+                : Objects.requireNonNull(setting.rule().precedence());
+    }
+
+    /** The policy that gives a key this value; null if neither does. */
+    @Nullable Policy sourceOf(String key, Object value) {
+        if (operatorPolicy != null && value.equals(operatorPolicy.definition().get(key))) {
+            return operatorPolicy;
         }
-        return users instanceof Long a && operators instanceof Long b ? tighter(key, a, b) : operators;
+        return policy != null && value.equals(policy.definition().get(key)) ? policy : null;
     }
 
-    /**
-     * Returns the stricter of two values of a key. A negative limit means unlimited. So does 0 for the consumer
-     * timeout, the bucket prefetch and a ring's timeouts. For replica counts and minimum delays, the higher value is
-     * stricter.
-     */
-    static long tighter(String key, long a, long b) {
-        boolean zeroIsUnlimited = key.equals(Policy.CONSUMER_TIMEOUT)
-                || key.equals(ElasticArguments.BUCKET_PREFETCH)
-                || RingSettings.KEYS.contains(key);
-        long lowest = zeroIsUnlimited ? 1 : 0;
-        boolean isFloor = key.equals(GroupSize.POLICY_KEY) || QueueOption.of(key) == QueueOption.RETRY_MIN;
-        return a < lowest || b < lowest || isFloor ? Math.max(a, b) : Math.min(a, b);
+    /** The merged definition, with each value as its policy was given it. */
+    public Map<String, Object> declared() {
+        Map<String, Object> declared = new TreeMap<>(definition);
+        declared.replaceAll((key, value) -> Objects.requireNonNull(
+                Objects.requireNonNull(sourceOf(key, value)).declared().get(key)));
+        return declared;
     }
 
-    @Nullable Long number(String key) {
-        return (Long) read(key);
+    /** The number that the operator policy gives a setting. */
+    OptionalLong ofOperator(QueueSetting setting) {
+        return operatorPolicy != null && operatorPolicy.definition().get(setting.key()) instanceof Long number
+                ? OptionalLong.of(number)
+                : OptionalLong.empty();
     }
 
     public @Nullable String text(String key) {
-        return (String) read(key);
-    }
-
-    private @Nullable Object read(String key) {
-        if (!Policy.keys().contains(key)) {
-            throw new IllegalArgumentException("the policy key " + key + " is not listed");
-        }
-        return definition.get(key);
+        return (String) definition.get(key);
     }
 }

@@ -1,18 +1,18 @@
 package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
-import io.jumpmq.broker.queue.settings.TenantSettings;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A setting of an elastic queue that is in effect, and where its value comes from.
+ * A setting of a queue that is in effect, and where its value comes from.
  *
  * @param key the policy key, or the argument without {@code x-}
  * @param value a text or a number; null means none, such as no limit
@@ -42,16 +42,59 @@ public record EffectiveSetting(
         if (elastic == null) {
             return List.of();
         }
+        RetrySettings retry = settings.retry();
+        int limit = settings.deliveryLimit().orElse(settings.quorum() ? defaultDeliveryLimit : Integer.MAX_VALUE);
         Listing listing = new Listing(queue);
-        listing.addBuckets(elastic);
-        listing.addRetries(settings.retry());
-        listing.addGivingUp(settings, settings.quorum() ? defaultDeliveryLimit : Integer.MAX_VALUE);
-        listing.addDeduplication(settings);
-        listing.addLimits(QueueOption.DELIVERY_RATE, QueueOption.MAX_UNACKED, settings.limits());
-        if (elastic.tenants() != null) {
-            listing.addTenants(elastic.tenants());
+        listing.add(
+                elastic.hashProperty() == null ? QueueSetting.HASH_HEADER : QueueSetting.HASH_PROPERTY,
+                QueueSetting.BUCKETS,
+                QueueSetting.BALANCE);
+        listing.addAs(QueueSetting.BUCKET_PREFETCH, elastic.hasOneDeliveryPerKey() ? 1L : elastic.bucketPrefetch());
+        listing.add(QueueSetting.MEMBER_GRACE, QueueSetting.MEMBER_TTL, QueueSetting.RETRY_TYPE);
+        if (retry.type() != RetrySettings.Type.DISABLED) {
+            listing.addAs(QueueSetting.RETRY_MIN, retry.minMillis());
+        }
+        if (retry.isEnabled()) {
+            listing.addAs(QueueSetting.RETRY_MAX, retry.maxMillis());
+            listing.add(QueueSetting.RETRY_MULTIPLIER);
+        }
+        listing.addAs(QueueSetting.ON_REJECT, settings.retriesRejects() ? "retry" : "dead-letter");
+        listing.addAs(QueueSetting.DELIVERY_LIMIT, limit == Integer.MAX_VALUE ? null : limit);
+        if (limit < Integer.MAX_VALUE) {
+            listing.addAs(QueueSetting.ON_DELIVERY_LIMIT, retry.pausesAtLimit() ? "pause" : "dead-letter");
+        }
+        listing.addAs(QueueSetting.OUTAGE_DETECTION, retry.incidents().probesOutages());
+        listing.addDeadLetters(settings);
+        listing.add(QueueSetting.OVERFLOW, QueueSetting.DEDUPLICATION_WINDOW);
+        if (settings.deduplication().isEnabled()) {
+            listing.add(QueueSetting.DEDUPLICATION_HEADER);
+        }
+        listing.addIfSet(QueueSetting.DELIVERY_RATE, QueueSetting.MAX_UNACKED);
+        if (queue.hasTenants()) {
+            listing.addIfSet(
+                    QueueSetting.TENANT_HEADER,
+                    QueueSetting.TENANT_WORD,
+                    QueueSetting.TENANT_RATE,
+                    QueueSetting.TENANT_MAX_UNACKED,
+                    QueueSetting.TENANT_MAX_LENGTH);
         }
         return listing.all;
+    }
+
+    /** The same for an elastic queue, with the other settings that fit it. For a plain queue, all that fit. Any thread. */
+    public static Collection<EffectiveSetting> all(QueueRecord queue, int defaultDeliveryLimit) {
+        Map<String, EffectiveSetting> all = new LinkedHashMap<>();
+        Stream.of(QueueSetting.values())
+                .filter(setting -> setting.rule().fit().includes(queue.current()) && setting != QueueSetting.ELASTIC)
+                .forEach(setting -> all.put(setting.key(), queue.setting(setting)));
+        String limit = QueueSetting.DELIVERY_LIMIT.key();
+        if (queue.settings().quorum()
+                && queue.settings().deliveryLimit().isEmpty()
+                && defaultDeliveryLimit < Integer.MAX_VALUE) {
+            all.put(limit, new EffectiveSetting(limit, defaultDeliveryLimit, Source.DEFAULT, null));
+        }
+        of(queue, defaultDeliveryLimit).forEach(setting -> all.put(setting.key, setting));
+        return all.values();
     }
 
     private static final class Listing {
@@ -62,134 +105,36 @@ public record EffectiveSetting(
             this.queue = queue;
         }
 
-        void addBuckets(ElasticSettings elastic) {
-            if (elastic.hashProperty() == null) {
-                add("hash-header", elastic.hashHeader());
-            } else {
-                add("hash-property", elastic.hashProperty());
-            }
-            add("elastic-buckets", elastic.buckets());
-            add(QueueOption.BALANCE.key(), elastic.balance().text());
-            add(ElasticArguments.BUCKET_PREFETCH, elastic.hasOneDeliveryPerKey() ? 1 : elastic.bucketPrefetch());
-            add(ElasticArguments.MEMBER_GRACE, elastic.graceMillis());
-            add(ElasticArguments.MEMBER_TTL, elastic.ttlMillis());
+        void add(QueueSetting... settings) {
+            Stream.of(settings).map(queue::setting).forEach(all::add);
         }
 
-        void addRetries(RetrySettings retry) {
-            add(QueueOption.RETRY_TYPE.key(), word(retry.type()));
-            if (retry.type() != RetrySettings.Type.DISABLED) {
-                add(QueueOption.RETRY_MIN.key(), retry.minMillis());
-            }
-            if (retry.isEnabled()) {
-                add(QueueOption.RETRY_MAX.key(), retry.maxMillis());
-                add(
-                        QueueOption.RETRY_MULTIPLIER.key(),
-                        retry.multiplier() == RetrySettings.LINEAR ? null : retry.multiplier());
-            }
+        void addIfSet(QueueSetting... settings) {
+            Stream.of(settings)
+                    .map(queue::setting)
+                    .filter(one -> one.value != null)
+                    .forEach(all::add);
         }
 
-        void addGivingUp(QueueSettings settings, int defaultLimit) {
-            add(QueueOption.ON_REJECT.key(), settings.retriesRejects() ? "retry" : "dead-letter");
-            int limit = settings.deliveryLimit().orElse(defaultLimit);
-            add(Policy.DELIVERY_LIMIT, limit == Integer.MAX_VALUE ? null : limit);
-            if (limit < Integer.MAX_VALUE) {
-                add(QueueOption.ON_DELIVERY_LIMIT.key(), settings.retry().pausesAtLimit() ? "pause" : "dead-letter");
-            }
-            add(QueueOption.OUTAGE_DETECTION.key(), settings.retry().incidents().probesOutages());
-            add("dead-letter-exchange", settings.deadLetterExchange());
+        /** Adds a setting whose value takes effect as another, such as a limit of -1 as none. */
+        void addAs(QueueSetting setting, @Nullable Object value) {
+            addAs(setting, value, queue.setting(setting));
+        }
+
+        private void addAs(QueueSetting setting, @Nullable Object value, EffectiveSetting cause) {
+            all.add(new EffectiveSetting(setting.key(), value, cause.source, cause.policy));
+        }
+
+        /** Any overflow but reject-publish rules out at-least-once, so it then counts as the strategy's source. */
+        void addDeadLetters(QueueSettings settings) {
+            add(QueueSetting.DEAD_LETTER_EXCHANGE);
             if (settings.deadLetterExchange() != null) {
-                String key = "dead-letter-strategy";
-                String strategy = settings.deadLettersAtLeastOnce() ? "at-least-once" : "at-most-once";
-                // At-least-once dead-lettering needs the overflow mode reject-publish. Any other mode forces
-                // at-most-once, so the argument or policy that sets the mode is reported as the source of the strategy.
                 boolean isRuledOut = settings.overflow() != QueueSettings.Overflow.REJECT_PUBLISH;
-                EffectiveSetting cause =
-                        isRuledOut ? traced("overflow", word(settings.overflow())) : traced(key, strategy);
-                all.add(new EffectiveSetting(key, strategy, cause.source, cause.policy));
+                addAs(
+                        QueueSetting.DEAD_LETTER_STRATEGY,
+                        settings.deadLettersAtLeastOnce() ? "at-least-once" : "at-most-once",
+                        queue.setting(isRuledOut ? QueueSetting.OVERFLOW : QueueSetting.DEAD_LETTER_STRATEGY));
             }
-            add("overflow", word(settings.overflow()));
-        }
-
-        void addDeduplication(QueueSettings settings) {
-            boolean isOn = settings.deduplication().isEnabled();
-            add(
-                    QueueOption.DEDUPLICATION_WINDOW.key(),
-                    isOn ? settings.deduplication().windowMillis() : null);
-            if (isOn) {
-                add(
-                        QueueOption.DEDUPLICATION_HEADER.key(),
-                        settings.deduplication().ids().header());
-            }
-        }
-
-        void addTenants(TenantSettings tenants) {
-            if (tenants.header() == null) {
-                add(QueueOption.TENANT_WORD.key(), tenants.word());
-            } else {
-                add(QueueOption.TENANT_HEADER.key(), tenants.header());
-            }
-            addLimits(
-                    QueueOption.TENANT_RATE,
-                    QueueOption.TENANT_MAX_UNACKED,
-                    tenants.defaults().limits());
-            addCount(QueueOption.TENANT_MAX_LENGTH, tenants.defaults().maxLength());
-        }
-
-        /** Adds the limits that are set. */
-        void addLimits(QueueOption rate, QueueOption maxUnacked, DeliveryLimits limits) {
-            if (limits.rate() != null) {
-                add(rate.key(), limits.rate().toString());
-            }
-            addCount(maxUnacked, limits.maxUnacked());
-        }
-
-        private void addCount(QueueOption option, int limit) {
-            if (limit != DeliveryLimits.UNLIMITED) {
-                add(option.key(), limit);
-            }
-        }
-
-        private void add(String key, @Nullable Object value) {
-            all.add(traced(key, value));
-        }
-
-        /**
-         * Finds the policy or argument from which a value in effect comes. The two need not be equal: a setting of -1,
-         * for example, takes effect as "no limit".
-         */
-        private EffectiveSetting traced(String key, @Nullable Object value) {
-            EffectivePolicy effective = queue.policy();
-            List<EffectiveSetting> given = Stream.of(
-                            fromPolicy(key, effective.operatorPolicy()),
-                            fromPolicy(key, effective.policy()),
-                            fromArgument(key))
-                    .flatMap(List::stream)
-                    .toList();
-            return given.stream()
-                    .filter(one -> String.valueOf(one.value).equals(String.valueOf(value)))
-                    .findFirst()
-                    .or(() -> given.stream().findFirst())
-                    .map(one -> new EffectiveSetting(key, value, one.source, one.policy))
-                    .orElse(new EffectiveSetting(key, value, Source.DEFAULT, null));
-        }
-
-        private static List<EffectiveSetting> fromPolicy(String key, @Nullable Policy policy) {
-            if (policy == null || !policy.definition().containsKey(key)) {
-                return List.of();
-            }
-            Source source = policy.operator() ? Source.OPERATOR_POLICY : Source.POLICY;
-            return List.of(new EffectiveSetting(key, policy.definition().get(key), source, policy.name()));
-        }
-
-        private List<EffectiveSetting> fromArgument(String key) {
-            QueueOption option = QueueOption.of(key);
-            Object given = queue.arguments().get("x-" + key);
-            Object value = option == null ? given : option.parse(given);
-            return value == null ? List.of() : List.of(new EffectiveSetting(key, value, Source.ARGUMENT, null));
-        }
-
-        private static String word(Enum<?> constant) {
-            return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 }

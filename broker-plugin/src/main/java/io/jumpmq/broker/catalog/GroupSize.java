@@ -1,8 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
-import io.jumpmq.value.ReplyCode;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.stream.IntStream;
@@ -44,11 +42,8 @@ public final class GroupSize {
                     && size(value).findAny().isEmpty()) {
                 String reason = Inequivalence.isInteger(value)
                         ? "\"expected at least 1, got " + value + "\""
-                        : ArgumentReader.whyNoInteger(value);
-                throw new AmqpException(
-                        ReplyCode.PRECONDITION_FAILED,
-                        "invalid arg '" + name + "' for queue '" + queue.name() + "' in vhost '" + queue.vhost() + "': "
-                                + reason);
+                        : SettingValues.whyNoInteger(value);
+                throw ArgumentChecks.invalid(queue, name, reason);
             }
         }
     }

@@ -1,10 +1,11 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.SettingRule.Fit;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.value.FieldTable;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -20,31 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IgnoredSettings {
     private static final String PREFIX = "x-";
-    private static final String ALTERNATE = "alternate-exchange";
-    private static final String STRATEGY = "dead-letter-strategy";
-    private static final String ELASTIC_ONLY = "it applies only to elastic queues (x-elastic)";
+    private static final String ALTERNATE = Policy.ALTERNATE_EXCHANGE;
     private static final String QUEUES_ONLY = "it applies only to queues";
     private static final String EXCHANGES_ONLY = "it applies only to exchanges";
 
-    /** The keys that only quorum queues use, without the prefix {@code x-}. */
-    private static final Set<String> QUORUM_ONLY =
-            Set.of(STRATEGY, GroupSize.POLICY_KEY, withoutPrefix(GroupSize.TARGET), PlacementTag.POLICY_KEY);
-
-    private static final Set<QueueOption> ELASTIC_OPTIONS =
-            EnumSet.of(QueueOption.BALANCE, QueueOption.ON_DELIVERY_LIMIT, QueueOption.OUTAGE_DETECTION);
-
-    private static final Set<String> QUEUE_ARGUMENTS = Stream.of(
-                    QueueArguments.NAMES,
-                    ElasticArguments.NAMES,
-                    QueueOption.NAMES,
-                    List.of(
-                            PREFIX + LocatorArgument.MASTER,
-                            GroupSize.INITIAL,
-                            GroupSize.TARGET,
-                            PREFIX + PlacementTag.POLICY_KEY))
-            .flatMap(List::stream)
-            .filter(name -> !Policy.keysWithoutEffect().contains(withoutPrefix(name)))
-            .collect(Collectors.toUnmodifiableSet());
+    private static final Set<String> QUEUE_ARGUMENTS =
+            Stream.of(QueueSetting.values()).map(QueueSetting::argument).collect(Collectors.toUnmodifiableSet());
 
     private static final Set<String> CONSUMER_ARGUMENTS = Stream.concat(
                     Stream.of("x-priority", ConsumerTimeout.ARGUMENT), ConsumerMember.NAMES.stream())
@@ -64,11 +46,7 @@ public final class IgnoredSettings {
         if (queue.isHolding()) {
             return List.of();
         }
-        List<IgnoredSetting> ignored = ofArguments(
-                queue.arguments(),
-                name -> QUEUE_ARGUMENTS.contains(name)
-                        ? onArgument(withoutPrefix(name), queue)
-                        : unsupported(name, QUEUE_ARGUMENTS));
+        List<IgnoredSetting> ignored = ofArguments(queue.arguments(), name -> onArgument(name, queue));
         EffectivePolicy effective = queue.policy();
         effective
                 .definition()
@@ -150,31 +128,33 @@ public final class IgnoredSettings {
     public static List<IgnoredSetting> ofConsumer(QueueRecord queue, FieldTable arguments) {
         return ofArguments(arguments, name -> {
             boolean isForMembers = ConsumerMember.NAMES.contains(name);
-            return isForMembers && !queue.isElastic() ? ELASTIC_ONLY : unsupported(name, CONSUMER_ARGUMENTS);
+            return isForMembers && !queue.isElastic() ? Fit.ELASTIC.reason() : unsupported(name, CONSUMER_ARGUMENTS);
         });
     }
 
-    private static @Nullable String onArgument(String key, QueueRecord queue) {
-        QueueOption option = QueueOption.of(key);
-        String fault = option == null ? null : option.fault(queue.arguments());
-        String reason = fault == null ? unfit(key, queue) : fault;
-        return reason == null && key.equals(PlacementTag.POLICY_KEY) ? overriddenByPolicy(key, queue) : reason;
-    }
-
-    private static @Nullable String overriddenByPolicy(String key, QueueRecord queue) {
-        String ofPolicy = queue.policy().text(key);
-        return ofPolicy == null || ofPolicy.equals(queue.arguments().text(PREFIX + key))
-                ? null
-                : "the policy key " + key + " overrides it";
+    private static @Nullable String onArgument(String name, QueueRecord queue) {
+        QueueSetting setting = QueueSetting.ofArgument(name);
+        if (setting == null) {
+            return whyUnknown(name);
+        }
+        String fault = setting.rule().repeat() == SettingRule.Repeat.IF_GIVEN
+                ? ArgumentChecks.fault(setting, queue.arguments())
+                : null;
+        String reason = fault == null ? unfit(setting, queue) : fault;
+        boolean isOverridden = setting == QueueSetting.PLACEMENT_TAG
+                && !Objects.equals(queue.setting(setting).value(), setting.valueIn(queue.arguments()));
+        return reason == null && isOverridden ? "the policy key " + setting.key() + " overrides it" : reason;
     }
 
     private static @Nullable String onQueue(String key, Object value, QueueRecord queue) {
-        String reason = inPolicy(key, Policy.Target.QUEUES);
-        boolean policyWins = QueueOption.KEYS.contains(key) || key.equals(PlacementTag.POLICY_KEY);
-        if (reason == null && !policyWins) {
-            reason = overridden(value, queue.arguments(), PREFIX + key);
+        QueueSetting setting = QueueSetting.ofPolicyKey(key);
+        if (setting == null) {
+            return inPolicy(key, Policy.Target.QUEUES);
         }
-        return reason == null ? unfit(key, queue) : reason;
+        String reason = setting.rule().precedence() == Precedence.ARGUMENT
+                ? overridden(value, queue.arguments(), setting.argument())
+                : null;
+        return reason == null ? unfit(setting, queue) : reason;
     }
 
     static @Nullable String inPolicy(String key, Policy.Target target) {
@@ -192,13 +172,11 @@ public final class IgnoredSettings {
     }
 
     private static @Nullable String onClassicQueue(String key) {
-        return QUORUM_ONLY.contains(key) ? "it applies only to quorum queues" : null;
+        QueueSetting setting = QueueSetting.ofPolicyKey(key);
+        return setting != null && setting.rule().fit() == Fit.QUORUM ? Fit.QUORUM.reason() : null;
     }
 
-    /**
-     * Returns a reason if an argument overrides this policy value, or else null. Only a string can be overridden,
-     * because two numeric limits both apply.
-     */
+    /** Returns a reason if an argument overrides this text of a policy, or else null. */
     private static @Nullable String overridden(Object value, FieldTable arguments, String name) {
         String argument = arguments.text(name);
         return value instanceof String && argument != null && !argument.equals(value)
@@ -206,47 +184,59 @@ public final class IgnoredSettings {
                 : null;
     }
 
-    /** The reason why a supported key has no effect on this kind of queue, or null. */
-    private static @Nullable String unfit(String key, QueueRecord queue) {
+    /** The reason why a valid setting has no effect on this queue, or null. */
+    private static @Nullable String unfit(QueueSetting setting, QueueRecord queue) {
         QueueSettings settings = queue.settings();
-        QueueOption option = QueueOption.of(key);
-        if (!queue.hasTenants() && option != null && option.namesTenants()) {
-            return "the queue was declared before tenants existed; delete it and declare it again";
-        } else if (!queue.hasTenants() && LimitArguments.TENANT_LIMITS.contains(option)) {
-            return LimitArguments.NEEDS_TENANTS;
-        } else if (!queue.isElastic() && key.equals("elastic")) {
-            return ElasticArguments.asksForIt(queue.arguments())
-                    ? "the queue was declared before elastic queues existed; delete it and declare it again"
+        RetrySettings retry = settings.retry();
+        if (setting == QueueSetting.ELASTIC) {
+            return !queue.isElastic() && QueueArguments.asksForElastic(queue.arguments())
+                    ? declaredBefore("elastic queues")
                     : null;
-        } else if (!queue.isElastic() && ElasticArguments.NAMES.contains(PREFIX + key)) {
-            return ELASTIC_ONLY;
-        } else if (!queue.isElastic() && ELASTIC_OPTIONS.contains(option)) {
-            return ELASTIC_ONLY;
-        } else if (!queue.isElastic() && !settings.quorum() && key.equals(Policy.DELIVERY_LIMIT)) {
-            return "it applies only to quorum queues and elastic queues";
-        } else if (key.startsWith("delayed-retry-") && RetryArguments.isIncomplete(queue)) {
-            return "delayed retry needs delayed-retry-type and a delayed-retry-min above 0";
-        } else if (option == QueueOption.ON_REJECT
-                && settings.onReject() == QueueSettings.OnReject.RETRY
-                && !settings.retriesRejects()) {
-            return "retry needs delayed retry for failures: set delayed-retry-type to all or failed, and a delayed-retry-min above 0";
-        } else if (option == QueueOption.RETRY_MIN && RetryArguments.isMaximumBelowMinimum(queue)) {
-            return "delayed-retry-max is lower, so every delay is "
-                    + settings.retry().maxMillis() + " ms";
-        } else if (option == QueueOption.DEDUPLICATION_HEADER
-                && !settings.deduplication().isEnabled()) {
-            return "the queue has no deduplication window: set x-deduplication-window";
-        } else if (key.equals("dead-letter-routing-key") && settings.deadLetterExchange() == null) {
-            return "the queue has no dead-letter exchange";
-        } else if (!settings.quorum()) {
-            return onClassicQueue(key);
-        } else if (key.equals(STRATEGY) && !settings.deadLettersAtLeastOnce()) {
-            String argument = queue.arguments().text(PREFIX + key);
-            return "at-least-once".equals(argument == null ? queue.policy().text(key) : argument)
-                    ? "at-least-once needs a dead-letter exchange and the overflow reject-publish"
-                    : null;
+        } else if (setting == QueueSetting.TENANT_HEADER || setting == QueueSetting.TENANT_WORD) {
+            return queue.hasTenants() ? null : declaredBefore("tenants");
+        } else if (!setting.rule().fit().includes(queue.current())) {
+            return setting.rule().fit().reason();
         }
-        return null;
+        return switch (setting) {
+            case RETRY_TYPE, RETRY_MIN, RETRY_MAX, RETRY_MULTIPLIER -> unusedRetry(setting, queue);
+            case ON_REJECT ->
+                settings.onReject() == QueueSettings.OnReject.RETRY && !retry.delays(true)
+                        ? "retry needs delayed retry for failures: set delayed-retry-type to all or failed, and a delayed-retry-min above 0"
+                        : null;
+            case DEDUPLICATION_HEADER ->
+                settings.deduplication().isEnabled()
+                        ? null
+                        : "the queue has no deduplication window: set x-deduplication-window";
+            case DEAD_LETTER_ROUTING_KEY ->
+                settings.deadLetterExchange() == null ? "the queue has no dead-letter exchange" : null;
+            case DEAD_LETTER_STRATEGY ->
+                "at-least-once".equals(queue.setting(setting).value()) && !settings.deadLettersAtLeastOnce()
+                        ? "at-least-once needs a dead-letter exchange and the overflow reject-publish"
+                        : null;
+            default -> null;
+        };
+    }
+
+    private static String declaredBefore(String feature) {
+        return "the queue was declared before " + feature
+                + " existed; set the argument again with jumpmq queues change";
+    }
+
+    private static @Nullable String unusedRetry(QueueSetting setting, QueueRecord queue) {
+        RetrySettings retry = queue.settings().retry();
+        if (!retry.isEnabled()) {
+            boolean isOffOnPurpose = retry.type() == RetrySettings.Type.DISABLED
+                    && queue.setting(QueueSetting.RETRY_TYPE).source() != EffectiveSetting.Source.DEFAULT;
+            return isOffOnPurpose ? null : "delayed retry needs delayed-retry-type and a delayed-retry-min above 0";
+        }
+        return setting == QueueSetting.RETRY_MIN && retry.maxMillis() < retry.minMillis()
+                ? "delayed-retry-max is lower, so every delay is " + retry.maxMillis() + " ms"
+                : null;
+    }
+
+    /** Why an argument that is no {@link QueueSetting} has no effect on a queue. */
+    static String whyUnknown(String name) {
+        return String.valueOf(unsupported(name, QUEUE_ARGUMENTS));
     }
 
     private static @Nullable String unsupported(String name, Set<String> known) {

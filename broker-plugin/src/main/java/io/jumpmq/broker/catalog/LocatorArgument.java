@@ -1,6 +1,8 @@
 package io.jumpmq.broker.catalog;
 
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The queue arguments and policy keys for the leader locator, which chooses the node for a new queue's leader. */
 public final class LocatorArgument {
@@ -10,9 +12,8 @@ public final class LocatorArgument {
     /** RabbitMQ's names for an even placement, from different releases and queue types. */
     public static final Set<String> BALANCED = Set.of("balanced", "least-leaders", "min-masters", "random");
 
-    private LocatorArgument() {}
+    static final List<String> NAMES =
+            Stream.concat(Stream.of("client-local"), BALANCED.stream().sorted()).toList();
 
-    static boolean isKnown(String locator) {
-        return locator.equals("client-local") || BALANCED.contains(locator);
-    }
+    private LocatorArgument() {}
 }

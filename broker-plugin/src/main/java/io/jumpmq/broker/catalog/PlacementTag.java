@@ -3,8 +3,8 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.broker.catalog.replica.NodeTags;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
 import io.jumpmq.value.ReplyCode;
-import java.util.List;
 import java.util.Objects;
 
 /**
@@ -28,8 +28,11 @@ public final class PlacementTag {
     }
 
     public static void requireValid(Change.QueueDeclared queue, ClusterRecord cluster) {
-        if (cluster.founded() == null || cluster.version() >= ClusterRecord.ZONES) {
-            new ArgumentReader(queue, List.of(ARGUMENT)).text(ARGUMENT);
+        FieldTable arguments = queue.arguments();
+        if ((cluster.founded() == null || cluster.version() >= ClusterRecord.ZONES)
+                && arguments.has(ARGUMENT)
+                && !(arguments.get(ARGUMENT) instanceof LongString)) {
+            throw ArgumentChecks.invalid(queue, ARGUMENT, SettingValues.wrongType(arguments.get(ARGUMENT)));
         }
     }
 

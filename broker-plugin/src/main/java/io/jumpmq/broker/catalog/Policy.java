@@ -3,17 +3,14 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.security.NamePattern;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
-import io.jumpmq.value.ShortString;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.regex.PatternSyntaxException;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param pattern may match anywhere in the name
  * @param operator whether it is an operator policy, which users cannot override
- * @param definition its values: {@link String}, {@link Boolean}, {@link Double}, and whole numbers as {@link Long}
+ * @param definition what its values mean: {@link String}, {@link Boolean}, {@link Double}, and whole numbers as {@link Long}
+ * @param declared the values as they were given, in which a number or a boolean may be text
  */
 public record Policy(
         String name,
@@ -31,7 +29,8 @@ public record Policy(
         Target target,
         int priority,
         Map<String, Object> definition,
-        boolean operator) {
+        boolean operator,
+        Map<String, Object> declared) {
 
     /** The kind of object that a policy applies to. */
     public enum Target {
@@ -73,82 +72,7 @@ public record Policy(
         }
     }
 
-    /** The only limit that may be negative, which means unlimited. */
-    public static final String DELIVERY_LIMIT = "delivery-limit";
-
-    static final String CONSUMER_TIMEOUT = "consumer-timeout";
-
-    private static final Map<String, Long> MIN_VALUES = Map.of(
-            "message-ttl",
-            0L,
-            "expires",
-            1L,
-            CONSUMER_TIMEOUT,
-            0L,
-            "max-length",
-            0L,
-            "max-length-bytes",
-            0L,
-            ElasticArguments.BUCKET_PREFETCH,
-            0L,
-            ElasticArguments.MEMBER_GRACE,
-            0L,
-            ElasticArguments.MEMBER_TTL,
-            0L,
-            DELIVERY_LIMIT,
-            Long.MIN_VALUE);
-
-    private static final Map<String, String> CALLED = Map.of(
-            "message-ttl",
-            "message TTL",
-            "expires",
-            "queue expiry",
-            CONSUMER_TIMEOUT,
-            "consumer timeout",
-            "max-length",
-            "maximum length",
-            "max-length-bytes",
-            "maximum length in bytes",
-            ElasticArguments.BUCKET_PREFETCH,
-            "bucket prefetch",
-            ElasticArguments.MEMBER_GRACE,
-            "member grace period",
-            ElasticArguments.MEMBER_TTL,
-            "member TTL",
-            DELIVERY_LIMIT,
-            "delivery limit");
-
-    private static final Map<String, String> TEXTS = Map.of(
-            "alternate-exchange",
-            "alternate exchange name",
-            "dead-letter-exchange",
-            "dead letter exchange name",
-            "dead-letter-routing-key",
-            "dead letter routing key",
-            "dead-letter-strategy",
-            "dead letter strategy",
-            "overflow",
-            "overflow value",
-            PlacementTag.POLICY_KEY,
-            "member placement tag",
-            LocatorArgument.LEADER,
-            "queue leader locator",
-            LocatorArgument.MASTER,
-            "queue master locator");
-
-    private static final Set<String> KEYS = Stream.of(
-                    MIN_VALUES.keySet(),
-                    TEXTS.keySet(),
-                    QueueOption.KEYS,
-                    RingSettings.KEYS,
-                    Set.of(GroupSize.POLICY_KEY))
-            .flatMap(Collection::stream)
-            .collect(Collectors.toUnmodifiableSet());
-
-    /** For each key whose value must be one of a fixed list of strings, that list. */
-    private static final Map<String, List<String>> WORDS = Map.of(
-            "dead-letter-strategy", List.of("at-most-once", "at-least-once"),
-            "overflow", List.of("drop-head", "reject-publish", "reject-publish-dlx"));
+    static final String ALTERNATE_EXCHANGE = "alternate-exchange";
 
     /** RabbitMQ's keys that are accepted and shown, but have no effect. */
     private static final Set<String> IGNORED = Set.of(
@@ -170,11 +94,6 @@ public record Policy(
             "federation-upstream",
             "federation-upstream-set");
 
-    /** The keys that have an effect. {@code EffectsTest} fails unless each has a test that shows its effect. */
-    static Set<String> keys() {
-        return KEYS;
-    }
-
     /** The keys that are accepted, but have no effect. */
     static Set<String> keysWithoutEffect() {
         return IGNORED;
@@ -185,26 +104,51 @@ public record Policy(
      *
      * @throws AmqpException PRECONDITION_FAILED, with RabbitMQ's text, if a setting is invalid
      */
-    public Policy {
-        if (definition.isEmpty()) {
+    public Policy(
+            String name,
+            NamePattern pattern,
+            Target target,
+            int priority,
+            Map<String, Object> declared,
+            boolean operator) {
+        this(name, pattern, target, priority, meaningOf(declared, operator), operator, stored(declared));
+    }
+
+    private static Map<String, Object> meaningOf(Map<String, Object> declared, boolean operator) {
+        if (declared.isEmpty()) {
             throw invalid("no policy provided");
         }
-        Set<String> unknown = new TreeSet<>(definition.keySet());
-        boolean forUsers = !operator;
-        unknown.removeIf(key -> MIN_VALUES.containsKey(key)
-                || IGNORED.contains(key)
-                || QueueOption.KEYS.contains(key)
-                || RingSettings.KEYS.contains(key)
-                || key.equals("overflow")
-                || key.equals(GroupSize.POLICY_KEY)
-                || key.equals(PlacementTag.POLICY_KEY)
-                || (forUsers && TEXTS.containsKey(key)));
+        List<String> unknown = declared.keySet().stream()
+                .filter(key -> !isKnown(key, operator))
+                .sorted()
+                .toList();
         if (!unknown.isEmpty()) {
             throw invalid(unknown + " are not recognised " + (operator ? "operator policy" : "policy") + " settings");
         }
         Map<String, Object> checked = new TreeMap<>();
-        definition.forEach((key, value) -> checked.put(key, checked(key, value)));
-        definition = checked;
+        declared.forEach((key, value) -> checked.put(key, checked(key, value)));
+        return checked;
+    }
+
+    private static boolean isKnown(String key, boolean operator) {
+        QueueSetting setting = QueueSetting.ofPolicyKey(key);
+        return setting == null
+                ? IGNORED.contains(key)
+                        || RingSettings.KEYS.contains(key)
+                        || (!operator && key.equals(ALTERNATE_EXCHANGE))
+                : !operator || setting.rule().isForOperators();
+    }
+
+    private static Map<String, Object> stored(Map<String, Object> declared) {
+        Map<String, Object> stored = new TreeMap<>();
+        declared.forEach((key, value) -> stored.put(
+                key, Objects.requireNonNullElseGet(SettingValues.storable(value), () -> checked(key, value))));
+        return stored;
+    }
+
+    /** The same policy with other values, or with these in another form. */
+    public Policy with(Map<String, Object> values) {
+        return new Policy(name, pattern, target, priority, values, operator);
     }
 
     /**
@@ -232,46 +176,26 @@ public record Policy(
     }
 
     private static Object checked(String key, @Nullable Object given) {
-        Object value =
-                given instanceof Number number && Inequivalence.isInteger(number) ? (Object) number.longValue() : given;
-        QueueOption option = QueueOption.of(key);
-        if (option != null) {
-            Object parsed = option.parse(value);
-            if (parsed == null) {
-                throw invalid("invalid " + key + ": " + option.whyInvalid(value));
-            }
-            return parsed;
+        QueueSetting setting = QueueSetting.ofPolicyKey(key);
+        if (setting != null) {
+            SettingValues values = setting.rule().values();
+            return orRefuse(
+                    values.parser().apply(given), () -> values.policyFault().apply(key, given));
         } else if (RingSettings.KEYS.contains(key)) {
-            Object parsed = RingSettings.parse(key, value);
-            if (parsed == null) {
-                throw invalid("invalid " + key + ": " + RingSettings.expected(key) + ", got " + value);
-            }
-            return parsed;
-        } else if (key.equals(DELIVERY_LIMIT) && value != null) {
-            value = TextValues.parse(value);
+            return orRefuse(
+                    RingSettings.parse(key, given),
+                    () -> "invalid " + key + ": " + RingSettings.expected(key) + ", got " + given);
+        } else if (key.equals(ALTERNATE_EXCHANGE) && !(given instanceof String)) {
+            throw invalid(given + " is not a valid alternate exchange name");
         }
-        Long min = MIN_VALUES.get(key);
-        if (min != null) {
-            Long max = ElasticArguments.MAX_VALUES.get(key);
-            if (value instanceof Long number && number >= min && (max == null || number <= max)) {
-                return number;
-            }
-            throw invalid(value + " is not a valid " + CALLED.get(key)
-                    + (max == null ? "" : ": expected " + min + " to " + max));
+        return orRefuse(SettingValues.storable(given), () -> given + " is not a valid value for " + key);
+    }
+
+    private static Object orRefuse(@Nullable Object value, Supplier<String> why) {
+        if (value == null) {
+            throw invalid(why.get());
         }
-        String text = TEXTS.get(key);
-        if (text != null
-                && !(value instanceof String word
-                        && WORDS.getOrDefault(key, List.of(word)).contains(word))) {
-            throw invalid(value + " is not a valid " + text);
-        }
-        if (key.equals("dead-letter-routing-key") && !ShortString.fits(String.valueOf(value))) {
-            throw invalid("a " + text + " must not be longer than " + ShortString.MAX_BYTES + " bytes");
-        }
-        if (value instanceof String || value instanceof Boolean || value instanceof Long || value instanceof Double) {
-            return value;
-        }
-        throw invalid(value + " is not a valid value for " + key);
+        return value;
     }
 
     static AmqpException invalid(String why) {

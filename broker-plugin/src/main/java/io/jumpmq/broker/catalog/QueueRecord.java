@@ -32,6 +32,11 @@ public final class QueueRecord implements Destination {
 
     private final Change.QueueDeclared declared;
     private final @Nullable String delayedExchange;
+    private volatile Change.@Nullable QueueChanged changed;
+
+    /** The declaration, with the latest change applied. */
+    private volatile Change.QueueDeclared current;
+
     private volatile EffectivePolicy policy;
     private volatile Map<String, Integer> memberWeights = Map.of();
     private volatile List<TenantOverride> tenantOverrides = List.of();
@@ -48,17 +53,9 @@ public final class QueueRecord implements Destination {
     private volatile long epoch;
 
     QueueRecord(Change.QueueDeclared declared, EffectivePolicy policy) {
-        this.declared = new Change.QueueDeclared(
-                declared.vhost(),
-                declared.name(),
-                declared.id(),
-                declared.durable(),
-                declared.autoDelete(),
-                declared.home(),
-                declared.owner(),
-                ARGUMENTS.intern(declared.arguments()),
-                declared.elastic(),
-                declared.tenants());
+        this.declared = declared.with(
+                ARGUMENTS.intern(declared.arguments()), declared.elastic(), declared.tenants(), declared.texts());
+        this.current = this.declared;
         this.delayedExchange = HoldingNames.exchangeOf(declared.name(), declared.arguments());
         this.policy = policy;
         this.settings = SETTINGS.intern(QueueArguments.settings(declared, policy, memberWeights));
@@ -79,19 +76,36 @@ public final class QueueRecord implements Destination {
         return updateSettings();
     }
 
+    /** Replaces the arguments, and returns whether the settings changed. */
+    boolean change(Change.QueueChanged change) {
+        changed = change;
+        current =
+                declared.with(ARGUMENTS.intern(change.arguments()), change.elastic(), change.tenants(), change.texts());
+        return updateSettings();
+    }
+
+    /** A queue outside the catalog with the settings that this one would have after a change. Any thread may call it. */
+    public QueueRecord preview(Change.QueueChanged change) {
+        QueueRecord copy = new QueueRecord(declared, policy);
+        copy.change(change);
+        return copy;
+    }
+
     private boolean updateSettings() {
+        Change.QueueChanged change = changed;
         QueueSettings before = settings;
-        settings = SETTINGS.intern(QueueArguments.settings(declared, policy, memberWeights, tenantOverrides));
+        settings = SETTINGS.intern(QueueArguments.settings(
+                current, policy, memberWeights, tenantOverrides, change == null ? 0 : change.keyChanges()));
         return !settings.equals(before);
     }
 
     /** Whether it spreads keys over its consumers. */
     public boolean isElastic() {
-        return declared.elastic();
+        return settings.elastic() != null;
     }
 
     public boolean hasTenants() {
-        return declared.tenants();
+        return current.tenants();
     }
 
     /** Whether it holds the pending messages of a delayed exchange. Clients can neither use nor list such a queue. */
@@ -182,9 +196,8 @@ public final class QueueRecord implements Destination {
         if (!settings.quorum()) {
             return 1;
         }
-        return GroupSize.target(declared.arguments(), policy)
-                .orElseGet(() ->
-                        set == null ? GroupSize.initial(declared.arguments(), ReplicaSet.DEFAULT_SIZE) : set.size());
+        return GroupSize.target(arguments(), policy)
+                .orElseGet(() -> set == null ? GroupSize.initial(arguments(), ReplicaSet.DEFAULT_SIZE) : set.size());
     }
 
     /** The move in progress; null if there is none. */
@@ -207,6 +220,15 @@ public final class QueueRecord implements Destination {
 
     Change.QueueDeclared declared() {
         return declared;
+    }
+
+    Change.QueueDeclared current() {
+        return current;
+    }
+
+    /** The latest change of its arguments; null if there was none. */
+    public Change.@Nullable QueueChanged changed() {
+        return changed;
     }
 
     public String vhost() {
@@ -263,8 +285,30 @@ public final class QueueRecord implements Destination {
         return declared.owner();
     }
 
+    /** Its current arguments, in which numbers and booleans that were given as text may be {@linkplain TextValues converted}. */
     public FieldTable arguments() {
-        return declared.arguments();
+        return current.arguments();
+    }
+
+    /** Its current arguments exactly as they were given, for listings and exports. */
+    public FieldTable declaredArguments() {
+        Change.QueueDeclared now = current;
+        FieldTable given = now.arguments();
+        for (Map.Entry<String, @Nullable Object> text : now.texts().toMap().entrySet()) {
+            given = given.with(text.getKey(), text.getValue());
+        }
+        return given;
+    }
+
+    /** The arguments that it had before changes, the oldest first. Declarations may still give them. */
+    public List<FieldTable> earlierArguments() {
+        Change.QueueChanged change = changed;
+        return change == null ? List.of() : change.earlier();
+    }
+
+    /** The value that an argument, a policy or the default gives a setting. */
+    public EffectiveSetting setting(QueueSetting setting) {
+        return setting.resolve(arguments(), policy);
     }
 
     /** The settings from arguments and policies. */

@@ -62,7 +62,7 @@ public final class ShovelArguments {
         FieldTable arguments = vhost != null && isDeclaredHere
                 ? vhost.withQueueType(end.queueArguments(), true, false, false)
                 : common(end.queueArguments());
-        Command.DeclareQueue command = QueueArguments.typed(
+        Command.DeclareQueue command = TextValues.typed(
                 new Command.DeclareQueue(
                         uri.vhost(),
                         Objects.requireNonNullElse(name, ""),
@@ -81,10 +81,9 @@ public final class ShovelArguments {
                 Incarnation.UNKNOWN,
                 null,
                 command.arguments(),
-                ElasticArguments.asksForIt(command.arguments()),
+                QueueArguments.asksForElastic(command.arguments()),
                 false);
-        QueueArguments.settings(queue, EffectivePolicy.NONE, Map.of());
-        QueueOption.requireValid(queue, catalog.cluster());
+        ArgumentChecks.requireValid(queue, catalog.cluster());
         if (QueueArguments.isQuorum(queue.arguments())) {
             GroupSize.requireValid(queue, catalog.cluster());
         }
@@ -101,8 +100,7 @@ public final class ShovelArguments {
         Object priority = arguments.get("x-priority");
         if (arguments.has("x-priority") && !Inequivalence.isInteger(priority)) {
             throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "invalid arg 'x-priority': " + ArgumentReader.whyNoInteger(priority));
+                    ReplyCode.PRECONDITION_FAILED, "invalid arg 'x-priority': " + SettingValues.whyNoInteger(priority));
         }
         ShovelUri uri = source.end().uris().get(0);
         VirtualHost vhost = uri.isLocal() ? catalog.vhost(uri.vhost()) : null;

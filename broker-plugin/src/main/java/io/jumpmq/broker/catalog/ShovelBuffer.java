@@ -30,7 +30,7 @@ public record ShovelBuffer(Shovel shovel, ShovelSettings.End source, VirtualHost
 
     /** The queue's arguments in a cluster, unless the shovel gives its own. */
     private static final FieldTable REPLICATED =
-            FieldTable.of(Map.of(QueueArguments.TYPE, "quorum")).with(QueueArguments.DELIVERY_LIMIT, -1);
+            FieldTable.of(Map.of(QueueArguments.TYPE, "quorum")).with(QueueSetting.DELIVERY_LIMIT.argument(), -1);
 
     /** A shovel's buffers: one in each existing virtual host that a local URI of its source exchange names. */
     public static List<ShovelBuffer> of(Shovel shovel, Catalog catalog) {

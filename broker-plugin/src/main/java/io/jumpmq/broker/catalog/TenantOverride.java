@@ -35,7 +35,7 @@ public record TenantOverride(String tenant, Rule rule, String value) {
     /** The most tenants of one queue that may have overrides or a pause. */
     public static final int MAX_TENANTS = 1_000;
 
-    private static final String COUNT = "a whole number from %d to " + LimitArguments.MAX_MESSAGES;
+    private static final String COUNT = "a whole number from %d to " + SettingValues.MAX_MESSAGES;
     private static final Comparator<TenantOverride> ORDER =
             Comparator.comparing(TenantOverride::tenant).thenComparing(TenantOverride::rule);
 
@@ -142,7 +142,7 @@ public record TenantOverride(String tenant, Rule rule, String value) {
     }
 
     private int count(int min) {
-        return value.equals(UNLIMITED) ? DeliveryLimits.UNLIMITED : (int) number(min, LimitArguments.MAX_MESSAGES);
+        return value.equals(UNLIMITED) ? DeliveryLimits.UNLIMITED : (int) number(min, SettingValues.MAX_MESSAGES);
     }
 
     private long number(long min, long max) {

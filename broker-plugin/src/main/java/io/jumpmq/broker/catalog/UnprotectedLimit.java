@@ -17,7 +17,7 @@ public final class UnprotectedLimit {
 
     /** The warning for the queues to which a policy with a delivery limit applies. */
     public static Optional<String> warning(VirtualHost vhost, Policy policy) {
-        if (!policy.definition().containsKey(Policy.DELIVERY_LIMIT)) {
+        if (!policy.definition().containsKey(QueueSetting.DELIVERY_LIMIT.key())) {
             return Optional.empty();
         }
         List<String> names = vhost.ordinaryQueues()
@@ -39,7 +39,7 @@ public final class UnprotectedLimit {
         return queue.isElastic()
                 && settings.deliveryLimit().orElse(Integer.MAX_VALUE) < Integer.MAX_VALUE
                 && !settings.retry().incidents().probesOutages()
-                && QueueOption.OUTAGE_DETECTION.value(queue.arguments(), queue.policy()) == null;
+                && queue.setting(QueueSetting.OUTAGE_DETECTION).value() == null;
     }
 
     private static String message(String queues) {

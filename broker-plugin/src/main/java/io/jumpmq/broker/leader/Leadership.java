@@ -66,7 +66,7 @@ final class Leadership {
         this.createdMillis = loop.clockMillis();
         this.log = log;
         this.core = core;
- this.settings = new SettingsChanges(leader, log, core);
+        this.settings = new SettingsChanges(leader, log, core);
         this.deletion = deletion;
         this.safety = safety;
         this.gate = gate;
@@ -116,8 +116,10 @@ final class Leadership {
             gate.start();
             retirement.withWatch(RetirementWatch::start);
             resumptions.start(firstPosition);
-            if (settings.isBehind()) { mailbox.run(settings::apply); }
-mailbox.release(Hold.START);
+            if (settings.isBehind()) {
+                mailbox.run(settings::apply);
+            }
+            mailbox.release(Hold.START);
             upkeep.noteActivity();
         }
     }

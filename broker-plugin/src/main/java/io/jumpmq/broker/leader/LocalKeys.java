@@ -25,7 +25,8 @@ import java.util.function.Predicate;
  *
  * @param purged receives the number of messages that each purge has dropped
  */
-record LocalKeys(MessageQueue core, Predicate<byte[]> selection, Loop loop, QueueRequests requests, IntConsumer purged) implements KeyOperations {
+record LocalKeys(MessageQueue core, Predicate<byte[]> selection, Loop loop, QueueRequests requests, IntConsumer purged)
+        implements KeyOperations {
     private KeyControl keys() {
         return core.keys().matching(selection);
     }

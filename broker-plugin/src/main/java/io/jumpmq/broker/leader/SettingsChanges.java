@@ -1,16 +1,18 @@
 package io.jumpmq.broker.leader;
 
+import io.jumpmq.broker.leader.QueueMailbox.Hold;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.settings.QueueSettings;
-import io.jumpmq.broker.leader.QueueMailbox.Hold;
 
 /** Gives a local queue the settings that the catalog has for it. It runs on the queue's loop. */
 record SettingsChanges(LeaderContext leader, MessageLog log, MessageQueue core) {
     /** Applies the latest settings to a queue that has not recovered yet, unless they have another key or tenant. */
     void start() {
         QueueSettings latest = leader.queue().settings();
-        core.update(core.settings().mayBecome(latest) ? latest : core.settings(), leader.loop().nowMillis());
+        core.update(
+                core.settings().mayBecome(latest) ? latest : core.settings(),
+                leader.loop().nowMillis());
     }
 
     boolean isBehind() {

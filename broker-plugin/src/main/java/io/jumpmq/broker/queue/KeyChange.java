@@ -40,7 +40,10 @@ record KeyChange(QueueParts before, QueueParts after) {
         }
         long position = storage.nextPosition();
         ByteBuffer record = ByteBuffer.allocate(Integer.BYTES + Long.BYTES);
-        storage.states().save(StateSlot.KEY_CHANGE, record.putInt(settings.keyChanges()).putLong(position).array());
+        storage.states()
+                .save(
+                        StateSlot.KEY_CHANGE,
+                        record.putInt(settings.keyChanges()).putLong(position).array());
         return position;
     }
 
@@ -85,7 +88,8 @@ record KeyChange(QueueParts before, QueueParts after) {
     }
 
     private List<QueueConsumer> holders() {
-        return before.unacked().entries()
+        return before.unacked()
+                .entries()
                 .sorted(Comparator.comparingLong(QueueEntry::position))
                 .flatMap(entry -> Stream.ofNullable(entry.consumer()))
                 .distinct()
@@ -106,7 +110,8 @@ record KeyChange(QueueParts before, QueueParts after) {
             QueueEntry other = others.get(position);
             if (other != null) {
                 int persistent = after.storage().isPersistent(other.message()) ? -1 : 0;
-                groups.add(new LogListener.Group(0, -1, -other.bodyBytes(), persistent, (long) persistent * other.bodyBytes()));
+                groups.add(new LogListener.Group(
+                        0, -1, -other.bodyBytes(), persistent, (long) persistent * other.bodyBytes()));
             }
         });
         BucketedPositions ready = visitor -> listed.buckets().forEach((position, bucket) -> {

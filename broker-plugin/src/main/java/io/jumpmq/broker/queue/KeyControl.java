@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -45,6 +46,7 @@ public final class KeyControl {
     private final Retries retries;
     private final OverdueDeliveries overdue;
     private final QueueStorage storage;
+    private final BooleanSupplier isPaused;
 
     /** Null unless the queue is elastic. */
     private final @Nullable KeyLookup elastic;
@@ -52,21 +54,15 @@ public final class KeyControl {
     /** The keys that listings and actions on all keys see. */
     private final Predicate<byte[]> selection;
 
-    KeyControl(
-            Backlog ready,
-            UnackedMessages unacked,
-            Deliveries deliveries,
-            DeadLettering deadLetters,
-            Retries retries,
-            OverdueDeliveries overdue,
-            QueueStorage storage) {
-        this.ready = ready;
-        this.unacked = unacked;
-        this.deliveries = deliveries;
-        this.deadLetters = deadLetters;
-        this.retries = retries;
-        this.overdue = overdue;
-        this.storage = storage;
+    KeyControl(QueueParts parts) {
+        this.ready = parts.ready();
+        this.unacked = parts.unacked();
+        this.deliveries = parts.deliveries();
+        this.deadLetters = parts.deadLetters();
+        this.retries = parts.retries();
+        this.overdue = parts.overdue();
+        this.storage = parts.storage();
+        this.isPaused = () -> parts.pause().period() != null;
         this.elastic = ready instanceof BucketBacklog buckets ? new KeyLookup(buckets) : null;
         this.selection = key -> true;
     }
@@ -79,6 +75,7 @@ public final class KeyControl {
         this.retries = all.retries;
         this.overdue = all.overdue;
         this.storage = all.storage;
+        this.isPaused = all.isPaused;
         this.elastic = all.elastic;
         this.selection = selection;
     }
@@ -214,15 +211,32 @@ public final class KeyControl {
      * Finds a key's oldest ready or unsettled message, at once or after reading the log.
      *
      * @param position the position that the message must have, or {@link KeyOperations#ANY_POSITION}. In a plain queue,
-     *     it selects among several failing messages with this routing key
+     *     it selects among several failing messages with this routing key. While the queue is paused, it selects any message of the key
      */
     public void find(byte[] key, long position, Receiver<Found> receiver) {
         List<Long> ids = idsOf(key);
-        if (ids.isEmpty()) {
+        if (position != KeyOperations.ANY_POSITION && isPaused.getAsBoolean()) {
+            search(
+                    elastic == null ? position : ids.get(0),
+                    key,
+                    position - 1,
+                    0,
+                    found -> receiver.receive(
+                            isAt(found.message, key, position) ? found : new Found(Outcome.NO_MESSAGE, null)));
+            return;
+        } else if (ids.isEmpty()) {
             receiver.receive(new Found(Outcome.NO_MESSAGE, null));
             return;
         }
         search(ids.contains(position) ? position : ids.get(0), key, -1, 0, expecting(position, receiver));
+    }
+
+    private boolean isAt(LogListener.@Nullable Stored stored, byte[] key, long position) {
+        return stored != null
+                && stored.position() == position
+                && !stored.isState()
+                && stored.death() == null
+                && (elastic != null || Arrays.equals(ready.keyOf(stored.message()), key));
     }
 
     /** Finds the message at a position of an elastic queue, whether or not its key has earlier ones. */

@@ -220,8 +220,7 @@ public final class MessageQueue {
 
     /** The operations that operators apply to the queue's keys, until the key or tenant changes. */
     public KeyControl keys() {
-        QueueParts now = parts;
-        return new KeyControl(now.ready(), now.unacked(), now.deliveries(), now.deadLetters(), now.retries(), now.overdue(), storage);
+        return new KeyControl(parts);
     }
 
     /** The operations by which single messages are read, or move to and from other queues. */

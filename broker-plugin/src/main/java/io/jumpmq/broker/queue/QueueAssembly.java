@@ -109,7 +109,8 @@ final class QueueAssembly {
 
     /** Creates an empty elastic backlog and the parts that depend on it, around the queue's other parts. */
     QueueParts withNewKeys(QueueSettings settings) {
-        BucketBacklog backlog = new BucketBacklog(Objects.requireNonNull(settings.elastic()), storage, output, interruptions(control));
+        BucketBacklog backlog =
+                new BucketBacklog(Objects.requireNonNull(settings.elastic()), storage, output, interruptions(control));
         return connect(settings, backlog, new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters));
     }
 
@@ -129,7 +130,27 @@ final class QueueAssembly {
                 ready, feed, unacked, deliveryMemory, consumers, deadLetters, retries, relays, storage, counters);
         QueueStatistics statistics = new QueueStatistics(
                 ready, unacked, consumers, deadLetters, forwarding, retries, overdue, storage, counters);
-        return new QueueParts(output, counters, unacked, storage, forwarding, deadLetters, ready, gate, feed, control, consumers, retries, relays, overdue, deliveryMemory, deliveries, window, lease, pause, statistics);
+        return new QueueParts(
+                output,
+                counters,
+                unacked,
+                storage,
+                forwarding,
+                deadLetters,
+                ready,
+                gate,
+                feed,
+                control,
+                consumers,
+                retries,
+                relays,
+                overdue,
+                deliveryMemory,
+                deliveries,
+                window,
+                lease,
+                pause,
+                statistics);
     }
 
     // Callbacks, through which a part reaches those that are created after it, or are replaced.

@@ -26,7 +26,7 @@ final class QueueLifecycle {
         this.name = name;
         this.settings = settings;
         this.assembly = assembly;
- this.parts = assembly.parts();
+        this.parts = assembly.parts();
     }
 
     QueueSettings settings() {

@@ -31,7 +31,12 @@ record QueueRecovery(
         QueuePause pause,
         QueueOutput output) {
     /** See {@link MessageQueue#recover}. */
-    void run(QueueSettings settings, LogListener.Recovered recovered, BooleanSupplier isClosed, long nowMillis, Runnable then) {
+    void run(
+            QueueSettings settings,
+            LogListener.Recovered recovered,
+            BooleanSupplier isClosed,
+            long nowMillis,
+            Runnable then) {
         storage.continueFrom(recovered.end());
         LogReplay replay = new LogReplay(storage.log(), isClosed);
         IdRecovery ids = new IdRecovery(window, storage, nowMillis);
@@ -44,7 +49,7 @@ record QueueRecovery(
         };
         Runnable finish = () -> {
             pause.restore(nowMillis);
- restoreKeys(ofKeys, KeyChange.position(settings, storage));
+            restoreKeys(ofKeys, KeyChange.position(settings, storage));
             restore(recovered);
             then.run();
         };

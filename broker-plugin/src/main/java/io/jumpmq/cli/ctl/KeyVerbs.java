@@ -42,9 +42,9 @@ final class KeyVerbs {
                     KeyVerbs::resume,
                     "Ends the pause of a key or a tenant, with --all that of the queue, or with --stuck-keys those of all its keys."),
             new Entry(
-                    "skip <queue> [<key>] [--tenant <tenant>] [--stuck-keys [--dry-run]]",
+                    "skip <queue> [<key>] [--tenant <tenant>] [--stuck-keys [--dry-run]] [--position <n>]",
                     KeyVerbs::skip,
-                    "Dead-letters the first message of a key, or of all stuck keys."
+                    "Dead-letters the first message of a key, or of all stuck keys; in a paused queue, any message."
                             + " Without a dead-letter target, asks before it drops a message."),
             new Entry(
                     "redrive <queue> [--key <key>] [--dry-run]",
@@ -227,6 +227,10 @@ final class KeyVerbs {
     }
 
     private static void skip(QueuesCommand command, List<String> arguments) {
+        if (command.position != null) {
+            skipAt(command, arguments, command.position);
+            return;
+        }
         requireKeyOrStuckKeys(command, arguments);
         if (command.stuckKeys) {
             new StuckKeysVerbs(command, arguments.get(0)).skip();
@@ -240,9 +244,23 @@ final class KeyVerbs {
      * confirm, so the request names the one that was first when the command began.
      */
     private static void skipKey(QueuesCommand command, List<String> arguments) {
-        String path = command.keysPath(arguments.get(0), "skip");
-        ObjectNode body = command.keyField(arguments.get(1)).put("drop", command.yes);
-        body.set("if_sequence", first(command, arguments, arguments.get(1)).get("sequence"));
+        JsonNode first = first(command, arguments, arguments.get(1));
+        skip(command, arguments.get(0), command.keyField(arguments.get(1)), first);
+    }
+
+    private static void skipAt(QueuesCommand command, List<String> arguments, int position) {
+        if (arguments.size() > 1 || command.stuckKeys) {
+            throw CtlException.usage("give only one of a key, --stuck-keys and --position");
+        }
+        JsonNode message = command.client()
+                .get(ManagementClient.path(
+                        "queues", "quorum", command.vhost, arguments.get(0), "peek", Integer.toString(position)));
+        skip(command, arguments.get(0), JsonNodeFactory.instance.objectNode(), message);
+    }
+
+    private static void skip(QueuesCommand command, String queue, ObjectNode body, JsonNode message) {
+        String path = command.keysPath(queue, "skip");
+        body.put("drop", command.yes).set("if_sequence", message.get("sequence"));
         JsonNode result;
         try {
             result = command.client().post(path, body);

@@ -9,6 +9,7 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.OutputOptions.Style;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.ring.ElasticCommands;
+import io.jumpmq.cli.ring.QueueChangeCommand;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -113,6 +114,12 @@ public final class QueuesCommand extends VerbCommand {
             description = "For pause and resume: the whole queue. For peek with --key: all messages of the key.")
     boolean all;
 
+    @Option(
+            names = "--position",
+            paramLabel = "N",
+            description = "For skip in a paused queue: the message that peek shows at this position.")
+    @Nullable Integer position;
+
     @Option(names = "--stuck-keys", description = "For retry, resume and skip: all stuck keys, after a preview.")
     boolean stuckKeys;
 
@@ -172,13 +179,12 @@ public final class QueuesCommand extends VerbCommand {
         super(console, "queues", VERBS.keySet());
     }
 
-    /** Creates the command, with its subcommands for elastic queues. */
+    /** Creates the command, with the subcommands that have options of their own. */
     public static CommandLine commandLine(Console console) {
-        return ElasticCommands.addTo(
-                new CommandLine(new QueuesCommand(console)),
-                console,
-                (columns, documents, style, headers) ->
-                        Rows.of(columns, documents).in(style, headers));
+        ElasticCommands.Tables tables = (columns, documents, style, headers) ->
+                Rows.of(columns, documents).in(style, headers);
+        return ElasticCommands.addTo(new CommandLine(new QueuesCommand(console)), console, tables)
+                .addSubcommand(new QueueChangeCommand(console, tables));
     }
 
     /** Aligned text on a terminal. Otherwise the output is tab-separated, because scripts parse it. */

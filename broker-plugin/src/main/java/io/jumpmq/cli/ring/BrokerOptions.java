@@ -6,6 +6,7 @@ import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import java.util.Map;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -31,6 +32,18 @@ final class BrokerOptions {
 
     LiveElasticQueue elasticQueue(String name) {
         return new LiveElasticQueue(client(), vhost, name);
+    }
+
+    /** Sends a change of a queue's arguments, or a request for its preview. */
+    JsonNode changeQueue(String name, Map<String, Object> body) {
+        try {
+            return client().post(ManagementClient.path("queues", vhost, name, "change"), body);
+        } catch (ManagementException e) {
+            throw e.isNotFound()
+                    ? new RefusedException("there is no queue '" + name + "' in vhost '" + vhost
+                            + "', or the broker is older than JumpMQ 0.5.0")
+                    : e;
+        }
     }
 
     /** A summary of each ring of the virtual host. */

@@ -28,7 +28,6 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
@@ -103,13 +102,7 @@ public final class ElasticCommands {
         @Override
         public final Integer call() throws IOException {
             CommandSpec command = RingArguments.given(spec);
-            // Refuse options before the subcommand's name. They belong to the parent command, and would be ignored
-            // here.
-            List<OptionSpec> early =
-                    command.parent().commandLine().getParseResult().matchedOptions();
-            if (!early.isEmpty()) {
-                throw new UsageException("put " + early.get(0).longestName() + " after '" + command.name() + "'");
-            }
+            RingArguments.refuseEarlyOptions(command);
             return run(broker.elasticQueue(name));
         }
     }

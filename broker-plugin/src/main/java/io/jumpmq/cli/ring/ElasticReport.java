@@ -33,6 +33,9 @@ final class ElasticReport {
                     + verdict.path("advice").asText();
             text.append(printable(sentences.strip()) + "\n");
         }
+        if (queue.has("key_change")) {
+            text.append(printable(queue.path("key_change").path("summary").asText()) + "\n");
+        }
         if (queue.path("skewed").asBoolean()) {
             text.append("WARNING: nearly all messages fall into one bucket, so one consumer gets them all."
                     + " Check that publishers set the key.\n");

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
 /** Parses and validates the arguments of the ring commands. */
 public final class RingArguments {
@@ -113,5 +115,13 @@ public final class RingArguments {
         }
         throw new UsageException("the weight of " + name + " must be a whole number from 0 to " + Ring.MAX_WEIGHT
                 + ", not '" + text + "'");
+    }
+
+    /** Refuses options before a subcommand's name. They belong to the parent command, and would be ignored. */
+    static void refuseEarlyOptions(CommandSpec command) {
+        List<OptionSpec> early = command.parent().commandLine().getParseResult().matchedOptions();
+        if (!early.isEmpty()) {
+            throw new UsageException("put " + early.get(0).longestName() + " after '" + command.name() + "'");
+        }
     }
 }

@@ -22,7 +22,7 @@ final class FailoverConsumer {
     final long number;
     private final OriginQueue owner;
     private final Subscription terms;
-    
+
     private final Subscriber subscriber;
     private final long subscribedMillis;
 
@@ -52,7 +52,7 @@ final class FailoverConsumer {
         this.owner = owner;
         this.number = number;
         this.terms = terms;
-        
+
         this.subscriber = subscriber;
         this.subscribedMillis = owner.loop.wallMillis();
         this.prefetch = terms.prefetch();

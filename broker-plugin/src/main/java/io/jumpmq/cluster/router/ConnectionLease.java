@@ -89,7 +89,8 @@ record ConnectionLease(Incarnation node, long number) {
                         own,
                         queue.arguments(),
                         queue.elastic(),
-                        queue.tenants());
+                        queue.tenants(),
+                        queue.texts());
             }
         }
         return change;

@@ -44,6 +44,7 @@ public final class ApiRoutes {
         new ReplicaResources(node, queues).addTo(routes);
         new BulkReplicaResources(node).addTo(routes);
         new PeekResources(leaders).addTo(routes);
+        new QueueChangeResources(leaders).addTo(routes);
         new PauseResources(leaders).addTo(routes.withoutQuorum());
         new KeyResources(leaders).addTo(routes.withoutQuorum());
         new MoveResources(leaders, channel).addTo(routes.withoutQuorum());

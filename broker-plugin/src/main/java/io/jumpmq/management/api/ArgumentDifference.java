@@ -1,6 +1,5 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.catalog.ElasticType;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.ring.hash.HashAlgorithm;
@@ -67,7 +66,7 @@ record ArgumentDifference(
             }
         });
         all.remove("x-await"); // It concerns the declaration, and is not stored.
-        if (ElasticType.NAME.equals(all.get(QueueArguments.TYPE))) {
+        if (QueueArguments.ELASTIC_TYPE.equals(all.get(QueueArguments.TYPE))) {
             all.remove("x-elastic"); // The type implies it.
         }
         return all;

@@ -1,22 +1,25 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
-import io.jumpmq.broker.catalog.ElasticType;
 import io.jumpmq.broker.catalog.ExchangeRecord;
-import io.jumpmq.broker.catalog.QueueArguments;
+import io.jumpmq.broker.catalog.QueueChanges;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.node.KeptObjects;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingState;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,8 +50,9 @@ public final class DefinitionDifferences {
         add(differences, "auto_delete", wanted.autoDelete(), queue.autoDelete());
         add(differences, "exclusive", wanted.exclusive(), queue.isExclusive());
         List<ArgumentDifference> arguments = ArgumentDifference.between(wanted.arguments(), queue.arguments());
-        boolean inPlace =
-                differences.isEmpty() && arguments.stream().allMatch(one -> one.isPlain() && changesInPlace(one));
+        boolean inPlace = differences.isEmpty()
+                && arguments.stream().allMatch(ArgumentDifference::isPlain)
+                && changesInPlace(queue, wanted, arguments);
         arguments.forEach(one -> differences.add(one.describe()));
         return problem("queue", queue.vhost(), queue.name(), differences)
                 .map(problem -> inPlace
@@ -63,14 +67,27 @@ public final class DefinitionDifferences {
                                         .needing(Needs.CONFIGURE_QUEUE)));
     }
 
-    /** Whether {@code jumpmq queues change} can apply a difference. */
-    private static boolean changesInPlace(ArgumentDifference difference) {
-        return switch (difference.name()) {
-            case QueueArguments.TYPE ->
-                "quorum".equals(difference.current()) && ElasticType.NAME.equals(difference.wanted());
-            case "x-elastic", "x-elastic-buckets", "x-max-priority", "x-single-active-consumer" -> false;
-            default -> true;
-        };
+    /** Whether {@code jumpmq queues change} can apply the differences, once all nodes support it. */
+    private static boolean changesInPlace(
+            QueueRecord queue, Command.DeclareQueue wanted, List<ArgumentDifference> differences) {
+        Map<String, @Nullable Object> values = new TreeMap<>();
+        List<String> removed = new ArrayList<>();
+        for (ArgumentDifference one : differences) {
+            if (one.wanted() == null) {
+                removed.add(one.name());
+            } else {
+                values.put(one.name(), wanted.arguments().get(one.name()));
+            }
+        }
+        try {
+            QueueChanges.of(
+                    queue,
+                    new Command.ChangeQueue(queue.vhost(), queue.name(), FieldTable.of(values), removed, List.of()),
+                    new ClusterRecord());
+            return true;
+        } catch (AmqpException e) {
+            return false;
+        }
     }
 
     private static NextCommand change(QueueRecord queue, List<ArgumentDifference> arguments) {

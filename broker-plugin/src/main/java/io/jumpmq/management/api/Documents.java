@@ -56,7 +56,7 @@ public final class Documents {
         map.put("vhost", queue.vhost());
         map.put("durable", queue.durable());
         map.put("auto_delete", queue.autoDelete());
-        map.put("arguments", Json.of(queue.arguments()));
+        map.put("arguments", Json.of(queue.declaredArguments()));
         return map;
     }
 
@@ -78,7 +78,7 @@ public final class Documents {
         map.put("name", policy.name());
         map.put("pattern", policy.pattern().text());
         map.put("apply-to", policy.target().text());
-        map.put("definition", PolicyResources.shown(policy.definition()));
+        map.put("definition", PolicyResources.shown(policy.declared()));
         map.put("priority", policy.priority());
         return map;
     }
@@ -137,7 +137,7 @@ public final class Documents {
     static void policies(Map<String, @Nullable Object> document, QueueRecord queue) {
         EffectivePolicy policy = queue.policy();
         List<IgnoredSetting> ignored = IgnoredSettings.of(queue);
-        Map<String, Object> effective = new LinkedHashMap<>(policy.definition());
+        Map<String, Object> effective = new LinkedHashMap<>(policy.declared());
         ignored.stream()
                 .filter(setting -> setting.policy() != null)
                 .map(IgnoredSetting::key)

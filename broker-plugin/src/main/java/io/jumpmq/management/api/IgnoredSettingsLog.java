@@ -71,6 +71,8 @@ public final class IgnoredSettingsLog implements BrokerListener {
                 && !binding.arguments().isEmpty()) {
             String subject = "a binding of " + vhost(binding.vhost()).exchange(binding.source());
             report(binding.vhost(), subject, IgnoredSettings.ofBinding(catalog, binding));
+        } else if (change instanceof Change.QueueChanged changed) {
+            queueDeclared(vhost(changed.vhost()).requireQueue(changed.name()));
         } else if (change instanceof Change.PolicySet set) {
             check(vhost(set.vhost()));
         } else if (change instanceof Change.PolicyDeleted deleted) {

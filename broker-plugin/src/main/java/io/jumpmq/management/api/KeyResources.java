@@ -1,11 +1,13 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Action;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stats.StuckKeys;
 import io.jumpmq.management.http.Answer;
@@ -14,6 +16,7 @@ import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -130,6 +133,9 @@ final class KeyResources {
             case PAUSE -> KeyFields.body(call, "tenant", PauseResources.DURATION);
             case RETRY, RESUME -> KeyFields.body(call, "tenant");
         };
+        if (action == Action.SKIP && body.has("if_sequence") && !body.has("key") && !body.has("hex")) {
+            return skip(call, queue, keyAt(queue, body), body);
+        }
         byte[] key = action == Action.PAUSE
                 ? TenantKeys.known(leaders, queue, KeyFields.required(body), body.text("tenant"))
                 : TenantKeys.full(queue, KeyFields.required(body), body.text("tenant"));
@@ -147,7 +153,7 @@ final class KeyResources {
     }
 
     private Answer skip(Call call, QueueRecord queue, byte[] key, Fields body) {
-        KeyOperations.Peeked peeked = leaders.peek(queue, key);
+        KeyOperations.Peeked peeked = toSkip(queue, key, body);
         requireDone(peeked.outcome(), queue);
         Delivery first = Objects.requireNonNull(peeked.first());
         boolean mayDrop = body.truth("drop", false);
@@ -157,8 +163,7 @@ final class KeyResources {
                     "no_dead_letter_target",
                     "no queue would receive this dead letter of " + queue + ": set drop to true to discard it");
         }
-        long position =
-                body.has("if_sequence") ? Sequences.position(queue, body.number("if_sequence", 0)) : first.position();
+        long position = body.has("if_sequence") ? position(queue, body) : first.position();
         QueueLeader leader = leaders.leaderOf(queue);
         Outcome outcome = carryOut(queue, Action.SKIP, key, position);
         if (!mayDrop || outcome != Outcome.DEAD_LETTER_DROPPED) {
@@ -169,6 +174,49 @@ final class KeyResources {
                 outcome == Outcome.DONE,
                 DeadLetterOutlook.WAITING,
                 DeadLetterOutlook.countWaiting(leader)));
+    }
+
+    /** The key of the message that a request names only by its sequence, which needs a paused queue. */
+    private byte[] keyAt(QueueRecord queue, Fields body) {
+        if (!isPaused(queue)) {
+            throw new HttpError(
+                    409,
+                    "not_paused",
+                    queue + " is not paused: pause it first, or name the key whose first message is to be skipped");
+        }
+        long position = position(queue, body);
+        ElasticSettings elastic = queue.settings().elastic();
+        return leaders.browse(queue, position).messages().stream()
+                .filter(stored -> stored.position() == position)
+                .map(stored -> elastic == null
+                        ? stored.message().routingKey()
+                        : new MessageKeys(elastic).bytesOf(stored.message()))
+                .findFirst()
+                .orElseThrow(() -> new HttpError(404, "no_message", queue + " has no message with this sequence"));
+    }
+
+    /** A key's first message, which in a plain queue must be failing. While the queue is paused, it may be any message. */
+    private KeyOperations.Peeked toSkip(QueueRecord queue, byte[] key, Fields body) {
+        if (isPaused(queue) && body.has("if_sequence")) {
+            return leaders.peek(queue, key, position(queue, body));
+        }
+        KeyOperations.Peeked first = leaders.peek(queue, key);
+        return first.outcome() != Outcome.NO_MESSAGE || queue.isElastic() || !isPaused(queue)
+                ? first
+                : leaders.messages(queue)
+                        .limit(KeyOperations.MAX_SEARCHED)
+                        .filter(stored -> Arrays.equals(stored.message().routingKey(), key))
+                        .findFirst()
+                        .map(stored -> leaders.peek(queue, key, stored.position()))
+                        .orElse(first);
+    }
+
+    private boolean isPaused(QueueRecord queue) {
+        return leaders.leaderOf(queue).pausePeriod() != null;
+    }
+
+    private static long position(QueueRecord queue, Fields body) {
+        return Sequences.position(queue, body.number("if_sequence", 0));
     }
 
     private Outcome carryOut(QueueRecord queue, Action action, byte[] key, long position) {
@@ -186,7 +234,10 @@ final class KeyResources {
                         + KeyOperations.DEAD_LETTER_WAIT_MILLIS / 1_000
                         + " s. Its target may be missing, full, down or slow. Do not skip again; check the dead-letter exchange and its queues";
             case RELAYED -> "the message belongs to a retiring queue of its ring: skip it there";
-            case NO_MESSAGE -> "no " + (queue.isElastic() ? "" : "failing ") + "message has this key";
+            case NO_MESSAGE ->
+                queue.isElastic()
+                        ? "no message has this key"
+                        : "no failing message has this key; while the queue is paused, any message with this routing key can be skipped";
             case SEARCH_LIMIT -> "the key is not among the " + KeyOperations.MAX_SEARCHED + " oldest messages searched";
             case UNREADABLE -> "a message that may be the key's first is damaged";
             case OTHER_POSITION -> "the key has another first message now, so nothing was skipped";

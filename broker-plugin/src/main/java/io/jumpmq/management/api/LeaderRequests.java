@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
+import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
@@ -25,6 +26,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Carries an operator's request from any node or router to the leader of the queue that its path names. */
 final class LeaderRequests {
@@ -230,6 +232,15 @@ final class LeaderRequests {
         return leader;
     }
 
+    /** The messages of a queue that this node leads, as a lazy stream that reads one page at a time. */
+    Stream<LogListener.Stored> messages(QueueRecord queue) {
+        return Stream.iterate(
+                        Optional.of(browse(queue, 0)),
+                        Optional::isPresent,
+                        last -> last.filter(page -> page.next() < page.end()).map(page -> browse(queue, page.next())))
+                .flatMap(page -> page.orElseThrow().messages().stream());
+    }
+
     /** A page of the messages of a queue that this node leads. */
     Browsed browse(QueueRecord queue, long position) {
         return ask(queue, (leader, loop, reply) -> leader.browse(loop, position, reply));
@@ -237,7 +248,11 @@ final class LeaderRequests {
 
     /** The first message of a key in a queue that this node leads. */
     KeyOperations.Peeked peek(QueueRecord queue, byte[] key) {
-        return ask(queue, (leader, loop, reply) -> leader.keys().peek(loop, key, KeyOperations.ANY_POSITION, reply));
+        return peek(queue, key, KeyOperations.ANY_POSITION);
+    }
+
+    KeyOperations.Peeked peek(QueueRecord queue, byte[] key, long position) {
+        return ask(queue, (leader, loop, reply) -> leader.keys().peek(loop, key, position, reply));
     }
 
     private static HttpError unreachable(QueueRecord queue) {

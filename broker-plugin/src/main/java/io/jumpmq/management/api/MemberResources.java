@@ -81,6 +81,7 @@ public final class MemberResources {
             TenantDocuments.addToVerdict(verdict, now.figures().verdict(), tenants, mayRead(call, queue));
         }
         document.put("verdict", verdict);
+        KeyChangeDocument.addTo(document, now.figures());
         ReportedWait.addRings(document, node.broker(), queue);
         return document;
     }

@@ -44,7 +44,8 @@ final class PauseResources {
 
     /** The error for a request that would take messages from a paused queue. */
     static HttpError refusal(QueueRecord queue) {
-        return new HttpError(409, "paused", queue + " is paused: resume it first, or peek at its messages");
+        return new HttpError(
+                409, "paused", queue + " is paused: resume it first, or peek at its messages and skip one");
     }
 
     /** The duration of a pause; {@link Long#MAX_VALUE} if the body has none. */

@@ -17,9 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Shows a message without delivering it, so that neither its position nor its delivery count changes. */
@@ -82,7 +80,7 @@ final class PeekResources {
      * position.
      */
     private Answer peekHere(Call call, QueueRecord queue) {
-        return messages(queue)
+        return leaders.messages(queue)
                 .skip(position(call.at("position")) - 1L)
                 .findFirst()
                 .map(stored -> Answer.of(document(queue, stored)))
@@ -98,7 +96,7 @@ final class PeekResources {
         byte[] key = TenantKeys.full(queue, RingResources.key(call), call.query("tenant"));
         KeyOperations.Peeked peeked = leaders.peek(queue, key);
         if (!queue.isElastic() && peeked.outcome() == KeyOperations.Outcome.NO_MESSAGE) {
-            return messages(queue)
+            return leaders.messages(queue)
                     .limit(MAX_POSITION)
                     .filter(stored -> hasKey(call.vhost(), queue, stored.message(), key))
                     .findFirst()
@@ -121,16 +119,6 @@ final class PeekResources {
         ReturnRoute route = ReturnRoute.of(vhost, queue.name(), message);
         return Arrays.equals(message.routingKey(), key)
                 || (route != null && route.key().equals(ByteBuffer.wrap(key)));
-    }
-
-    /** The queue's messages as a lazy stream, which reads one page at a time. */
-    private Stream<LogListener.Stored> messages(QueueRecord queue) {
-        return Stream.iterate(
-                        Optional.of(leaders.browse(queue, 0)),
-                        Optional::isPresent,
-                        last -> last.filter(page -> page.next() < page.end())
-                                .map(page -> leaders.browse(queue, page.next())))
-                .flatMap(page -> page.orElseThrow().messages().stream());
     }
 
     private static int position(String text) {

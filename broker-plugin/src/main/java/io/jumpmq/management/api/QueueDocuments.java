@@ -3,7 +3,7 @@ package io.jumpmq.management.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.EffectiveSetting;
-import io.jumpmq.broker.catalog.ElasticType;
+import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
@@ -164,7 +164,9 @@ final class QueueDocuments {
         Map<String, @Nullable Object> map = Documents.queue(queue);
         map.put("exclusive", queue.isExclusive());
         map.put("type", queue.settings().quorum() ? "quorum" : "classic");
-        map.put("queue_type", ElasticType.isNamedIn(queue.arguments()) ? ElasticType.NAME : map.get("type"));
+        map.put(
+                "queue_type",
+                QueueArguments.hasElasticType(queue.arguments()) ? QueueArguments.ELASTIC_TYPE : map.get("type"));
         if (queue.isElastic()) {
             map.put("elastic", true);
             if (queue.hasTenants()) {
@@ -258,6 +260,7 @@ final class QueueDocuments {
             if (figures.ready() + figures.unacknowledged() > 0) {
                 map.put("oldest_message_milliseconds", elastic.oldestMillis());
             }
+            KeyChangeDocument.addTo(map, elastic);
         } else if (isUnserved) {
             map.put("verdict", Verdict.Kind.NO_CONSUMERS.text());
         }

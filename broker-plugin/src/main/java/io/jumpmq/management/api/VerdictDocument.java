@@ -35,8 +35,9 @@ final class VerdictDocument {
             + KeyOperations.OVERDUE_MILLIS / 1000
             + " s, and skip the message. A consumer with one handler then needs another restart.";
 
-    private static final String TENANTS_ADVICE = " If one customer's messages delay all others, use a queue that is"
-            + " declared with x-tenant-header or x-tenant-word, in which customers take turns.";
+    private static final String TENANTS_ADVICE =
+            " If one customer's messages delay all others, let them take turns: add"
+                    + " x-tenant-header or x-tenant-word with 'jumpmq queues change'.";
 
     private VerdictDocument() {}
 
@@ -209,7 +210,7 @@ final class VerdictDocument {
                 Locale.ROOT,
                 "The oldest message has waited %.1f s%s.",
                 verdict.lagMillis() / 1000.0,
-                verdict.lag().isSinceStart() ? " since the queue last restarted or changed its leader" : "");
+                verdict.lag().isSinceStart() ? " since the queue last restarted, or changed its leader or key" : "");
     }
 
     private static String prefetchAdvice(Verdict verdict) {

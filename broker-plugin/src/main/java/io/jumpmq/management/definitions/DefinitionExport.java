@@ -17,6 +17,7 @@ import io.jumpmq.management.api.RuntimeParameters;
 import io.jumpmq.management.api.TenantFields;
 import io.jumpmq.management.api.TopicPermissionResources;
 import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Json;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.security.User;
@@ -155,7 +156,12 @@ final class DefinitionExport {
     }
 
     private static Map<String, @Nullable Object> queue(QueueRecord queue) {
-        Map<String, @Nullable Object> map = EncodedArguments.addTo(Documents.queue(queue), queue.arguments());
+        Map<String, @Nullable Object> map = EncodedArguments.addTo(Documents.queue(queue), queue.declaredArguments());
+        if (!queue.earlierArguments().isEmpty()) {
+            map.put(
+                    "earlier_arguments",
+                    queue.earlierArguments().stream().map(Json::of).toList());
+        }
         if (!queue.memberWeights().isEmpty()) {
             map.put("member_weights", MemberWeight.valuesOf(queue));
         }

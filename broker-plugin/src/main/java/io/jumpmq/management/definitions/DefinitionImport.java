@@ -3,13 +3,13 @@ package io.jumpmq.management.definitions;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.ArgumentChecks;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.DestinationKind;
-import io.jumpmq.broker.catalog.ElasticType;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
@@ -18,7 +18,6 @@ import io.jumpmq.broker.catalog.OperatorWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueArguments;
-import io.jumpmq.broker.catalog.QueueOption;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingSettings;
 import io.jumpmq.broker.catalog.Rings;
@@ -576,10 +575,10 @@ final class DefinitionImport {
             element.skip(NO_STREAMS);
             return;
         }
-        if ((type.equals("quorum") || type.equals(ElasticType.NAME)) && arguments.get(QUEUE_TYPE) == null) {
+        if ((type.equals("quorum") || type.equals(QueueArguments.ELASTIC_TYPE)) && arguments.get(QUEUE_TYPE) == null) {
             arguments = arguments.with(QUEUE_TYPE, new LongString(type.getBytes(UTF_8)));
         }
-        arguments = withoutInvalid(element, arguments, QueueOption.faults(arguments));
+        arguments = withoutInvalid(element, arguments, ArgumentChecks.faultsOfOptions(arguments));
         Command.DeclareQueue declare = new Command.DeclareQueue(
                 element.vhost(),
                 name,
@@ -593,6 +592,11 @@ final class DefinitionImport {
             element.add(declare);
         } else if (!element.keepIfDifferent("queue", name, DefinitionDifferences.of(declare))) {
             element.add(); // A declaration could be refused for a value that is only spelt differently.
+        }
+        List<FieldTable> earlier =
+                fields.objects("earlier_arguments").stream().map(Fields::table).toList();
+        if (!earlier.isEmpty()) {
+            element.also(new Command.ChangeQueue(element.vhost(), name, FieldTable.EMPTY, List.of(), earlier));
         }
         List<MemberWeight> weights = MemberResources.weights(fields.object("member_weights"));
         if (!weights.isEmpty()) {

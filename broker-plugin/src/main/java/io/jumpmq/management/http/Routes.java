@@ -62,6 +62,10 @@ public final class Routes {
         return add(Methods.POST, path, new Route(gate, SMALL_BODY, false, changing, answer));
     }
 
+    public Routes patch(String path, Consumer<Call> gate, Function<Call, Answer> answer) {
+        return add(Methods.PATCH, path, new Route(gate, SMALL_BODY, false, changing, answer));
+    }
+
     /** As {@link #put}, with a body that may be large. */
     public Routes putLarge(String path, Consumer<Call> gate, Function<Call, Answer> answer) {
         return add(Methods.PUT, path, new Route(gate, HttpThreads.LARGEST_BODY, false, changing, answer));

@@ -78,7 +78,9 @@ interface Census {
                 dead.add(new Died(position, bodyBytes));
                 return;
             }
-            if (bucket != Stored.NO_BUCKET || isElastic) { buckets.add(position, Math.max(0, bucket)); }
+            if (bucket != Stored.NO_BUCKET || isElastic) {
+                buckets.add(position, Math.max(0, bucket));
+            }
             Sums sums = ready.computeIfAbsent(priority, unused -> new Sums());
             sums.count++;
             sums.bytes += bodyBytes;
@@ -92,7 +94,9 @@ interface Census {
         public void addRun(long from, int count, long bodyBytes) {
             first = Math.min(first, from);
             last = Math.max(last, from + count - 1);
- for (int i = 0; isElastic && i < count; i++) { buckets.add(from + i, 0); }
+            for (int i = 0; isElastic && i < count; i++) {
+                buckets.add(from + i, 0);
+            }
             Sums sums = ready.computeIfAbsent(0, unused -> new Sums());
             sums.count += count;
             sums.bytes += bodyBytes;

@@ -76,7 +76,8 @@ public final class MessageIndex {
     }
 
     /** Summarises a queue's stored messages, so that the queue can start. */
-    public Recovered recovered(long queue, boolean isElastic) { return recovered(queue, isElastic, Map.of());
+    public Recovered recovered(long queue, boolean isElastic) {
+        return recovered(queue, isElastic, Map.of());
     }
 
     /** Summarises a queue's stored messages together with the given unwritten ones, which are keyed by position. */

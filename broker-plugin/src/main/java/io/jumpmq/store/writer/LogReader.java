@@ -84,7 +84,8 @@ record LogReader(
     Runnable recover(QueueLog log, QueueSettings settings, long from, Receiver<Recovered> receiver) {
         List<Slot> unknown = segments.index().withoutPriority(log.queue, settings, from);
         if (unknown.isEmpty()) {
-            Recovered recovered = segments.index().recovered(log.queue, settings.elastic() != null, deferred.of(log, 0));
+            Recovered recovered =
+                    segments.index().recovered(log.queue, settings.elastic() != null, deferred.of(log, 0));
             return () -> log.loop().submit(receiver, recovered);
         }
         long next = unknown.get(unknown.size() - 1).position() + 1;

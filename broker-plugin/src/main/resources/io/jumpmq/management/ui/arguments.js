@@ -35,20 +35,19 @@ function typeOf(value) {
 }
 
 /**
- * Rows to fill in. `known` are names to offer, each with its type or with `[type, what it means]`.
+ * Rows to fill in. `offered` are names to offer, or a promise of them, each with its type or with `[type, what it means]`.
  *
  * @returns the element; `value()`: the object, or an Error that says what is wrong; and `set(object)`, which fills the rows in
  */
-export function argumentsEditor(title, known = {}) {
+export function argumentsEditor(title, offered = {}) {
     const rows = new Set();
-    const [types, hints] = [0, 1].map(part =>
-        Object.fromEntries(Object.entries(known).map(([name, told]) => [name, [told].flat()[part] ?? ""])),
-    );
-    const list = h(
-        "datalist",
-        { id: newId("known") },
-        Object.keys(known).map(name => h("option", { value: name }, hints[name])),
-    );
+    const list = h("datalist", { id: newId("known") });
+    let known = {};
+    const told = name => (Object.hasOwn(known, name) ? [known[name]].flat() : []);
+    Promise.resolve(offered).then(names => {
+        known = names;
+        list.append(...Object.keys(known).map(name => h("option", { value: name }, told(name)[1] ?? "")));
+    });
     const body = h("div", { class: "rows" });
     const add = () => {
         const type = choice(Object.keys(READERS), { "aria-label": `${title}: type` });
@@ -61,11 +60,9 @@ export function argumentsEditor(title, known = {}) {
             oninput: () => tell(),
         });
         const tell = () => {
-            const isKnown = Object.hasOwn(known, name.value);
-            hint.textContent = isKnown ? hints[name.value] : "";
-            if (isKnown) {
-                type.value = types[name.value];
-            }
+            const [usualType, meaning] = told(name.value);
+            hint.textContent = meaning ?? "";
+            type.value = usualType ?? type.value;
         };
         const value = textInput({ "aria-label": `${title}: value`, placeholder: "value" });
         const row = { name, value, type, tell };

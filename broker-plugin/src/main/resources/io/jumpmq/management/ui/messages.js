@@ -2,7 +2,7 @@
 
 import { h, patch } from "./dom.js";
 import { bytes, count, counted, dateTime } from "./format.js";
-import { checkbox, confirm, facts, field, form, pairs, table, textInput } from "./parts.js";
+import { actionButton, checkbox, confirm, facts, field, form, notice, pairs, table, textInput } from "./parts.js";
 
 /** A message that was fetched or peeked at. */
 export function shownMessage(message, index = 0) {
@@ -54,7 +54,20 @@ export function firstOfKey(view, vhost, name, key) {
     return view.get(["queues", vhost, name, "keys", "first"], new URLSearchParams(key));
 }
 
-export function peekForm(view, vhost, name) {
+/** Takes a message out of a paused queue. Resolves to whether the user has confirmed that. */
+async function skip(view, vhost, name, message) {
+    const told = h("p", null, "It is dead-lettered. If no queue would receive the dead letter, it is dropped.");
+    const isSure = await confirm({ title: "Skip this message?", told, button: "Skip the message" });
+    if (isSure) {
+        const body = { if_sequence: message.sequence, drop: true };
+        const result = await view.send("POST", ["queues", vhost, name, "keys", "skip"], { body });
+        notice(result.dead_lettered ? "The message was dead-lettered." : "The message was dropped.");
+        await view.refresh();
+    }
+    return isSure;
+}
+
+export function peekForm(view, vhost, name, isPaused) {
     const position = textInput({ type: "number", min: 1, max: 10_000, value: "1", required: true });
     const key = keyFields("Or the first with key");
     const result = h("div", { "aria-live": "polite" });
@@ -63,7 +76,8 @@ export function peekForm(view, vhost, name) {
         const message = key.value()
             ? await firstOfKey(view, vhost, name, key.value())
             : await view.get(["queues", "quorum", vhost, name, "peek", position.value]);
-        patch(result, shownMessage(message));
+        const skipShown = async () => (await skip(view, vhost, name, message)) && patch(result);
+        patch(result, shownMessage(message), isPaused() && actionButton("Skip this message…", skipShown));
     };
     const fields = [field("Position", position, "1 is the oldest. The message is not delivered."), key.elements];
     return [form({ button: "Peek", fields, submit }), result];

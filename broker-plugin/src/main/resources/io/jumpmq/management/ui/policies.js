@@ -4,7 +4,7 @@ import { argumentsEditor } from "./arguments.js";
 import { h, patch } from "./dom.js";
 import { count } from "./format.js";
 import { conflictNotes, ignoredNotes, limitNote, sentence } from "./ignored.js";
-import { LIMITS, POLICY } from "./keys.js";
+import { operatorPolicyKeys, policyKeys } from "./keys.js";
 import { attempt, card, choice, confirmByName, field, folded, form, notice, pairs, table, textInput } from "./parts.js";
 import { vhostChoice } from "./vhosts.js";
 
@@ -14,14 +14,14 @@ const OPERATOR_APPLIES_TO = ["all", ...QUEUES];
 
 export function policiesPage(view) {
     view.title("Policies");
-    const updates = [section(view, "policies", "Policies", "Add or replace a policy", POLICY, APPLIES_TO, true)];
+    const updates = [section(view, "policies", "Policies", "Add or replace a policy", policyKeys(view), APPLIES_TO, true)];
     updates.push(
         section(
             view,
             "operator-policies",
             "Operator policies",
             "Add or replace an operator policy",
-            LIMITS,
+            operatorPolicyKeys(view),
             OPERATOR_APPLIES_TO,
             view.has("administrator"),
         ),

@@ -11,13 +11,14 @@ import { bytes, count, counted, duration, rate } from "./format.js";
 import { autoAckNote, conflictNotes, ignoredNotes, limitNote } from "./ignored.js";
 import { Incident, ringsThatFeed, verdictBadge } from "./incident.js";
 import { keyBacklogForms } from "./key-backlog.js";
-import { QUEUE_ARGUMENTS } from "./keys.js";
+import { queueArguments } from "./keys.js";
 import { listing } from "./listing.js";
 import { peekForm, redriveForm, shownMessage, whyNoMessage } from "./messages.js";
 import { isDown, outageBanner } from "./outage.js";
 import { attempt, badges, checkbox, choice, confirmByName, facts, field, folded, form, notice, pairs, table, textInput } from "./parts.js";
 import { pauseBanner, pauseForm } from "./pause.js";
 import { publishForm } from "./publish.js";
+import { changeForm, keyChangeBanner } from "./queue-change.js";
 import { replicaBanners, replicaCount, replicasCard } from "./replicas.js";
 import { waitNotes } from "./ring-order.js";
 import { href } from "./routes.js";
@@ -66,6 +67,7 @@ function banners(queue) {
             ),
         replicaBanners(queue),
         waitNotes(queue),
+        keyChangeBanner(queue),
         ignoredNotes(queue),
         conflictNotes(queue),
         limitNote(queue),
@@ -151,7 +153,7 @@ function declareForm(view) {
     const durable = checkbox("Durable", {});
     durable.input.checked = true;
     const autoDelete = checkbox("Auto-delete when the last consumer unsubscribes", {});
-    const args = argumentsEditor("Arguments", QUEUE_ARGUMENTS);
+    const args = argumentsEditor("Arguments", queueArguments(view));
     return form({
         button: "Declare",
         fields: [field("Virtual host", vhost), field("Name", name), type.elements, durable.element, autoDelete.element, args.element],
@@ -226,8 +228,9 @@ export function queuePage(view) {
             "div",
             { class: "card folds" },
             folded("Publish a message", publishForm(view, vhost, "amq.default", name)),
-            folded("Peek at a message", peekForm(view, vhost, name)),
+            folded("Peek at a message", peekForm(view, vhost, name, () => paused.hasChildNodes())),
             folded("Get messages", getForm(view, vhost, name)),
+            changeForm(view, vhost, name),
             pauseForm(view, vhost, name),
             stuck.pauseForm,
             keyBacklogForms(view, vhost, name),

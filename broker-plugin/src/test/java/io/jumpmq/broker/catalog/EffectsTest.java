@@ -257,15 +257,21 @@ class EffectsTest {
             "queue-leader-locator", "broker.catalog.QueueLocatorTest#*",
             "queue-master-locator", "broker.catalog.QueueLocatorTest#aPolicySpreadsQueuesWithoutALocatorArgument");
 
+    /** These place replicas, and are no part of a queue's {@link QueueSettings}. {@link #OTHER_KEYS} names their tests. */
+    private static final Set<String> OF_REPLICAS =
+            Set.of(GroupSize.INITIAL, GroupSize.TARGET, PlacementTag.ARGUMENT, "x-" + LocatorArgument.MASTER);
+
     @Test
     void everyArgumentOfAQueueIsListed() {
         Set<String> listed = new TreeSet<>(arguments().keySet());
         listed.addAll(CHECKED_ONLY);
         assertThat(listed)
-                .containsExactlyInAnyOrderElementsOf(
-                        Stream.of(QueueArguments.NAMES, ElasticArguments.NAMES, QueueOption.NAMES)
-                                .flatMap(List::stream)
-                                .toList());
+                .containsExactlyInAnyOrderElementsOf(Stream.concat(
+                                Stream.of(QueueSetting.values())
+                                        .map(QueueSetting::argument)
+                                        .filter(name -> !OF_REPLICAS.contains(name)),
+                                Stream.of(ArgumentChecks.MODE, ArgumentChecks.VERSION))
+                        .toList());
     }
 
     static Stream<String> argumentNames() {
@@ -290,7 +296,7 @@ class EffectsTest {
         Map<String, Effect> effects = new LinkedHashMap<>();
         arguments().forEach((name, effect) -> {
             String key = name.substring("x-".length());
-            if (Policy.keys().contains(key)) {
+            if (QueueSetting.ofPolicyKey(key) != null) {
                 effects.put(key, effect);
             }
         });
@@ -301,9 +307,13 @@ class EffectsTest {
     void everyPolicyKeyIsListed() {
         Set<String> listed = new TreeSet<>(policyKeys().keySet());
         listed.addAll(OTHER_KEYS.keySet());
-        listed.addAll(RingSettings.KEYS); // See RingOrderingTest.
-        assertThat(listed).isEqualTo(Policy.keys());
-        assertThat(Policy.keysWithoutEffect()).doesNotContainAnyElementsOf(Policy.keys());
+        listed.remove(Policy.ALTERNATE_EXCHANGE);
+        List<String> keys = Stream.of(QueueSetting.values())
+                .filter(setting -> setting.rule().precedence() != null)
+                .map(QueueSetting::key)
+                .toList();
+        assertThat(listed).containsExactlyInAnyOrderElementsOf(keys);
+        assertThat(Policy.keysWithoutEffect()).doesNotContainAnyElementsOf(keys);
     }
 
     static Stream<String> policyKeyNames() {

@@ -85,7 +85,7 @@ class ElasticDeclarationTest {
 
     static Stream<Arguments> invalidArguments() {
         return Stream.of(
-                arguments(Map.of("x-elastic", "true"), "needs the boolean value true"),
+                arguments(Map.of("x-elastic", "yes"), "needs the boolean value true"),
                 arguments(Map.of("x-elastic-buckets", 15), "expected 16 to 65536, got 15"),
                 arguments(Map.of("x-elastic-buckets", 65_537), "expected 16 to 65536, got 65537"),
                 arguments(Map.of("x-elastic-buckets", "many"), "expected integer"),

@@ -82,14 +82,16 @@ class FrozenBytesTest {
         for (Sample sample : CHANGES) {
             // These last fields were added later, so a record is complete without them.
             boolean hasOptionalEnd = sample.fields().endsWith("defaultQueueType=quorum)")
-                    || sample.fields().contains("elastic=true")
+                    || sample.fields().matches("QueueDeclared.*elastic=true.*")
                     || sample.fields().endsWith("seeded=true)")
                     || sample.fields().contains("TenantOverride(")
                     || sample.fields().contains("Candidate(");
             // The optional field for the preferred leader follows a padding byte. A record without that field is
             // complete both with and without the padding.
             int paddedEnds = sample.fields().contains("preferred=0") ? 2 : 0;
-            int optionalFields = sample.fields().endsWith("tenants=true)") ? 2 : 1;
+            // Two padding bytes precede the arguments that were declared as text.
+            paddedEnds = sample.fields().endsWith("texts={x-a=07})") ? 3 : paddedEnds;
+            int optionalFields = sample.fields().endsWith("tenants=true, texts={})") ? 2 : 1;
             assertThat(readablePrefixes(sample, FrozenBytesTest::change))
                     .as(sample.fields())
                     .hasSize(hasOptionalEnd ? optionalFields : paddedEnds);

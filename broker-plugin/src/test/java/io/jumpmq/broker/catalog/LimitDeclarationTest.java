@@ -116,7 +116,7 @@ class LimitDeclarationTest {
     void aTenantLimitInAPolicyIsReportedOnAQueueWithoutTenants() {
         catalog.run(policy(Map.of("tenant-rate", "1/s", "delivery-rate", "1/s"), false));
         assertThat(IgnoredSettings.of(catalog.queue("plain", ELASTIC)))
-                .containsExactly(new IgnoredSetting("tenant-rate", "p", LimitArguments.NEEDS_TENANTS));
+                .containsExactly(new IgnoredSetting("tenant-rate", "p", SettingRule.Fit.TENANTS.reason()));
         assertThat(IgnoredSettings.of(catalog.queue("shared", TENANTS))).isEmpty();
     }
 

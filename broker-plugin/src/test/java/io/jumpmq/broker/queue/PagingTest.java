@@ -115,11 +115,11 @@ class PagingTest {
         }
 
         @Override
-    public void recover(QueueSettings settings, Receiver<LogListener.Recovered> receiver) {
-        throw new AssertionError("only a change of the key lists the log");
-    }
+        public void recover(QueueSettings settings, Receiver<LogListener.Recovered> receiver) {
+            throw new AssertionError("only a change of the key lists the log");
+        }
 
-    @Override
+        @Override
         public void whenSafe(Runnable action) {
             throw new AssertionError("the queue has no replicas");
         }

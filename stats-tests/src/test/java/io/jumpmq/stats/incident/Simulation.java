@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.EffectivePolicy;
-import io.jumpmq.broker.catalog.LimitArguments;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.Incarnation;
@@ -111,7 +110,7 @@ final class Simulation {
                         null,
                         arguments,
                         true,
-                        LimitArguments.asksForTenants(arguments)),
+                        QueueArguments.asksForTenants(arguments)),
                 EffectivePolicy.NONE,
                 Map.of());
     }

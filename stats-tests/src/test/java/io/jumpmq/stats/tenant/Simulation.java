@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.EffectivePolicy;
-import io.jumpmq.broker.catalog.LimitArguments;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.message.Message;
@@ -91,13 +90,14 @@ final class Simulation {
     }
 
     private QueueSettings settings(List<TenantOverride> overrides) {
-        boolean hasTenants = LimitArguments.asksForTenants(arguments);
+        boolean hasTenants = QueueArguments.asksForTenants(arguments);
         return QueueArguments.settings(
                 new Change.QueueDeclared(
                         "/", "q", 1, true, false, Incarnation.UNKNOWN, null, arguments, true, hasTenants),
                 EffectivePolicy.NONE,
                 Map.of(),
-                overrides);
+                overrides,
+                0);
     }
 
     /** Replaces all overrides. */

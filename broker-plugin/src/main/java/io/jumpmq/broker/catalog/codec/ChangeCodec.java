@@ -12,6 +12,7 @@ import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
@@ -50,6 +51,25 @@ public final class ChangeCodec {
                 }
             },
             in -> in.isReadable() && in.readBoolean());
+
+    /**
+     * A last field that older records lack. It is omitted when empty. It follows two flags that may be omitted too, so it
+     * begins with two zeros, which stand for those, and a one.
+     */
+    private static final Codec<FieldTable> TRAILING_TEXTS = new Codec<>(
+            (out, texts) -> {
+                if (!texts.isEmpty()) {
+                    FieldCodecs.TABLE.write(out.writeShort(0).writeBoolean(true), texts);
+                }
+            },
+            in -> {
+                while (in.isReadable()) {
+                    if (in.readBoolean()) {
+                        return FieldCodecs.TABLE.read(in);
+                    }
+                }
+                return FieldTable.EMPTY;
+            });
 
     private static final Codec<Change.TopicPermissionSet> TOPIC_PERMISSION = StoredTopicPermission.CODEC.map(
             set -> new Change.TopicPermissionSet(set.vhost(), set.user(), set.exchange(), set.permission()),
@@ -93,7 +113,9 @@ public final class ChangeCodec {
                                     "elastic",
                                     TRAILING_FLAG,
                                     "tenants",
-                                    TRAILING_FLAG)))
+                                    TRAILING_FLAG,
+                                    "texts",
+                                    TRAILING_TEXTS)))
             .add(4, Change.QueueDeleted.class)
             .add(5, Change.BindingAdded.class)
             .add(6, Change.BindingRemoved.class)
@@ -116,7 +138,15 @@ public final class ChangeCodec {
             .add(
                     26,
                     Change.QueueDeclared.class,
-                    Map.of("owner", nullable(ConnectionId.class), "elastic", TRAILING_FLAG, "tenants", TRAILING_FLAG))
+                    Map.of(
+                            "owner",
+                            nullable(ConnectionId.class),
+                            "elastic",
+                            TRAILING_FLAG,
+                            "tenants",
+                            TRAILING_FLAG,
+                            "texts",
+                            TRAILING_TEXTS))
             .add(27, Change.ExchangeDeclared.class, Map.of("seeded", TRAILING_FLAG))
             .add(28, Change.NodeStarted.class)
             .add(29, Change.QueueIdsReserved.class)
@@ -150,6 +180,7 @@ public final class ChangeCodec {
             .add(77, Change.RetirementEnded.class)
             .add(80, Change.ShovelSet.class)
             .add(81, Change.ShovelDeleted.class)
+            .add(82, Change.QueueChanged.class)
             .add(85, Change.OperatorWeightSet.class)
             .add(86, Change.OperatorWeightRemoved.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));

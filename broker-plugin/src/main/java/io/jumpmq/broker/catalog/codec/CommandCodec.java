@@ -87,6 +87,7 @@ public final class CommandCodec {
             .add(81, Command.FinishShovel.class)
             .add(82, Command.RecordShovelOffset.class)
             .add(90, Command.OverrideTenants.class)
+            .add(91, Command.ChangeQueue.class)
             .add(95, Command.PinWeights.class)
             .add(96, Command.UnpinWeight.class);
 

@@ -45,7 +45,7 @@ final class FieldCodecs {
 
     static final Codec<Long> LONG = new Codec<>(ByteBuf::writeLong, ByteBuf::readLong);
     private static final Codec<Boolean> BOOLEAN = new Codec<>(ByteBuf::writeBoolean, ByteBuf::readBoolean);
-    private static final Codec<FieldTable> TABLE = new Codec<>((out, table) -> table.write(out), FieldTable::read);
+    static final Codec<FieldTable> TABLE = new Codec<>((out, table) -> table.write(out), FieldTable::read);
 
     /** A count of 4 bytes, then the texts, sorted so that equal sets have equal bytes. */
     private static final Codec<Set<String>> TEXT_SET = new Codec<>(
@@ -210,8 +210,8 @@ final class FieldCodecs {
                 RecordCodec.of(StoredPolicy.class).map(StoredPolicy::policy, StoredPolicy::of);
 
         static StoredPolicy of(Policy policy) {
-            policy.definition().values().forEach(value -> requireUnicode(String.valueOf(value)));
-            FieldTable table = FieldTable.of(policy.definition());
+            policy.declared().values().forEach(value -> requireUnicode(String.valueOf(value)));
+            FieldTable table = FieldTable.of(policy.declared());
             return new StoredPolicy(
                     policy.name(), policy.pattern(), policy.target(), policy.priority(), policy.operator(), table);
         }

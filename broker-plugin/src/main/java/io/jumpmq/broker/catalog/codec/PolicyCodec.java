@@ -1,7 +1,8 @@
 package io.jumpmq.broker.catalog.codec;
 
 import io.jumpmq.broker.catalog.Policy;
-import io.jumpmq.broker.catalog.QueueOption;
+import io.jumpmq.broker.catalog.QueueSetting;
+import io.jumpmq.broker.catalog.SettingRule;
 import io.jumpmq.broker.catalog.codec.FieldCodecs.StoredPolicy;
 import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
@@ -10,8 +11,9 @@ import java.util.Map;
 
 /**
  * Encodes the policy at the end of a change so that routers of earlier releases can read it. Such a router refuses a key
- * that it does not know, but ignores trailing bytes. So a policy with newer keys is written several times: for each
- * earlier release without the keys that it lacks, and then whole. Routing depends on none of those keys.
+ * that it does not know, or a value in another form, but ignores trailing bytes. So a policy with either is written several
+ * times: for each earlier release without the keys that it lacks, and then as it was declared. Routing depends on none of
+ * those keys.
  */
 final class PolicyCodec {
     static final Codec<Policy> IN_CHANGE = new Codec<>(PolicyCodec::write, PolicyCodec::read);
@@ -29,25 +31,14 @@ final class PolicyCodec {
         StoredPolicy.CODEC.write(out, policy);
     }
 
-    /** Writes a copy for a catalog version, unless that version knows all keys. */
+    /** Writes a copy for a catalog version, unless the policy as declared serves as that. */
     private static void writeOlder(ByteBuf out, Policy policy, int version) {
         Map<String, Object> older = new HashMap<>(policy.definition());
-        for (QueueOption option : QueueOption.values()) {
-            if (option.version() > version) {
-                older.remove(option.key());
-            }
-        }
-        if (older.size() < policy.definition().size()) {
-            Map<String, Object> definition = older.isEmpty() ? NO_EFFECT : older;
-            StoredPolicy.CODEC.write(
-                    out,
-                    new Policy(
-                            policy.name(),
-                            policy.pattern(),
-                            policy.target(),
-                            policy.priority(),
-                            definition,
-                            policy.operator()));
+        QueueSetting.with(SettingRule.Repeat.IF_GIVEN)
+                .filter(option -> option.rule().version() > version)
+                .forEach(option -> older.remove(option.key()));
+        if (!older.equals(policy.declared())) {
+            StoredPolicy.CODEC.write(out, policy.with(older.isEmpty() ? NO_EFFECT : older));
             out.writeBoolean(true);
         }
     }

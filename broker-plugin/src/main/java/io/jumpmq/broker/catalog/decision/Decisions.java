@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog.decision;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.GroupSize;
@@ -9,6 +10,7 @@ import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.OperatorWeightRules;
 import io.jumpmq.broker.catalog.PlacementTag;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.QueueChanges;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Removal;
 import io.jumpmq.broker.catalog.RetirementEffects;
@@ -16,6 +18,7 @@ import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.TenantOverride;
+import io.jumpmq.broker.catalog.TextValues;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
@@ -93,14 +96,19 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     }
 
     @Override
-    public List<Change> declareQueue(Command.DeclareQueue command) {
+    public List<Change> declareQueue(Command.DeclareQueue given) {
+        // While the cluster has an older member, the proposer has converted the texts; see CatalogActor.
+        Command.DeclareQueue command =
+                catalog.cluster().allKnow(ClusterRecord.QUEUE_CHANGES) ? TextValues.typed(given, catalog) : given;
         List<Change> raised = UnlimitedDeliveries.requireKnown(command, catalog.cluster());
         requireAlive(command.connection());
         VirtualHost vhost = vhost(command);
         List<Change> declared = new ArrayList<>();
         long id = catalog.newQueueId(vhost.name(), command.name());
         for (Change.QueueDeclared queue : topology.declareQueue(vhost, command, id, catalog.cluster())) {
-            declared.addAll(locator.place(queue, vhost.policies(), command));
+            FieldTable texts = TextValues.converted(given.arguments(), queue.arguments());
+            declared.addAll(locator.place(
+                    queue.with(queue.arguments(), queue.elastic(), queue.tenants(), texts), vhost.policies(), command));
         }
         return followedBy(List.copyOf(declared), raised);
     }
@@ -113,6 +121,11 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         return changes.isEmpty() || raised.isEmpty()
                 ? changes
                 : Stream.concat(changes.stream(), raised.stream()).toList();
+    }
+
+    @Override
+    public List<Change> changeQueue(Command.ChangeQueue command) {
+        return QueueChanges.decide(vhost(command).requireQueue(command.name()), command, catalog.cluster());
     }
 
     @Override

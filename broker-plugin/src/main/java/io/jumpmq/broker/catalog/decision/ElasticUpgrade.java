@@ -3,17 +3,17 @@ package io.jumpmq.broker.catalog.decision;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.ElasticArguments;
-import io.jumpmq.broker.catalog.ElasticType;
-import io.jumpmq.broker.catalog.LimitArguments;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.QueueSetting;
+import io.jumpmq.broker.catalog.Redeclarations;
+import io.jumpmq.broker.catalog.SettingRule;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
-import java.util.Collections;
 import java.util.List;
 
 /**
@@ -28,7 +28,7 @@ public final class ElasticUpgrade {
     /** The first version in which a weight may be a fraction. */
     private static final int FRACTIONS = 6;
 
-    /** The first version that has the {@linkplain ElasticType queue type elastic}. An older node refuses it. */
+    /** The first version that has the queue type elastic. An older node refuses it. */
     private static final int TYPE = 6;
 
     private ElasticUpgrade() {}
@@ -51,7 +51,7 @@ public final class ElasticUpgrade {
                     ReplyCode.PRECONDITION_FAILED,
                     "elastic queues are not supported by all nodes of the cluster: finish the upgrade first");
         }
-        if (command instanceof Command.OverrideTenants && !catalog.cluster().allKnow(LimitArguments.VERSION)) {
+        if (command instanceof Command.OverrideTenants && !catalog.cluster().allKnow(QueueSetting.TENANTS_VERSION)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "overrides and pauses of tenants are not supported by all nodes of the cluster: finish the upgrade first");
@@ -70,9 +70,9 @@ public final class ElasticUpgrade {
     }
 
     private static boolean namesType(Command command) {
-        return (command instanceof Command.DeclareQueue declare && ElasticType.isNamedIn(declare.arguments()))
+        return (command instanceof Command.DeclareQueue declare && QueueArguments.hasElasticType(declare.arguments()))
                 || (command instanceof Command.CreateVhost create
-                        && ElasticType.NAME.equals(create.defaultQueueType()));
+                        && QueueArguments.ELASTIC_TYPE.equals(create.defaultQueueType()));
     }
 
     /** Refuses the queue type elastic (406) while a node does not support it. */
@@ -89,15 +89,16 @@ public final class ElasticUpgrade {
             VirtualHost vhost = catalog.vhost(declare.vhost());
             QueueRecord existing = vhost == null ? null : vhost.queue(declare.name());
             return existing == null
-                    ? ElasticArguments.asksForIt(declare.arguments())
-                    : ElasticArguments.wouldConvert(declare.arguments(), existing);
+                    ? QueueArguments.asksForElastic(declare.arguments())
+                    : Redeclarations.wouldConvert(declare.arguments(), existing);
         }
         return command instanceof Command.SetMemberWeights
                 || (command instanceof Command.SetPolicy set && hasElasticKeys(set.policy()));
     }
 
     private static boolean hasElasticKeys(Policy policy) {
-        return !Collections.disjoint(policy.definition().keySet(), ElasticArguments.POLICY_KEYS);
+        return QueueSetting.with(SettingRule.Repeat.WITH_ELASTIC)
+                .anyMatch(setting -> policy.definition().containsKey(setting.key()));
     }
 
     /**
@@ -122,7 +123,7 @@ public final class ElasticUpgrade {
      * refuse the declarations that would use it.
      */
     private static boolean usesType(VirtualHost vhost) {
-        return vhost.queues().stream().anyMatch(queue -> ElasticType.isNamedIn(queue.arguments()));
+        return vhost.queues().stream().anyMatch(queue -> QueueArguments.hasElasticType(queue.arguments()));
     }
 
     private static boolean usesFractions(VirtualHost vhost) {

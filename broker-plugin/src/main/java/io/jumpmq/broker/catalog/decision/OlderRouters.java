@@ -3,7 +3,7 @@ package io.jumpmq.broker.catalog.decision;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.ElasticType;
+import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
@@ -90,6 +90,8 @@ public enum OlderRouters {
             return feature;
         } else if (change instanceof Change.ExchangeDeclared exchange && exchange.seeded()) {
             return "the argument " + ConsistentHashExchange.SEED;
+        } else if (change instanceof Change.QueueChanged) {
+            return "changing a queue";
         }
         return omits(change) || Byte.toUnsignedInt(ChangeCodec.encode(change)[0]) <= lastTag
                 ? null
@@ -98,7 +100,7 @@ public enum OlderRouters {
 
     private static @Nullable String addedInRelease03(Change change) {
         if (change instanceof Change.QueueDeclared queue) {
-            return ElasticType.isNamedIn(queue.arguments()) ? "the queue type elastic" : null;
+            return QueueArguments.hasElasticType(queue.arguments()) ? "the queue type elastic" : null;
         } else if (change instanceof Change.PolicySet set && RetirementRules.isNamedIn(set.policy())) {
             return "a policy with the key retire-after";
         } else if (change instanceof Change.PolicySet set) {

@@ -1,25 +1,27 @@
 package io.jumpmq.broker.catalog.decision;
 
+import io.jumpmq.broker.catalog.ArgumentChecks;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.ElasticType;
-import io.jumpmq.broker.catalog.LimitArguments;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueArguments;
-import io.jumpmq.broker.catalog.QueueOption;
+import io.jumpmq.broker.catalog.QueueChanges;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.QueueSetting;
+import io.jumpmq.broker.catalog.SettingRule;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
+import java.util.EnumSet;
 import java.util.stream.Stream;
 
 /**
- * Keeps the {@linkplain QueueOption queue options} compatible with older nodes. An older node ignores these queue
+ * Keeps the queue options compatible with older nodes. An older node ignores these queue
  * arguments, so no node validates them while one is in the cluster. An older node also cannot read the corresponding
  * policy keys, and refuses a classic queue with a delivery limit.
  */
@@ -38,16 +40,21 @@ public final class OptionUpgrade {
      */
     public static void requireProposable(Command command, Catalog catalog) {
         ClusterRecord cluster = catalog.cluster();
-        if (command instanceof Command.DeclareQueue declare && !cluster.allKnow(LimitArguments.VERSION)) {
+        QueueChanges.requireProposable(command, cluster);
+        if (command instanceof Command.DeclareQueue declare && !cluster.allKnow(QueueSetting.TENANTS_VERSION)) {
             VirtualHost vhost = catalog.vhost(declare.vhost());
-            String argument = LimitArguments.anyIn(declare.arguments());
+            String argument = EnumSet.range(QueueSetting.TENANT_HEADER, QueueSetting.MAX_UNACKED).stream()
+                    .map(QueueSetting::argument)
+                    .filter(declare.arguments()::has)
+                    .findFirst()
+                    .orElse(null);
             if (argument != null && vhost != null && vhost.queue(declare.name()) == null) {
                 throw unsupported("the argument " + argument);
             }
         }
         if (command instanceof Command.SetPolicy set) {
             optionsOf(set.policy())
-                    .filter(option -> !cluster.allKnow(option.version()))
+                    .filter(option -> !cluster.allKnow(option.rule().version()))
                     .findFirst()
                     .ifPresent(option -> {
                         throw unsupported("the policy key " + option.key());
@@ -59,16 +66,17 @@ public final class OptionUpgrade {
     }
 
     static void requireValid(Change.QueueDeclared declared, ClusterRecord cluster) {
-        if (ElasticType.isNamedIn(declared.arguments())) {
+        ArgumentChecks.requireValid(declared, cluster);
+        if (QueueArguments.hasElasticType(declared.arguments())) {
             ElasticUpgrade.requireType(cluster);
         }
-        if (cluster.allKnow(QueueOption.FIRST_VERSION)) {
-            QueueOption.requireValid(declared, cluster);
+        if (cluster.allKnow(QueueSetting.OPTIONS_VERSION)) {
+
             if (isAuto(declared.arguments()) && !cluster.allKnow(AUTO_BALANCE)) {
                 throw unsupported("x-balance=auto");
             }
         } else if (limitsClassicQueue(declared.arguments())) {
-            throw unsupported(QueueArguments.DELIVERY_LIMIT + " on a classic queue");
+            throw unsupported(QueueSetting.DELIVERY_LIMIT.argument() + " on a classic queue");
         }
     }
 
@@ -81,9 +89,15 @@ public final class OptionUpgrade {
         if (catalog.vhosts().stream().anyMatch(vhost -> isUnreadable(vhost, command.catalogVersion()))) {
             throw AdmissionRefusal.unsupported(command, "policies or queue arguments");
         }
+        if (command.catalogVersion() < ClusterRecord.QUEUE_CHANGES
+                && catalog.vhosts().stream()
+                        .flatMap(vhost -> vhost.queues().stream())
+                        .anyMatch(QueueChanges::needsSupport)) {
+            throw AdmissionRefusal.unsupported(command, "changed queues, or arguments that are kept as text");
+        }
         // An older member would skip this check and admit the node, and all members must reach the same result.
-        if (command.catalogVersion() < LimitArguments.VERSION
-                && catalog.cluster().allKnow(LimitArguments.VERSION)
+        if (command.catalogVersion() < QueueSetting.TENANTS_VERSION
+                && catalog.cluster().allKnow(QueueSetting.TENANTS_VERSION)
                 && catalog.vhosts().stream()
                         .flatMap(vhost -> vhost.queues().stream())
                         .anyMatch(OptionUpgrade::hasTenantsOrLimits)) {
@@ -116,10 +130,11 @@ public final class OptionUpgrade {
     }
 
     private static boolean isUnreadable(VirtualHost vhost, int version) {
-        return (version < QueueOption.FIRST_VERSION && vhost.queues().stream().anyMatch(OptionUpgrade::needsOptions))
+        return (version < QueueSetting.OPTIONS_VERSION
+                        && vhost.queues().stream().anyMatch(OptionUpgrade::needsOptions))
                 || vhost.policies().stream()
                         .flatMap(OptionUpgrade::optionsOf)
-                        .anyMatch(option -> option.version() > version);
+                        .anyMatch(option -> option.rule().version() > version);
     }
 
     private static boolean needsOptions(QueueRecord queue) {
@@ -127,13 +142,13 @@ public final class OptionUpgrade {
                 || queue.settings().deduplication().isEnabled();
     }
 
-    private static Stream<QueueOption> optionsOf(Policy policy) {
-        return Stream.of(QueueOption.values())
+    private static Stream<QueueSetting> optionsOf(Policy policy) {
+        return QueueSetting.with(SettingRule.Repeat.IF_GIVEN)
                 .filter(option -> policy.definition().containsKey(option.key()));
     }
 
     private static boolean limitsClassicQueue(FieldTable arguments) {
-        return arguments.has(QueueArguments.DELIVERY_LIMIT) && !QueueArguments.isQuorum(arguments);
+        return arguments.has(QueueSetting.DELIVERY_LIMIT.argument()) && !QueueArguments.isQuorum(arguments);
     }
 
     private static AmqpException unsupported(String what) {

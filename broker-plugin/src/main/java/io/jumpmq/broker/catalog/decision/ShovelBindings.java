@@ -6,10 +6,10 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
-import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.ShovelBuffer;
 import io.jumpmq.broker.catalog.ShovelUri;
+import io.jumpmq.broker.catalog.TextValues;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
@@ -145,7 +145,7 @@ public final class ShovelBindings {
                 && !buffer.exchange().equals(VirtualHost.DEFAULT_EXCHANGE)
                 && buffer.uris().stream().anyMatch(uri -> isPermitted(buffer, uri))) {
             if (buffer.queue() == null) {
-                attempt(QueueArguments.typed(buffer.declaration(after.cluster(), operator), after)
+                attempt(TextValues.typed(buffer.declaration(after.cluster(), operator), after)
                         .spread());
             }
             if (buffer.isUnbound() || isNew) {

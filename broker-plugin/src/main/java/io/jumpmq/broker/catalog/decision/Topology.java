@@ -1,21 +1,17 @@
 package io.jumpmq.broker.catalog.decision;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
-import io.jumpmq.broker.catalog.EffectivePolicy;
-import io.jumpmq.broker.catalog.ElasticArguments;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.ExchangeTypes;
 import io.jumpmq.broker.catalog.HoldingNames;
 import io.jumpmq.broker.catalog.Inequivalence;
-import io.jumpmq.broker.catalog.LimitArguments;
 import io.jumpmq.broker.catalog.QueueArguments;
-import io.jumpmq.broker.catalog.QueueOption;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.QueueSetting;
+import io.jumpmq.broker.catalog.Redeclarations;
 import io.jumpmq.broker.catalog.Removal;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.BindingRecord;
@@ -24,26 +20,16 @@ import io.jumpmq.plugin.Destination;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.plugin.RefusedException;
 import io.jumpmq.value.AmqpException;
-import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LimitException;
 import io.jumpmq.value.LongString;
 import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /** Turns the commands about the exchanges, queues and bindings of a virtual host into changes. It changes no state. */
 final class Topology {
     private static final String RESERVED = "amq.";
-
-    /** Once all members know this catalog version, a queue may be declared again with another consumer timeout. */
-    private static final int ANY_CONSUMER_TIMEOUT = 6;
-
-    /** The arguments that a declaration of an existing queue must repeat, as in RabbitMQ. */
-    private static final List<String> COMPARED = QueueArguments.NAMES.stream()
-            .filter(name -> !name.equals("x-consumer-timeout"))
-            .toList();
 
     private final ExchangeTypes types;
     private final HoldingQueues holding;
@@ -141,15 +127,7 @@ final class Topology {
             if (declare.exclusive() != existing.isExclusive()) {
                 throw existing.locked();
             }
-            Inequivalence.require(
-                    typed(declare.arguments()),
-                    typed(existing.arguments()),
-                    cluster.allKnow(ANY_CONSUMER_TIMEOUT) ? COMPARED : QueueArguments.NAMES,
-                    existing);
-            if (knowsElastic) {
-                ElasticArguments.requireEquivalent(declare.arguments(), existing);
-            }
-            QueueOption.requireEquivalent(declare.arguments(), existing, cluster);
+            Redeclarations.requireEquivalent(declare.arguments(), existing, cluster, knowsElastic);
             return List.of();
         }
         requireShort("queue name", declare.name());
@@ -161,7 +139,7 @@ final class Topology {
                     ReplyCode.ACCESS_REFUSED, "queue name '" + declare.name() + "' contains reserved prefix 'amq.*'");
         }
         requireRoom(vhost, declare.name());
-        boolean isElastic = knowsElastic && ElasticArguments.asksForIt(declare.arguments());
+        boolean isElastic = knowsElastic && QueueArguments.asksForElastic(declare.arguments());
         Change.QueueDeclared declared = new Change.QueueDeclared(
                 vhost.name(),
                 declare.name(),
@@ -173,9 +151,9 @@ final class Topology {
                 declare.arguments(),
                 isElastic,
                 isElastic
-                        && cluster.allKnow(LimitArguments.VERSION)
-                        && LimitArguments.asksForTenants(declare.arguments()));
-        QueueArguments.settings(declared, EffectivePolicy.NONE, Map.of()); // Throws if an argument is invalid.
+                        && cluster.allKnow(QueueSetting.TENANTS_VERSION)
+                        && QueueArguments.asksForTenants(declare.arguments()));
+
         OptionUpgrade.requireValid(declared, cluster);
         return List.of(declared);
     }
@@ -188,12 +166,6 @@ final class Topology {
                     "cannot declare queue '" + name + "': queue limit in vhost '" + vhost.name() + "' (" + max
                             + ") is reached");
         }
-    }
-
-    /** Removes an explicit queue type classic before arguments are compared, since it is the same as naming no type. */
-    private static FieldTable typed(FieldTable arguments) {
-        LongString type = new LongString("classic".getBytes(UTF_8));
-        return type.equals(arguments.get(QueueArguments.TYPE)) ? arguments.without(QueueArguments.TYPE) : arguments;
     }
 
     List<Change> bind(VirtualHost vhost, Command.Bind bind) {

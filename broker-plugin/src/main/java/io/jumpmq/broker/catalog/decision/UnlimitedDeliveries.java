@@ -3,8 +3,7 @@ package io.jumpmq.broker.catalog.decision;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.Policy;
-import io.jumpmq.broker.catalog.QueueArguments;
+import io.jumpmq.broker.catalog.QueueSetting;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.List;
@@ -45,10 +44,10 @@ public final class UnlimitedDeliveries {
 
     private static @Nullable Object limitOf(Command command) {
         if (command instanceof Command.DeclareQueue declare) {
-            return declare.arguments().get(QueueArguments.DELIVERY_LIMIT);
+            return declare.arguments().get(QueueSetting.DELIVERY_LIMIT.argument());
         }
         return command instanceof Command.SetPolicy set
-                ? set.policy().definition().get(Policy.DELIVERY_LIMIT)
+                ? set.policy().definition().get(QueueSetting.DELIVERY_LIMIT.key())
                 : null;
     }
 }

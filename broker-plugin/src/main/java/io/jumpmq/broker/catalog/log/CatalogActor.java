@@ -6,9 +6,9 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.InapplicableException;
-import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.TextValues;
 import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.jumpmq.broker.catalog.decision.ShovelBindings;
@@ -328,10 +328,20 @@ public final class CatalogActor implements CatalogLog.Machine {
 
     private CatalogLog.Batch batch(List<Command> commands, String user, boolean awaited) {
         List<Command> placed = new ArrayList<>(commands);
-        placed.replaceAll(command -> command instanceof Command.DeclareQueue queue
-                ? withDefaults(QueueArguments.typed(queue, catalog))
-                : command);
+        placed.replaceAll(command -> command instanceof Command.DeclareQueue queue ? withDefaults(queue) : command);
+        if (!catalog.cluster().allKnow(ClusterRecord.QUEUE_CHANGES)) {
+            placed.replaceAll(this::withoutTexts);
+        }
         return new CatalogLog.Batch(placed, user, awaited, loop.wallMillis());
+    }
+
+    /** Converts the numbers and booleans that a command gives as text, so that nodes of all releases decide it alike. */
+    private Command withoutTexts(Command command) {
+        if (command instanceof Command.SetPolicy set) {
+            return new Command.SetPolicy(
+                    set.vhost(), set.policy().with(set.policy().definition()));
+        }
+        return command instanceof Command.DeclareQueue queue ? TextValues.typed(queue, catalog) : command;
     }
 
     /**

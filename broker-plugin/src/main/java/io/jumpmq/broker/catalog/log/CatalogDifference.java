@@ -239,6 +239,8 @@ public final class CatalogDifference {
             return List.of("place", one.vhost(), one.name());
         } else if (change instanceof Change.OverridesSet one) {
             return List.of("overrides", one.id());
+        } else if (change instanceof Change.QueueChanged one) {
+            return List.of("arguments", one.id());
         } else if (change instanceof Change.WaitBegun one) {
             return List.of("drain", one.vhost(), one.ringWait().withoutRing());
         } else if (change instanceof Change.OrderLost one) {

@@ -26,7 +26,6 @@ public final class Gate {
     /** The gate released the positions from {@code first} to below {@code end} at this time. */
     private record Release(long first, long end, long atMillis) {}
 
-    
     private final QueueStorage storage;
 
     /** The releases whose messages may still be in the queue, the oldest first. */

@@ -351,7 +351,7 @@ public final class PriorityBacklog implements Backlog {
 
     @Override
     public void abandonLoads() {
- sequences.forEach(PagedSequence::abandonLoad);
+        sequences.forEach(PagedSequence::abandonLoad);
     }
 
     @Override

@@ -170,7 +170,7 @@ public final class QueueStorage {
     public void log(QueueEntry entry) {
         if (!entry.logged() && !entry.relayed()) {
             revision++;
-entry.markLogged();
+            entry.markLogged();
             log.append(entry, false);
             recordDeath(entry);
         }
@@ -223,7 +223,7 @@ entry.markLogged();
         DeathReason death = entry.death();
         if (entry.logged() && death != null) {
             revision++;
-beforeRemoval.accept(entry.position());
+            beforeRemoval.accept(entry.position());
             log.died(entry, death);
         }
     }
@@ -351,7 +351,7 @@ beforeRemoval.accept(entry.position());
         entry.setDeath(null);
         if (entry.logged()) {
             revision++;
-entry.markDeleted();
+            entry.markDeleted();
             beforeRemoval.accept(entry.position());
             log.delete(entry.position());
         }
@@ -438,7 +438,7 @@ entry.markDeleted();
     /** Deletes all messages below {@code end} from the log, except the spared ones. */
     public void deleteAll(long end, NavigableSet<Long> spared) {
         revision++;
-beforeRemoval.accept(end - 1);
+        beforeRemoval.accept(end - 1);
         newestRemoved = Math.max(newestRemoved, end - 1);
         hasUnreadable = false;
         annotations.retainAll(spared);

@@ -20,7 +20,6 @@ public final class Consumers implements OutageGate {
      */
     public static final long CANCELLED_WAIT_MILLIS = 1000;
 
-    
     private final DeliveryControl control;
 
     /** All consumers, in the order in which they subscribed. */
@@ -112,7 +111,8 @@ public final class Consumers implements OutageGate {
      * @param holders the consumers that have unsettled deliveries, some of which may have left
      */
     public void handOver(Dispatcher successor, Collection<QueueConsumer> holders) {
-        List<QueueConsumer> gone = holders.stream().filter(holder -> !all.contains(holder)).toList();
+        List<QueueConsumer> gone =
+                holders.stream().filter(holder -> !all.contains(holder)).toList();
         dispatcher.remove(new ArrayList<>(all));
         dispatcher = successor;
         singleActive = false;

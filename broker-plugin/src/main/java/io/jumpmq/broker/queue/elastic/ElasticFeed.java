@@ -72,7 +72,7 @@ public final class ElasticFeed implements Feed {
         this.lag = ready.parts().lag();
         this.rule = new DeliveryRule(buckets, consumers.control());
         this.claimed = new ClaimedBuckets(buckets, consumers.control());
- this.earlier = ready.parts().earlier();
+        this.earlier = ready.parts().earlier();
         this.consumers = consumers;
         this.unacked = unacked;
         this.deadLetters = deadLetters;
@@ -411,16 +411,17 @@ public final class ElasticFeed implements Feed {
     @Override
     public void settled(QueueEntry entry) {
         buckets.release((BucketEntry) entry);
- earlier.settled(entry.position());
+        earlier.settled(entry.position());
     }
 
     @Override
     public int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer) {
         if (claim.bucket() == Delivery.NO_BUCKET) {
-            return Resumed.GONE; } else if (earlier.include(claim.position())) {
- earlier.held(claim.position());
- return claimed.holdAll(claim.position());
-}
+            return Resumed.GONE;
+        } else if (earlier.include(claim.position())) {
+            earlier.held(claim.position());
+            return claimed.holdAll(claim.position());
+        }
         BucketLine line = buckets.line(claim.bucket());
         noteReceiver(line.number(), consumer);
         return claimed.hold(line, claim.position(), consumer);
@@ -433,7 +434,9 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public void releaseBucket(Delivery delivery) {
-        if (claimed.release(delivery)) { earlier.settled(delivery.position()); }
+        if (claimed.release(delivery)) {
+            earlier.settled(delivery.position());
+        }
     }
 
     // Saving and restoring the table of the buckets' owners.

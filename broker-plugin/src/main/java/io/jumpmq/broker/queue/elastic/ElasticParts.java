@@ -33,4 +33,5 @@ record ElasticParts(
         TrafficMeter traffic,
         LagControl lag,
         ConsumerReview review,
-        @Nullable TenantSurvey survey, EarlierMessages earlier) {}
+        @Nullable TenantSurvey survey,
+        EarlierMessages earlier) {}

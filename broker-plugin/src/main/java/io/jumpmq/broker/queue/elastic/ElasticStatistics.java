@@ -56,7 +56,8 @@ public final class ElasticStatistics {
                 parts.lag().interruptions().failures(),
                 status.pause(),
                 status.outage(),
-                survey == null ? null : survey.figures(), parts.earlier().figures());
+                survey == null ? null : survey.figures(),
+                parts.earlier().figures());
     }
 
     public static ElasticSnapshot snapshot(

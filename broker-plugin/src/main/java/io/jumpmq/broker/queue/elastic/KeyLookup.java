@@ -35,7 +35,7 @@ public final class KeyLookup {
     /** A tenant whose counts include all its messages; null if some of them may not have been read yet. */
     public @Nullable Tenant countedTenant(String name) {
         Tenants<TenantBacklog> tenants = parts.tenants();
- Tenant tenant = tenants == null ? null : tenants.find(name);
+        Tenant tenant = tenants == null ? null : tenants.find(name);
         return tenant == null || tenant.number() == Tenants.NO_NUMBER ? null : tenant;
     }
 

@@ -53,7 +53,7 @@ public final class ForwardPaging {
     void update(ForwardedMessage message) {
         QueueEntry entry = message.entry();
         inFlight.remove(message);
- uncounted.remove(message);
+        uncounted.remove(message);
         if (waiting.remove(message)) {
             waitingBytes -= entry.footprint();
         }
@@ -65,7 +65,10 @@ public final class ForwardPaging {
             waitingBytes += entry.footprint();
             storage.noteMayPageOut();
         } else if (message.isCounted) {
-            inFlight.add(message); } else { uncounted.add(message); }
+            inFlight.add(message);
+        } else {
+            uncounted.add(message);
+        }
     }
 
     private void recordReceipts(ForwardedMessage message) {

@@ -31,6 +31,4 @@ public interface ReplicaLog extends MessageLog {
     void saveProgress(long epoch, long step);
 
     void inventory(Receiver<Inventory> receiver);
-
-    
 }

@@ -24,7 +24,9 @@ public record ElasticSettings(
         long graceMillis,
         long ttlMillis,
         Map<String, Integer> operatorWeights,
-        Balance balance, @Nullable TenantSettings tenants, int keyChanges) {
+        Balance balance,
+        @Nullable TenantSettings tenants,
+        int keyChanges) {
     /** The bucket prefetch of a queue that sets none: each key, and not each bucket, has one unsettled delivery. */
     public static final int PER_KEY = -1;
 
@@ -49,8 +51,27 @@ public record ElasticSettings(
     }
 
     /** Settings of a queue whose key and tenant are as declared. */
-    public ElasticSettings(int buckets, @Nullable String hashHeader, @Nullable String hashProperty, int bucketPrefetch, long graceMillis, long ttlMillis, Map<String, Integer> operatorWeights, Balance balance, @Nullable TenantSettings tenants) {
-        this(buckets, hashHeader, hashProperty, bucketPrefetch, graceMillis, ttlMillis, operatorWeights, balance, tenants, 0);
+    public ElasticSettings(
+            int buckets,
+            @Nullable String hashHeader,
+            @Nullable String hashProperty,
+            int bucketPrefetch,
+            long graceMillis,
+            long ttlMillis,
+            Map<String, Integer> operatorWeights,
+            Balance balance,
+            @Nullable TenantSettings tenants) {
+        this(
+                buckets,
+                hashHeader,
+                hashProperty,
+                bucketPrefetch,
+                graceMillis,
+                ttlMillis,
+                operatorWeights,
+                balance,
+                tenants,
+                0);
     }
 
     /** Settings without tenants. */
@@ -89,6 +110,7 @@ public record ElasticSettings(
                 && Objects.equals(hashProperty, other.hashProperty)
                 && (tenants == null || other.tenants == null
                         ? tenants == null && other.tenants == null
-                        : Objects.equals(tenants.header(), other.tenants.header()) && tenants.word() == other.tenants.word());
+                        : Objects.equals(tenants.header(), other.tenants.header())
+                                && tenants.word() == other.tenants.word());
     }
 }

@@ -142,7 +142,9 @@ public record QueueSettings(
 
     /** Whether each message has the same key and tenant under both settings. In a plain queue it has neither. */
     public boolean findsKeysAs(QueueSettings other) {
-        return elastic == null || other.elastic == null ? elastic == null && other.elastic == null : elastic.findsKeysAs(other.elastic);
+        return elastic == null || other.elastic == null
+                ? elastic == null && other.elastic == null
+                : elastic.findsKeysAs(other.elastic);
     }
 
     /** Whether a queue can take the other settings without sorting its messages again. */
@@ -154,7 +156,8 @@ public record QueueSettings(
                 && singleActiveConsumer == next.singleActiveConsumer
                 && (elastic == null
                         ? next.elastic == null
-                        : next.elastic != null && elastic.buckets() == next.elastic.buckets()) && keyChanges() == next.keyChanges();
+                        : next.elastic != null && elastic.buckets() == next.elastic.buckets())
+                && keyChanges() == next.keyChanges();
     }
 
     /** A classic queue without any special rule. */

@@ -37,7 +37,8 @@ public record ElasticFigures(
         Failures failures,
         @Nullable PausePeriod pause,
         @Nullable OutageFigures outage,
-        @Nullable TenantFigures tenants, @Nullable KeyChangeFigures keyChange) {
+        @Nullable TenantFigures tenants,
+        @Nullable KeyChangeFigures keyChange) {
 
     public long longestWaitMillis(long nowMillis) {
         return Math.max(0, nowMillis - waitingSinceMillis);

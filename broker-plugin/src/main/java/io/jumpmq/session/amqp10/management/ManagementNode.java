@@ -149,7 +149,7 @@ public final class ManagementNode {
                             queue.autoDelete(),
                             queue.isExclusive(),
                             queue.settings().quorum() ? "quorum" : "classic",
-                            queue.arguments(),
+                            queue.declaredArguments(),
                             stat.ready(),
                             stat.consumers(),
                             out));

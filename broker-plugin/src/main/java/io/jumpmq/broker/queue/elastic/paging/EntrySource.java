@@ -77,7 +77,14 @@ public final class EntrySource {
     public BucketEntry takeOver(QueueEntry earlier) {
         Message message = earlier.message();
         long hash = messageKeys.hashOf(message);
-        BucketEntry entry = new BucketEntry(message, earlier.position(), earlier.expiresAtMillis(), earlier.stamp(), buckets.lineOfKey(hash).number(), hash, tenantOf(message));
+        BucketEntry entry = new BucketEntry(
+                message,
+                earlier.position(),
+                earlier.expiresAtMillis(),
+                earlier.stamp(),
+                buckets.lineOfKey(hash).number(),
+                hash,
+                tenantOf(message));
         entry.takeOver(earlier);
         return entry;
     }
@@ -123,7 +130,8 @@ public final class EntrySource {
     public List<MessageLine> linesOf(LogListener.Stored stored) {
         Stream<MessageLine> byKey =
                 linesOf(messageKeys.hashOf(stored.message()), find(messageKeys.tenantOf(stored.message())));
-        return Stream.concat(byKey, Stream.of(lineOfStored(stored.position(), stored.bucket()))).toList();
+        return Stream.concat(byKey, Stream.of(lineOfStored(stored.position(), stored.bucket())))
+                .toList();
     }
 
     /** The lines that may have messages of a key, as operators type it. */

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker with a data directory, which a test can restart with a definitions file. JSON may use single quotes. */
-abstract class RingScene {
+abstract class BrokerScene {
     @TempDir
     Path folder = Path.of("");
 

@@ -1,0 +1,375 @@
+package io.jumpmq.broker.catalog;
+
+import static io.jumpmq.broker.catalog.Precedence.ARGUMENT;
+import static io.jumpmq.broker.catalog.Precedence.HIGHER;
+import static io.jumpmq.broker.catalog.Precedence.LOWER;
+import static io.jumpmq.broker.catalog.Precedence.LOWER_ABOVE_FLOOR;
+import static io.jumpmq.broker.catalog.Precedence.LOWER_UNLESS_ZERO;
+import static io.jumpmq.broker.catalog.Precedence.POLICY;
+import static io.jumpmq.broker.catalog.SettingRule.elastic;
+import static io.jumpmq.broker.catalog.SettingRule.option;
+import static io.jumpmq.broker.catalog.SettingRule.required;
+import static io.jumpmq.broker.catalog.SettingRule.uncompared;
+import static io.jumpmq.broker.catalog.SettingValues.DELIVERY_LIMITS;
+import static io.jumpmq.broker.catalog.SettingValues.GROUP_SIZES;
+import static io.jumpmq.broker.catalog.SettingValues.HEADER_NAMES;
+import static io.jumpmq.broker.catalog.SettingValues.MAX_MESSAGES;
+import static io.jumpmq.broker.catalog.SettingValues.MAX_MILLIS;
+import static io.jumpmq.broker.catalog.SettingValues.OPTION_NAMES;
+import static io.jumpmq.broker.catalog.SettingValues.OPTION_RATES;
+import static io.jumpmq.broker.catalog.SettingValues.OPTION_TRUTH;
+import static io.jumpmq.broker.catalog.SettingValues.PRIORITIES;
+import static io.jumpmq.broker.catalog.SettingValues.ROUTING_KEYS;
+import static io.jumpmq.broker.catalog.SettingValues.TRUTH;
+import static io.jumpmq.broker.catalog.SettingValues.integers;
+import static io.jumpmq.broker.catalog.SettingValues.limits;
+import static io.jumpmq.broker.catalog.SettingValues.optionDecimals;
+import static io.jumpmq.broker.catalog.SettingValues.optionIntegers;
+import static io.jumpmq.broker.catalog.SettingValues.optionWords;
+import static io.jumpmq.broker.catalog.SettingValues.texts;
+import static io.jumpmq.broker.catalog.SettingValues.words;
+
+import io.jumpmq.broker.catalog.EffectiveSetting.Source;
+import io.jumpmq.broker.catalog.SettingRule.Changes;
+import io.jumpmq.broker.catalog.SettingRule.Fit;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.IdSource;
+import io.jumpmq.ring.Assignment;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.ShortString;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The table of a queue's settings. Validation, policies, the reports of ignored settings, the form that changes a queue
+ * and {@code docs/queue-settings.md} all come from it. {@code EffectsTest} fails unless each has a test of its effect.
+ *
+ * <p>Defaults are not stored, so changing one here changes existing queues.
+ */
+public enum QueueSetting {
+    TYPE(
+            "queue-type",
+            required(words(
+                            List.of("classic", "quorum", "elastic"),
+                            "",
+                            type -> "\"unsupported queue type '" + type + "'\""))
+                    .byDefault("classic")
+                    .changes(Changes.TO_ELASTIC),
+            "A quorum queue is replicated. An elastic queue is too, and spreads keys over its consumers in order."),
+
+    // Keys and members.
+    ELASTIC(
+            "elastic",
+            elastic(TRUTH).byDefault(false).changes(Changes.TO_ELASTIC),
+            "Makes a classic or quorum queue elastic, without the defaults of the type elastic."),
+    HASH_HEADER(
+            "hash-header",
+            elastic(HEADER_NAMES).changes(Changes.WITH_SORTING),
+            "The header that holds a message's key, instead of the routing key."),
+    HASH_PROPERTY(
+            "hash-property",
+            elastic(words(
+                            QueueArguments.KEY_PROPERTIES,
+                            "",
+                            name -> "expected " + SettingValues.oneOf(QueueArguments.KEY_PROPERTIES)))
+                    .changes(Changes.WITH_SORTING),
+            "The property that holds a message's key, instead of the routing key."),
+    BUCKETS(
+            "elastic-buckets",
+            elastic(integers(Assignment.MIN_BUCKETS, Assignment.MAX_BUCKETS, ""))
+                    .byDefault((long) ElasticSettings.DEFAULT.buckets())
+                    .changes(Changes.WITH_TYPE),
+            "Into how many buckets the keys are hashed."),
+    BALANCE(
+            "balance",
+            option(optionWords(Balance.TEXTS))
+                    .policy(POLICY)
+                    .fits(Fit.ELASTIC)
+                    .byDefault("keys")
+                    .forElasticType("auto"),
+            "How the buckets are shared among the members."),
+    BUCKET_PREFETCH(
+            "bucket-prefetch",
+            elastic(integers(0, 65_535, "bucket prefetch")).policy(LOWER_UNLESS_ZERO),
+            "How many unsettled deliveries a bucket may have; 0 means any number. Without it, each key has one."),
+    MEMBER_GRACE(
+            "member-grace",
+            elastic(integers(0, MAX_MILLIS, "member grace period"))
+                    .policy(LOWER)
+                    .byDefault(ElasticSettings.DEFAULT.graceMillis()),
+            "For how many milliseconds a named member keeps its buckets after its last consumer has left."),
+    MEMBER_TTL(
+            "member-ttl",
+            elastic(integers(0, MAX_MILLIS, "member TTL")).policy(LOWER).byDefault(ElasticSettings.DEFAULT.ttlMillis()),
+            "For how many milliseconds the queue remembers which buckets an absent named member had."),
+
+    // Tenants and rates.
+    TENANT_HEADER(
+            "tenant-header",
+            option(OPTION_NAMES).since(7).fits(Fit.ELASTIC).changes(Changes.WITH_SORTING),
+            "The header that names a message's tenant. Tenants get equal shares of the consumers' time."),
+    TENANT_WORD(
+            "tenant-word",
+            option(optionIntegers(1, ShortString.MAX_BYTES))
+                    .since(7)
+                    .fits(Fit.ELASTIC)
+                    .changes(Changes.WITH_SORTING),
+            "Which dot-separated word of the key names the tenant, counted from 1."),
+    TENANT_RATE(
+            "tenant-rate",
+            option(OPTION_RATES).since(7).policy(LOWER).fits(Fit.TENANTS),
+            "The highest rate of deliveries for each tenant."),
+    TENANT_MAX_UNACKED(
+            "tenant-max-unacked",
+            option(optionIntegers(1, MAX_MESSAGES)).since(7).policy(LOWER).fits(Fit.TENANTS),
+            "How many unsettled deliveries each tenant may have."),
+    TENANT_MAX_LENGTH(
+            "tenant-max-length",
+            option(optionIntegers(0, MAX_MESSAGES)).since(7).policy(LOWER).fits(Fit.TENANTS),
+            "How many ready messages each tenant may have. The queue refuses further ones."),
+    DELIVERY_RATE(
+            "delivery-rate",
+            option(OPTION_RATES).since(7).policy(LOWER),
+            "The highest rate of deliveries to all consumers together."),
+    MAX_UNACKED(
+            "max-unacked",
+            option(optionIntegers(1, MAX_MESSAGES)).since(7).policy(LOWER),
+            "How many unsettled deliveries all consumers together may have."),
+
+    // Failures.
+    RETRY_TYPE(
+            "delayed-retry-type",
+            option(optionWords(List.of("disabled", "all", "failed", "returned")))
+                    .policy(POLICY)
+                    .byDefault("disabled")
+                    .forElasticType("all"),
+            "Which requeued messages wait before their next delivery."),
+    RETRY_MIN(
+            "delayed-retry-min",
+            option(optionIntegers(0, MAX_MILLIS))
+                    .policy(LOWER_ABOVE_FLOOR)
+                    .byDefault(0L)
+                    .forElasticType(1_000L),
+            "The first retry delay, in milliseconds."),
+    RETRY_MAX(
+            "delayed-retry-max",
+            option(optionIntegers(0, MAX_MILLIS)).policy(LOWER),
+            "The longest retry delay, in milliseconds. The default is the first delay; with a multiplier, it is one hour, or five minutes for the type elastic."),
+    RETRY_MULTIPLIER(
+            "delayed-retry-multiplier",
+            option(optionDecimals(1, 1_000)).policy(POLICY).forElasticType(2.0),
+            "The factor from one retry delay to the next. Without it, each failure adds the first delay."),
+    DELIVERY_LIMIT(
+            "delivery-limit",
+            required(DELIVERY_LIMITS).policy(LOWER).fits(Fit.QUORUM_OR_ELASTIC),
+            "How often a failed message is retried. A quorum queue has the server's default; the type elastic has 19 with a dead-letter exchange, and otherwise no limit."),
+    ON_DELIVERY_LIMIT(
+            "on-delivery-limit",
+            option(optionWords(List.of("dead-letter", "pause"))).policy(POLICY).fits(Fit.ELASTIC),
+            "Whether the delivery limit dead-letters the message, or pauses its key. By default, only the type elastic pauses, and only without a dead-letter exchange."),
+    ON_REJECT(
+            "on-reject",
+            option(optionWords(List.of("dead-letter", "retry")))
+                    .since(8)
+                    .policy(POLICY)
+                    .byDefault("dead-letter"),
+            "What a reject without requeue does."),
+    OUTAGE_DETECTION(
+            "outage-detection",
+            option(OPTION_TRUTH).since(7).policy(POLICY).fits(Fit.ELASTIC),
+            "Whether the queue slows down and counts no failures while all keys fail. It is on for the type elastic, unless you set a delivery limit."),
+    CONSUMER_TIMEOUT(
+            "consumer-timeout",
+            uncompared(limits(0, MAX_MILLIS, "consumer timeout")).policy(LOWER_UNLESS_ZERO),
+            "For how many milliseconds a delivery may stay unacknowledged; 0 means no limit. The default is the server's."),
+
+    // Dead letters.
+    DEAD_LETTER_EXCHANGE(
+            "dead-letter-exchange",
+            required(texts("an exchange's name", "dead letter exchange name")).userPolicy(ARGUMENT),
+            "Where rejected, expired and overflowing messages go. Without it, they are dropped."),
+    DEAD_LETTER_ROUTING_KEY(
+            "dead-letter-routing-key",
+            required(ROUTING_KEYS).userPolicy(ARGUMENT),
+            "The routing key of the dead letters, instead of their own."),
+    DEAD_LETTER_STRATEGY(
+            "dead-letter-strategy",
+            required(words(
+                            List.of("at-most-once", "at-least-once"),
+                            "dead letter strategy",
+                            word -> "invalid_dlx_strategy"))
+                    .userPolicy(ARGUMENT)
+                    .fits(Fit.QUORUM)
+                    .byDefault("at-most-once")
+                    .forElasticType("at-least-once"),
+            "Whether the queue keeps a message until its dead letter is confirmed. That needs the overflow reject-publish."),
+
+    // Lengths and lifetimes.
+    MAX_LENGTH(
+            "max-length",
+            required(limits(0, Long.MAX_VALUE, "maximum length")).policy(LOWER),
+            "How many ready messages the queue may have."),
+    MAX_LENGTH_BYTES(
+            "max-length-bytes",
+            required(limits(0, Long.MAX_VALUE, "maximum length in bytes")).policy(LOWER),
+            "How many bytes the bodies of the ready messages may have."),
+    OVERFLOW(
+            "overflow",
+            required(words(
+                            List.of("drop-head", "reject-publish", "reject-publish-dlx"),
+                            "overflow value",
+                            word -> "invalid_overflow"))
+                    .policy(ARGUMENT)
+                    .byDefault("drop-head")
+                    .forElasticType("reject-publish"),
+            "Whether a full queue drops its oldest message, or refuses the new one."),
+    MESSAGE_TTL(
+            "message-ttl",
+            required(limits(0, MAX_MILLIS, "message TTL")).policy(LOWER),
+            "For how many milliseconds a message may wait. A message keeps the TTL that applied when it arrived."),
+    EXPIRES(
+            "expires",
+            required(limits(1, MAX_MILLIS, "queue expiry")).policy(LOWER),
+            "After how many milliseconds without use the queue is deleted, with its messages."),
+
+    // Duplicates. The header is the default of the type elastic, because applications often repeat a message id.
+    DEDUPLICATION_WINDOW(
+            "deduplication-window",
+            option(optionIntegers(1, MAX_MILLIS)).policy(LOWER).forElasticType(300_000L),
+            "For how many milliseconds the queue discards further messages with the same id."),
+    DEDUPLICATION_HEADER(
+            "deduplication-header",
+            option(OPTION_NAMES).since(6).policy(POLICY).forElasticType(IdSource.DEFAULT_HEADER),
+            "The header that holds a message's id. Without it, the id is the header x-deduplication-header, or else the message id."),
+
+    // The order of delivery in a plain queue.
+    MAX_PRIORITY(
+            "max-priority", required(PRIORITIES).fits(Fit.CLASSIC), "The highest priority that the queue tells apart."),
+    SINGLE_ACTIVE_CONSUMER(
+            "single-active-consumer",
+            required(TRUTH).byDefault(false).changes(Changes.WITH_TYPE),
+            "Delivers to one consumer, while the others stand by. An elastic queue cannot have it."),
+
+    // Replicas.
+    INITIAL_GROUP_SIZE(
+            "quorum-initial-group-size",
+            uncompared(GROUP_SIZES).fits(Fit.QUORUM),
+            "How many replicas a new queue gets. The default is the server's."),
+    TARGET_GROUP_SIZE(
+            "quorum-target-group-size",
+            uncompared(GROUP_SIZES).policy(HIGHER, "target-group-size").fits(Fit.QUORUM),
+            "To how many replicas the queue grows when the cluster has nodes for them."),
+    PLACEMENT_TAG(
+            "member-placement-tag",
+            uncompared(texts("a node tag's name", "member placement tag").withAnyArgument())
+                    .policy(POLICY)
+                    .fits(Fit.QUORUM),
+            "The node tag, such as zone, over whose values the replicas are spread."),
+    LEADER_LOCATOR(
+            LocatorArgument.LEADER,
+            required(words(LocatorArgument.NAMES, "queue leader locator", word -> "invalid_queue_locator_arg")
+                            .withAnyTextInPolicies())
+                    .userPolicy(ARGUMENT),
+            "Whether a new queue's leader is on the client's node (client-local), or on the node with the fewest."),
+    MASTER_LOCATOR(
+            LocatorArgument.MASTER,
+            uncompared(texts("as for x-queue-leader-locator", "queue master locator")
+                            .withAnyArgument())
+                    .userPolicy(ARGUMENT),
+            "RabbitMQ's earlier name for the leader locator.");
+
+    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has any option. */
+    public static final int OPTIONS_VERSION = 5;
+
+    /** The first that has tenants, and limits on deliveries. */
+    public static final int TENANTS_VERSION = 7;
+
+    private static final Map<String, QueueSetting> BY_ARGUMENT = new HashMap<>();
+    private static final Map<String, QueueSetting> BY_POLICY_KEY = new HashMap<>();
+
+    static {
+        for (QueueSetting setting : values()) {
+            BY_ARGUMENT.put(setting.argument, setting);
+            if (setting.rule.precedence() != null) {
+                BY_POLICY_KEY.put(setting.key, setting);
+            }
+        }
+    }
+
+    private final String argument;
+    private final String key;
+
+    @SuppressWarnings("ImmutableEnumChecker") // It does not change once the table is built.
+    private final SettingRule rule;
+
+    private final String description;
+
+    QueueSetting(String name, SettingRule rule, String description) {
+        this.argument = "x-" + name;
+        this.key = Objects.requireNonNullElse(rule.ownPolicyKey(), name);
+        this.rule = rule;
+        this.description = description;
+    }
+
+    public static @Nullable QueueSetting ofArgument(String name) {
+        return BY_ARGUMENT.get(name);
+    }
+
+    public static @Nullable QueueSetting ofPolicyKey(String key) {
+        return BY_POLICY_KEY.get(key);
+    }
+
+    public static Stream<QueueSetting> with(SettingRule.Repeat repeat) {
+        return Stream.of(values()).filter(setting -> setting.rule.repeat() == repeat);
+    }
+
+    public String argument() {
+        return argument;
+    }
+
+    /** The policy key; for a setting without one, the argument without {@code x-}. */
+    public String key() {
+        return key;
+    }
+
+    public SettingRule rule() {
+        return rule;
+    }
+
+    public String description() {
+        return description;
+    }
+
+    /** The argument's value; null if it is absent or invalid. Earlier releases stored some invalid ones. */
+    public @Nullable Object valueIn(FieldTable arguments) {
+        Object given = arguments.get(argument);
+        return given == null ? null : rule.values().parser().apply(given);
+    }
+
+    /** The value that the argument, the policies or the default give a queue, with its source. */
+    public EffectiveSetting resolve(FieldTable arguments, EffectivePolicy policies) {
+        Precedence precedence = rule.precedence();
+        Object own = valueIn(arguments);
+        Object shared = policies.definition().get(key);
+        if (precedence == null || shared == null) {
+            return own == null
+                    ? new EffectiveSetting(
+                            key, rule.defaultValue(QueueArguments.hasElasticType(arguments)), Source.DEFAULT, null)
+                    : new EffectiveSetting(key, own, Source.ARGUMENT, null);
+        }
+        Object value = own == null
+                ? shared
+                : precedence.ofArgumentAndPolicy(
+                        own, shared, policies.ofOperator(this).orElse(0));
+        Policy source = policies.sourceOf(key, value);
+        return source == null
+                ? new EffectiveSetting(key, value, Source.ARGUMENT, null)
+                : new EffectiveSetting(
+                        key, value, source.operator() ? Source.OPERATOR_POLICY : Source.POLICY, source.name());
+    }
+}

@@ -1,0 +1,92 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.catalog.SettingRule.Repeat;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Compares the arguments of a declaration with those of an existing queue. */
+public final class Redeclarations {
+    /** From this catalog version on, a redeclaration need not repeat the consumer timeout. */
+    private static final int ANY_CONSUMER_TIMEOUT = 6;
+
+    private static final String ELASTIC = QueueSetting.ELASTIC.argument();
+    private static final List<String> REQUIRED = Stream.concat(
+                    QueueSetting.with(Repeat.ALWAYS).map(QueueSetting::argument),
+                    Stream.of(ArgumentChecks.MODE, ArgumentChecks.VERSION))
+            .toList();
+    private static final List<String> OF_ELASTIC =
+            QueueSetting.with(Repeat.WITH_ELASTIC).map(QueueSetting::argument).toList();
+
+    private Redeclarations() {}
+
+    /**
+     * Accepts the queue's current arguments, and those that it had before a change.
+     *
+     * @param knowsElastic whether all members support elastic queues
+     * @throws AmqpException PRECONDITION_FAILED with the first difference from the current arguments
+     */
+    public static void requireEquivalent(
+            FieldTable arguments, QueueRecord existing, ClusterRecord cluster, boolean knowsElastic) {
+        try {
+            requireEquivalent(arguments, existing.arguments(), existing, cluster, knowsElastic);
+        } catch (AmqpException e) {
+            if (existing.earlierArguments().stream()
+                    .noneMatch(earlier -> matches(arguments, earlier, existing, cluster))) {
+                throw e;
+            }
+        }
+    }
+
+    private static boolean matches(
+            FieldTable arguments, FieldTable earlier, QueueRecord existing, ClusterRecord cluster) {
+        try {
+            requireEquivalent(arguments, earlier, existing, cluster, true);
+            return true;
+        } catch (AmqpException e) {
+            return false;
+        }
+    }
+
+    private static void requireEquivalent(
+            FieldTable asked, FieldTable had, QueueRecord queue, ClusterRecord cluster, boolean knowsElastic) {
+        Inequivalence.require(withoutImplied(asked), withoutImplied(had), REQUIRED, queue);
+        if (!cluster.allKnow(ANY_CONSUMER_TIMEOUT)) {
+            Inequivalence.require(asked, had, List.of(QueueSetting.CONSUMER_TIMEOUT.argument()), queue);
+        }
+        if (knowsElastic && queue.isElastic() && OF_ELASTIC.stream().anyMatch(withoutImplied(asked)::has)) {
+            Inequivalence.require(withoutImplied(asked), withoutImplied(had), OF_ELASTIC, queue);
+        } else if (knowsElastic && wouldConvert(asked, queue)) {
+            Inequivalence.require(asked, had, List.of(ELASTIC), queue);
+        }
+        for (QueueSetting option : QueueSetting.with(Repeat.IF_GIVEN).toList()) {
+            Object value = option.valueIn(asked);
+            if (cluster.allKnow(option.rule().version())
+                    && asked.has(option.argument())
+                    && (value == null || !value.equals(option.valueIn(had)))) {
+                Inequivalence.require(asked, had, List.of(option.argument()), queue);
+            }
+        }
+    }
+
+    /**
+     * Whether a declaration asks for an existing plain queue to become elastic. Repeating an {@code x-elastic} argument
+     * that an earlier release stored and ignored does not count.
+     */
+    public static boolean wouldConvert(FieldTable arguments, QueueRecord existing) {
+        return !existing.isElastic()
+                && QueueArguments.asksForElastic(arguments)
+                && !Inequivalence.same(arguments, existing.arguments(), ELASTIC);
+    }
+
+    /** Removes what needs no saying: the type classic, and {@code x-elastic=true} beside the type elastic. */
+    private static FieldTable withoutImplied(FieldTable arguments) {
+        if ("classic".equals(arguments.text(QueueArguments.TYPE))) {
+            return arguments.without(QueueArguments.TYPE);
+        }
+        return QueueArguments.hasElasticType(arguments) && Boolean.TRUE.equals(arguments.get(ELASTIC))
+                ? arguments.without(ELASTIC)
+                : arguments;
+    }
+}

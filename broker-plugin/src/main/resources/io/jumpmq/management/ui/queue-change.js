@@ -1,0 +1,60 @@
+// The form that changes a queue's arguments in place, and the banner while a new key or tenant takes effect.
+
+import { argumentsEditor } from "./arguments.js";
+import { h } from "./dom.js";
+import { changeableArguments } from "./keys.js";
+import { attempt, confirm, folded, form, notice, table, warning } from "./parts.js";
+
+const shown = value => (value === null ? "none" : h("code", null, JSON.stringify(value)));
+
+const COLUMNS = [
+    { title: "Name", cell: row => h("code", null, row.name) },
+    { title: "Before", cell: row => shown(row.before) },
+    { title: "After", cell: row => shown(row.after) },
+];
+
+/** The arguments that differ from the earlier ones, with null for those that are gone. */
+function difference(before, after) {
+    const names = Object.keys({ ...before, ...after }).filter(name => JSON.stringify(before[name]) !== JSON.stringify(after[name]));
+    return Object.fromEntries(names.map(name => [name, after[name] ?? null]));
+}
+
+function effects({ changes, settings, notes, losses }) {
+    return [
+        losses.map(text => warning(text, "Loss:", text)),
+        h("h3", null, "Arguments"),
+        table({ caption: "Arguments that change", columns: COLUMNS, rows: changes }),
+        h("h3", null, "Settings in effect"),
+        table({ caption: "Settings that change", columns: COLUMNS, rows: settings, empty: "None changes." }),
+        notes.map(text => h("p", null, text)),
+    ];
+}
+
+export function changeForm(view, vhost, name) {
+    const path = ["queues", vhost, name];
+    const editor = argumentsEditor("New arguments", changeableArguments(view));
+    let before = {};
+    const fill = values => {
+        before = values;
+        editor.set(values);
+    };
+    const submit = async () => {
+        const changed = difference(before, editor.value());
+        if (Object.keys(changed).length === 0) {
+            throw new Error("Add, edit or remove an argument first.");
+        }
+        const preview = await view.send("PATCH", path, { body: { arguments: changed, dry_run: true } });
+        if (await confirm({ title: "Change this queue?", told: effects(preview), button: "Change the queue" })) {
+            const result = await view.send("PATCH", path, { body: { arguments: changed, confirm: preview.losses.length > 0 } });
+            fill(result.arguments);
+            notice(`Queue ${name} changed.`);
+            await view.refresh();
+        }
+    };
+    const fields = [h("p", null, "The queue keeps its messages, bindings and consumers."), editor.element];
+    const part = folded("Change this queue", form({ button: "Preview the change…", fields, submit }));
+    part.addEventListener("toggle", () => part.open && attempt(async () => fill((await view.get(path, { columns: "arguments" })).arguments)));
+    return part;
+}
+
+export const keyChangeBanner = queue => queue.key_change && warning("key-change", "A change is taking effect.", queue.key_change.summary);

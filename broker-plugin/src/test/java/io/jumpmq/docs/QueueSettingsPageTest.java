@@ -1,0 +1,65 @@
+package io.jumpmq.docs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.QueueSetting;
+import io.jumpmq.broker.catalog.SettingRule;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Checks that {@code docs/queue-settings.md} matches the table from which it is generated. */
+class QueueSettingsPageTest {
+    private static final String INTRODUCTION = """
+            # Queue settings
+
+            Each setting is an argument of a declaration. A policy sets it under the same name without `x-`, if the column *Which wins* has an entry:
+            that says which value applies if [both set it](queues.md#arguments-and-policies). A star marks those that an operator policy cannot set.
+            The last column says whether you can [change the argument](changing-a-queue.md) of an existing queue.
+            `GET /api/queue-settings` has the same table.
+
+            | Argument | Meaning | Values | Default | Applies to | Which wins | Can change |
+            |---|---|---|---|---|---|---|
+            """;
+
+    @Test
+    void thePageIsCurrent() throws IOException {
+        String expected = Stream.of(QueueSetting.values())
+                .map(QueueSettingsPageTest::row)
+                .collect(Collectors.joining("", INTRODUCTION, ""));
+        Path current = Files.writeString(Path.of("target", "queue-settings.md"), expected);
+        assertThat(Path.of("..", "docs", "queue-settings.md"))
+                .as("docs/queue-settings.md is stale; replace it with broker-plugin/%s", current)
+                .usingCharset(UTF_8)
+                .hasContent(expected);
+    }
+
+    private static String row(QueueSetting setting) {
+        SettingRule rule = setting.rule();
+        Object plain = rule.defaultValue(false);
+        Object elastic = rule.defaultValue(true);
+        String ownKey = setting.argument().equals("x-" + setting.key()) ? "" : ", as `" + setting.key() + "`";
+        return Stream.of(
+                        "`" + setting.argument() + "`",
+                        setting.description(),
+                        rule.values().expected(),
+                        Objects.equals(plain, elastic)
+                                ? code(plain)
+                                : (plain == null ? "" : code(plain) + "; ") + code(elastic) + " for the type `elastic`",
+                        rule.fit().text(),
+                        rule.precedence() == null
+                                ? ""
+                                : rule.precedence().text() + ownKey + (rule.isForOperators() ? "" : " \\*"),
+                        rule.changes().text())
+                .collect(Collectors.joining(" | ", "| ", " |\n"));
+    }
+
+    private static String code(Object value) {
+        return value == null ? "" : "`" + value + "`";
+    }
+}
