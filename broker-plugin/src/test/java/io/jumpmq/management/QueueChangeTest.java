@@ -180,4 +180,18 @@ class QueueChangeTest extends BrokerScene {
         run("queues resume q --all");
         assertThat(take(3)).containsExactly("2", "4");
     }
+
+    @Test
+    void aRestartedQueueNeverRunsWithItsEarlierArguments() {
+        declare("'x-max-length':1").expect(201);
+        run("queues change q x-elastic=true x-max-length=5");
+        List.of("1", "2", "3").forEach(payload -> publish(payload, "a"));
+        run("queues pause q q");
+
+        restart();
+
+        assertThat(get(QUEUE + "/keys/stuck").path("total").asInt()).isEqualTo(1);
+        run("queues resume q q");
+        assertThat(take(3)).startsWith("1");
+    }
 }

@@ -77,7 +77,11 @@ public final class QueueArguments {
         return settings(declared, policy, memberWeights, List.of(), 0);
     }
 
-    /** @param keyChanges see {@link ElasticSettings#keyChanges} */
+    /**
+     * Returns the settings that a queue's arguments and policies give it.
+     *
+     * @param keyChanges see {@link ElasticSettings#keyChanges}
+     */
     public static QueueSettings settings(
             Change.QueueDeclared declared,
             EffectivePolicy policy,

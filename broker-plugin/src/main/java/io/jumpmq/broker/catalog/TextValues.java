@@ -30,7 +30,11 @@ public final class TextValues {
                 typed(arguments, !isIgnored && (arguments.has(elastic) || QueueArguments.hasElasticType(arguments))));
     }
 
-    /** @param withElastic whether to convert the arguments of elastic queues too */
+    /**
+     * Converts the numbers and booleans that are given as text.
+     *
+     * @param withElastic whether to convert the arguments of elastic queues too
+     */
     public static FieldTable typed(FieldTable arguments, boolean withElastic) {
         FieldTable typed = arguments;
         for (QueueSetting setting : QueueSetting.values()) {

@@ -100,8 +100,11 @@ final class Leadership {
     void start(Recovered recovered, long firstPosition) {
         if (!mailbox.isClosed() && deletion.isOpen()) {
             core.publishFrom(firstPosition);
-            settings.start();
-            core.recover(recovered, loop.nowMillis(), () -> serve(firstPosition));
+            settings.start(recovered, listed -> {
+                if (!mailbox.isClosed()) {
+                    core.recover(listed, loop.nowMillis(), () -> serve(firstPosition));
+                }
+            });
         }
     }
 

@@ -4,15 +4,24 @@ import io.jumpmq.broker.leader.QueueMailbox.Hold;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
+import java.util.function.Consumer;
 
 /** Gives a local queue the settings that the catalog has for it. It runs on the queue's loop. */
 record SettingsChanges(LeaderContext leader, MessageLog log, MessageQueue core) {
-    /** Applies the latest settings to a queue that has not recovered yet, unless they have another key or tenant. */
-    void start() {
+    /**
+     * Applies the latest settings to a queue that has not recovered yet, and passes on what it is to recover. A node that
+     * replays its catalog creates a queue and lists its log before it reaches a change, so the log may be listed again.
+     */
+    void start(Recovered listed, Consumer<Recovered> then) {
         QueueSettings latest = leader.queue().settings();
-        core.update(
-                core.settings().mayBecome(latest) ? latest : core.settings(),
-                leader.loop().nowMillis());
+        boolean isListedAsNeeded = latest.keyChanges() == core.settings().keyChanges();
+        core.startWith(latest, leader.loop().nowMillis());
+        if (isListedAsNeeded) {
+            then.accept(listed);
+        } else {
+            log.recover(latest, again -> then.accept(again.withSeen(listed.seen())));
+        }
     }
 
     boolean isBehind() {

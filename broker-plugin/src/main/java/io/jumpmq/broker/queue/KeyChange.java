@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes a queue's messages and consumers to the parts for a new key or tenant. Those start as a new leader's do: the
@@ -57,15 +58,24 @@ record KeyChange(QueueParts before, QueueParts after) {
 
         STATE_OF_KEYS.forEach(storage.states()::clear);
         ready.restoreState(position(settings, storage));
-        after.gate().attach(ready);
-        after.feed().adopt(settings, nowMillis);
-        if (listed.table() != null) {
-            after.feed().restoreTable(listed.table());
-        }
-        after.consumers().handOver(ready.members(), holders());
+        connect(settings, listed.table(), nowMillis);
         ((ElasticFeed) after.feed()).takeOver(before.feed());
         ready.recover(readyIn(listed).withSeen(seen));
         unlogged.forEach(entry -> ready.restore(ready.takeOver(entry)));
+    }
+
+    /**
+     * Passes on the gate and the consumers, which is all that a queue needs if it has not recovered yet.
+     *
+     * @param table the buckets' owners; null if they are unknown
+     */
+    void connect(QueueSettings settings, byte @Nullable [] table, long nowMillis) {
+        after.gate().attach(after.ready());
+        after.feed().adopt(settings, nowMillis);
+        if (table != null) {
+            after.feed().restoreTable(table);
+        }
+        after.consumers().handOver(((BucketBacklog) after.ready()).members(), holders());
     }
 
     /** Returns the ready messages that the log cannot supply, the oldest first. */

@@ -453,6 +453,13 @@ public final class MessageQueue {
         return true;
     }
 
+    /** Applies settings before {@link #recover}, so they may have another key or tenant than the queue was created with. */
+    public void startWith(QueueSettings next, long nowMillis) {
+        lifecycle.startWith(next, nowMillis);
+        takeParts();
+        lifecycle.update(next, nowMillis);
+    }
+
     /** Deletes the queue with its consumers, and returns how many messages it dropped. Later calls have no effect. */
     public long delete() {
         return lifecycle.delete();

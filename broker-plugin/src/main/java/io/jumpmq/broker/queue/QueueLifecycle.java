@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.function.Consumer;
 
 /**
  * Takes all parts of a queue through its life together: recovery, new settings, timers, purges and the end. The parts
@@ -74,11 +75,22 @@ final class QueueLifecycle {
     }
 
     /** A call of {@link #update} must follow. */
+    void startWith(QueueSettings next, long nowMillis) {
+        if (settings.keyChanges() != next.keyChanges()) {
+            replaceParts(next, change -> change.connect(next, null, nowMillis));
+        }
+    }
+
+    /** A call of {@link #update} must follow. */
     void changeKeys(QueueSettings next, LogListener.Recovered listed, long nowMillis) {
+        replaceParts(next, change -> change.run(next, listed, nowMillis));
+    }
+
+    private void replaceParts(QueueSettings next, Consumer<KeyChange> handOver) {
         settings = next;
         if (!isClosed) {
             QueueParts successors = assembly.withNewKeys(next);
-            new KeyChange(parts, successors).run(next, listed, nowMillis);
+            handOver.accept(new KeyChange(parts, successors));
             parts = successors;
             assembly.replace(successors);
         }

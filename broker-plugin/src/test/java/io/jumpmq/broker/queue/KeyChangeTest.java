@@ -12,6 +12,7 @@ import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.KeyChangeFigures;
 import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -141,5 +142,23 @@ class KeyChangeTest {
         test.consume("c", 0);
         assertThat(test.channel.bodies()).containsExactly("1");
         assertThat(test.queue.ready()).isEqualTo(1);
+    }
+
+    @Test
+    void aConsumerThatIsTestingASuspectGetsMessagesAfterwards() {
+        KeyedQueue test = new KeyedQueue(KeyedQueue.elastic());
+        test.publish("a", "b");
+        for (int i = 0; i < 2; i++) {
+            QueueConsumer crashing = test.join("crashing", 0);
+            test.received();
+            test.cancel(crashing);
+            test.queue.settle(Settlement.DEPARTURE, List.of(test.delivery("a"), test.delivery("b")), test.now());
+        }
+        QueueConsumer tester = test.join("m", 0);
+        assertThat(tester.isHeldBack()).isTrue();
+
+        change(test, changed(KeyedQueue.elastic()));
+
+        assertThat(test.workOff()).containsExactlyInAnyOrder("a", "b");
     }
 }

@@ -67,13 +67,17 @@ final class ClaimedBuckets {
     /** Returns whether the delivery had a claim. */
     boolean release(Delivery delivery) {
         Claim claim = take(delivery);
-        if (claim != null && claim.line == null) {
-            countUnknown(-1);
-        } else if (claim != null) {
-            claim.line.release(claim.isWithHolder);
-            buckets.place(claim.line);
+        if (claim == null) {
+            return false;
         }
-        return claim != null;
+        BucketLine line = claim.line;
+        if (line == null) {
+            countUnknown(-1);
+        } else {
+            line.release(claim.isWithHolder);
+            buckets.place(line);
+        }
+        return true;
     }
 
     LongStream positions() {

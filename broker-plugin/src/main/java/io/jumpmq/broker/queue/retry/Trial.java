@@ -148,9 +148,10 @@ final class Trial {
         }
     }
 
-    /** The queue stops, so nothing is resumed. */
+    /** The queue stops or gives its consumers to another dispatcher, so none is resumed here. */
     void close() {
         becomeIdle();
+        held.forEach(consumer -> consumer.setHeldBack(false));
         held.clear();
     }
 

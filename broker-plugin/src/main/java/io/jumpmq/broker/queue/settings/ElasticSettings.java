@@ -106,11 +106,11 @@ public record ElasticSettings(
 
     /** Whether each message has the same key and tenant under both settings. */
     boolean findsKeysAs(ElasticSettings other) {
-        return Objects.equals(hashHeader, other.hashHeader)
-                && Objects.equals(hashProperty, other.hashProperty)
-                && (tenants == null || other.tenants == null
-                        ? tenants == null && other.tenants == null
-                        : Objects.equals(tenants.header(), other.tenants.header())
-                                && tenants.word() == other.tenants.word());
+        if (!Objects.equals(hashHeader, other.hashHeader) || !Objects.equals(hashProperty, other.hashProperty)) {
+            return false;
+        } else if (tenants == null || other.tenants == null) {
+            return tenants == null && other.tenants == null;
+        }
+        return Objects.equals(tenants.header(), other.tenants.header()) && tenants.word() == other.tenants.word();
     }
 }

@@ -142,9 +142,10 @@ public record QueueSettings(
 
     /** Whether each message has the same key and tenant under both settings. In a plain queue it has neither. */
     public boolean findsKeysAs(QueueSettings other) {
-        return elastic == null || other.elastic == null
-                ? elastic == null && other.elastic == null
-                : elastic.findsKeysAs(other.elastic);
+        if (elastic == null || other.elastic == null) {
+            return elastic == null && other.elastic == null;
+        }
+        return elastic.findsKeysAs(other.elastic);
     }
 
     /** Whether a queue can take the other settings without sorting its messages again. */
