@@ -95,4 +95,14 @@ class RingPinsTest extends BrokerScene {
         run("ring set --file " + file + " d=2 --pin");
         assertThat(run("ring show --file " + file)).contains("Pinned: a=5, d=2\n");
     }
+
+    @Test
+    void theApplicationsKeyOutlastsAnImportOfTheExport() {
+        run("ring set x a=3 --pin --yes");
+        api.post("definitions", get("definitions").toString());
+
+        api.delete("bindings/%2F/e/x/q/a/1").expect(204);
+
+        assertThat(get("rings/%2F/x").path("destinations")).hasSize(1);
+    }
 }

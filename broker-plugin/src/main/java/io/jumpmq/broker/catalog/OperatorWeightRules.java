@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Setting weights or restoring a ring records the new weights. A pinned destination stays pinned, at its new one.
- *   <li>A bind of a pinned destination gets the pinned weight. The pin remembers the bind's key, so that an unbind
- *       with that key removes the binding.
+ *   <li>A bind of a pinned destination gets the pinned weight.
+ *   <li>An operator's weight remembers the key of the last bind, so that an unbind with that key removes the binding.
  *   <li>A pin outlasts an unbind and a retirement, so the destination returns to the ring with the pinned weight.
  * </ul>
  */
@@ -84,25 +84,30 @@ public final class OperatorWeightRules {
                 new OperatorWeight(pin.kind(), pin.destination(), pin.weight(), pin.boundKey(), false));
     }
 
-    /** Returns the change by which a destination's pin remembers the key of a valid bind; none if it is not pinned. */
+    /**
+     * Returns the change by which an operator's weight remembers the key of a valid bind; none if the bind undoes that
+     * weight, so that the binding has its key.
+     */
     public static List<Change> bind(VirtualHost vhost, Command.Bind command) {
-        OperatorWeight pin = vhost.operatorWeights().pin(command.source(), command.kind(), command.destination());
-        return pin == null
+        OperatorWeight set = vhost.operatorWeights().of(command.source(), command.kind(), command.destination());
+        return set == null || set.isUndoneAt(Integer.parseInt(command.key()))
                 ? List.of()
                 : replace(
                         vhost,
                         command.source(),
-                        new OperatorWeight(pin.kind(), pin.destination(), pin.weight(), command.key(), true));
+                        new OperatorWeight(set.kind(), set.destination(), set.weight(), command.key(), set.pinned()));
     }
 
-    /** Gives an unbind the key of the actual binding, if it names a bind whose weight a pin has replaced. */
+    /** Gives an unbind the key of the actual binding, if it names a bind whose weight an operator has replaced. */
     public static Command.Unbind unbind(VirtualHost vhost, Command.Unbind command) {
-        OperatorWeight pin = vhost.operatorWeights().pin(command.source(), command.kind(), command.destination());
-        if (pin == null || pin.boundKey().isEmpty() || !pin.boundKey().equals(command.key())) {
+        OperatorWeight set = vhost.operatorWeights().of(command.source(), command.kind(), command.destination());
+        if (set == null || command.key().isEmpty()) {
             return command;
         }
         BindingRecord binding = bindingOf(vhost, command.source(), command.kind(), command.destination());
-        return binding == null ? command : command.withKey(binding.key());
+        return binding != null && boundKey(set, binding).equals(command.key())
+                ? command.withKey(binding.key())
+                : command;
     }
 
     private static List<Change> recordAll(

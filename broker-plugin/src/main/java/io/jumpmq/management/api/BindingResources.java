@@ -132,18 +132,18 @@ public final class BindingResources {
                 .orElseThrow(HttpError::notFound);
     }
 
-    /** The bindings whose weights are pinned, each with the key that its client has bound it with. */
+    /** The bindings whose weights an operator has set, each with the key that its client has bound it with. */
     private static List<Change.BindingAdded> asBound(VirtualHost vhost, List<Change.BindingAdded> bindings) {
         return bindings.stream()
                 .flatMap(one -> Stream.ofNullable(
-                                vhost.operatorWeights().pin(one.source(), one.kind(), one.destination()))
-                        .filter(pin -> !pin.boundKey().isEmpty())
-                        .map(pin -> new Change.BindingAdded(
+                                vhost.operatorWeights().of(one.source(), one.kind(), one.destination()))
+                        .filter(set -> !set.boundKey().isEmpty() && !set.isUndoneAt(Integer.parseInt(one.key())))
+                        .map(set -> new Change.BindingAdded(
                                 one.vhost(),
                                 one.source(),
                                 one.kind(),
                                 one.destination(),
-                                pin.boundKey(),
+                                set.boundKey(),
                                 one.arguments())))
                 .toList();
     }

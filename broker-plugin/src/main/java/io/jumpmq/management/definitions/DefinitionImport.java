@@ -731,9 +731,26 @@ final class DefinitionImport {
                     fields.text("routing_key", ""),
                     element.arguments(),
                     node.broker().operator());
-            element.add(bind);
+            if (!repeatsOperatorsWeight(bind)) {
+                element.add(bind);
+            }
             bindings.put(element, bind);
         }
+    }
+
+    /** Whether a binding exists with a weight that an operator has set. Binding it again would forget its client's key. */
+    private boolean repeatsOperatorsWeight(Command.Bind bind) {
+        VirtualHost vhost = node.broker().catalog().vhost(bind.vhost());
+        OperatorWeight set =
+                vhost == null ? null : vhost.operatorWeights().of(bind.source(), bind.kind(), bind.destination());
+        if (vhost == null
+                || set == null
+                || !bind.arguments().isEmpty()
+                || !bind.key().equals(Integer.toString(set.weight()))) {
+            return false;
+        }
+        RingMember member = new RingMember(vhost.requireDestination(bind.kind(), bind.destination()));
+        return Rings.require(vhost, bind.source()).state().weights().getOrDefault(member, -1) == set.weight();
     }
 
     private void addRing(Element element, Fields fields) {

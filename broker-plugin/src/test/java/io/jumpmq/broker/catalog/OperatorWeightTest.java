@@ -116,6 +116,21 @@ class OperatorWeightTest {
     }
 
     @Test
+    void theApplicationsUnbindAlsoWorksWithoutAPinUnlessItHasBoundWithAnotherKeySince() {
+        set(3);
+        unbind("1");
+        assertThat(weight()).isZero();
+
+        for (String key : List.of("2", "3")) {
+            bind("a", "1");
+            set(3);
+            bind("a", key);
+            unbind("1");
+            assertThat(weight()).hasToString(key);
+        }
+    }
+
+    @Test
     void aPinAtZeroKeepsAQueueOffTheRing() {
         pin(0);
         bind("a", "1");
