@@ -65,7 +65,7 @@ script() {
         delayed) "$here/delayed.sh" 5000000 170 ;;
         deduplication) "$here/deduplication.sh" ;;
         shovel) "$here/shovel.sh" ;;
-        tenants) for figure in cpu memory failover; do "$here/tenants.sh" $figure; done ;;
+        tenants) for figure in cpu memory failover change; do "$here/tenants.sh" $figure; done ;;
         soak)
             JUMPMQ_JAVA_OPTS="-XX:NativeMemoryTracking=summary ${JUMPMQ_JAVA_OPTS:-}" \
                 driver -XX:TieredStopAtLevel=1 io.jumpmq.bench.soak.Soak

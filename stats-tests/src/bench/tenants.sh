@@ -1,8 +1,9 @@
 #!/bin/bash
-# What tenants cost an elastic queue, on nodes with a heap of 1 GB. TenantCost.java describes the three modes.
+# What tenants cost an elastic queue, on nodes with a heap of 1 GB. TenantCost.java describes the modes.
 #
 #   [ROUNDS=9] [EARLIER=launcher] tenants.sh cpu
 #   [MESSAGES=10000000] tenants.sh memory | failover
+#   [MESSAGES=1000000] tenants.sh change
 #
 # EARLIER is the launcher of the release to compare with; by default, this one.
 #
@@ -34,8 +35,12 @@ failover)
     three
     measure failover "${MESSAGES:-10000000}" 1 2
     ;;
+change)
+    three
+    costs TenantCost change "${MESSAGES:-1000000}" "$(uri 1)" "$(cat "$folder/n1.pid")" "http://127.0.0.1:$((base + 11))/api"
+    ;;
 *)
-    echo "usage: tenants.sh cpu | memory | failover" >&2
+    echo "usage: tenants.sh cpu | memory | failover | change" >&2
     exit 64
     ;;
 esac

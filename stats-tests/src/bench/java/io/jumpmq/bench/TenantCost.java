@@ -13,8 +13,14 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -23,6 +29,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -34,6 +41,8 @@ import java.util.concurrent.locks.LockSupport;
  * <li>{@code memory MESSAGES}: the heap for each message of a backlog on disk, without and with tenants.
  * <li>{@code failover MESSAGES}: how long 10,000 small tenants wait beside such a backlog, also after the first broker, which
  *     leads the queue, is killed. The clients use the second.
+ * <li>{@code change MESSAGES}: how a quorum queue with such a backlog becomes elastic and gets tenants. A further argument
+ *     is the URL of the broker's HTTP API.
  * </ul>
  */
 @SuppressWarnings("SystemOut") // This program prints its results.
@@ -55,6 +64,8 @@ public final class TenantCost {
     private final List<Socket> sockets = new ArrayList<>();
     private final Channel publisher;
     private final Semaphore arrivals = new Semaphore(0);
+    private final AtomicLong lastDelivery = new AtomicLong();
+    private final AtomicLong longestPause = new AtomicLong();
     private int sent;
 
     private TenantCost(String uri, String pid) throws Exception {
@@ -74,6 +85,7 @@ public final class TenantCost {
                 case "cpu" -> first.measureCpu(new TenantCost(arguments[4], arguments[5]), number);
                 case "memory" -> first.measureMemory(number);
                 case "failover" -> new TenantCost(arguments[4], arguments[5]).measureFailover(first, number);
+                case "change" -> first.measureChange(arguments[4] + "/queues/%2F/jobs", number);
                 default -> throw new IllegalArgumentException("unknown mode: " + arguments[0]);
             }
         } catch (Exception e) {
@@ -89,6 +101,10 @@ public final class TenantCost {
         if (hasTenants) {
             arguments.put("x-tenant-header", "account");
         }
+        declare(queue, arguments);
+    }
+
+    private void declare(String queue, Map<String, Object> arguments) throws IOException {
         publisher.queueDeclare(queue, true, false, false, arguments);
         publisher.exchangeDeclare(queue, "fanout", true);
         publisher.queueBind(queue, queue, "");
@@ -207,10 +223,10 @@ public final class TenantCost {
         }
         // The small tenants' first messages take this long, and a new one waits for its tenant's first.
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(SMALL_TENANTS * WORK_MILLIS / CONSUMERS * 5 / 4));
-        publishSmall(PHASE_MILLIS);
+        publishSmall("t", PHASE_MILLIS);
         long killed = System.currentTimeMillis();
         leader.broker.destroyForcibly();
-        int published = publishSmall(PHASE_MILLIS);
+        int published = publishSmall("t", PHASE_MILLIS);
         publisher.waitForConfirmsOrDie(TIMEOUT_MILLIS);
         LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(2));
         long lastSlow = waits.tailMap(killed).entrySet().stream()
@@ -242,6 +258,8 @@ public final class TenantCost {
                 "jobs",
                 false,
                 (tag, delivery) -> {
+                    long now = System.currentTimeMillis();
+                    longestPause.accumulateAndGet(now - lastDelivery.getAndSet(now), Math::max);
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(WORK_MILLIS));
                     if (delivery.getBody().length > 0) {
                         long published = ByteBuffer.wrap(delivery.getBody()).getLong();
@@ -253,15 +271,68 @@ public final class TenantCost {
     }
 
     /** Publishes the small tenants' messages for a while, and returns their number. */
-    private int publishSmall(int millis) throws IOException {
+    private int publishSmall(String prefix, int millis) throws IOException {
         int first = sent;
         for (long end = System.currentTimeMillis() + millis; System.currentTimeMillis() < end; sent++) {
             byte[] body = ByteBuffer.allocate(Long.BYTES)
                     .putLong(System.currentTimeMillis())
                     .array();
-            publisher.basicPublish("jobs", "k", properties("t" + sent % SMALL_TENANTS), body);
+            publisher.basicPublish("jobs", "k", properties(prefix + sent % SMALL_TENANTS), body);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(SMALL_INTERVAL_MILLIS));
         }
         return sent - first;
+    }
+
+    // Adding tenants.
+
+    private void measureChange(String url, int messages) throws Exception {
+        declare("jobs", Map.of("x-queue-type", "quorum"));
+        fill("jobs", messages);
+        ConcurrentSkipListMap<Long, Long> waits = new ConcurrentSkipListMap<>();
+        for (int i = 0; i < CONSUMERS; i++) {
+            consumeSlowly(waits);
+        }
+        HttpClient http = HttpClient.newHttpClient();
+        ask(http, url, "");
+        LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(5));
+        longestPause.set(0);
+        long start = System.currentTimeMillis();
+        ask(
+                http,
+                url + "/change",
+                "{\"arguments\": {\"x-queue-type\": \"elastic\", \"x-tenant-header\": \"account\"}}");
+        int published = 0;
+        do {
+            published += publishSmall("new", 200);
+        } while (ask(http, url + "/members", "").contains("key_change")
+                && System.currentTimeMillis() < start + TIMEOUT_MILLIS);
+        long sorted = System.currentTimeMillis();
+        published += publishSmall("new", 3_000);
+        LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(5));
+        System.out.printf(
+                Locale.ROOT,
+                "Deliveries pause for at most %,d ms, and %,d messages are sorted after %,d ms.%n"
+                        + "Of the small tenants' %,d new messages, %,d have arrived. They wait at most %,d ms.%n",
+                longestPause.get(),
+                messages,
+                sorted - start,
+                published,
+                waits.size(),
+                longest(waits));
+    }
+
+    /** Sends a POST, or a GET if the body is empty, and returns the response's body. */
+    private String ask(HttpClient http, String url, String body) throws Exception {
+        byte[] login = (factory.getUsername() + ":" + factory.getPassword()).getBytes(StandardCharsets.UTF_8);
+        HttpRequest request = HttpRequest.newBuilder(URI.create(url))
+                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login))
+                .header("Content-Type", "application/json")
+                .method(body.isEmpty() ? "GET" : "POST", HttpRequest.BodyPublishers.ofString(body))
+                .build();
+        HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+        if (response.statusCode() != 200) {
+            throw new IOException(url + " answered " + response.body());
+        }
+        return response.body();
     }
 }
