@@ -1358,6 +1358,42 @@ const scenarios = {
     await window.close();
   },
 
+  async change(browser) {
+    const queue = ['queues', '/', 'jobs'];
+    await api('PUT', queue, {durable: true, arguments: {'x-queue-type': 'quorum'}});
+    for (const payload of ['first', 'second', 'third']) {
+      await api('POST', ['exchanges', '/', 'amq.default', 'publish'], {routing_key: 'jobs', payload, payload_encoding: 'string', properties: {}});
+    }
+    const window = await Window.open(browser);
+    const {page} = window;
+    const dialog = page.locator('dialog[open]');
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await window.visit(...queue);
+    const form = await unfold(page, 'Change this queue');
+    await form.getByLabel('New arguments: value').fill('elastic');
+    await press(form, 'Add a row');
+    await form.getByLabel('New arguments: name').last().fill('x-tenant-header');
+    await form.getByLabel('New arguments: value').last().fill(HOSTILE);
+    await press(form, 'Preview the change…');
+    await dialog.getByText('(ready messages: 3)').waitFor();
+    assert.strictEqual((await api('GET', queue)).queue_type, 'quorum');
+    await press(dialog, 'Change the queue');
+    await page.getByText('Queue jobs changed.').waitFor();
+    assert.deepStrictEqual((await api('GET', queue)).arguments, {'x-queue-type': 'elastic', 'x-tenant-header': HOSTILE});
+
+    await press(await unfold(page, 'Pause this queue'), 'Pause the queue');
+    await page.getByRole('button', {name: 'Resume the queue'}).first().waitFor();
+    const peek = await unfold(page, 'Peek at a message');
+    await press(peek, 'Peek');
+    await press(peek, 'Skip this message…');
+    await press(dialog, 'Skip the message');
+    await page.getByText('The message was dropped.').waitFor();
+    await press(peek, 'Peek');
+    await page.locator('.message', {hasText: 'second'}).waitFor();
+    await window.close();
+  },
+
   async pause(browser) {
     const window = await Window.open(browser);
     const {page} = window;

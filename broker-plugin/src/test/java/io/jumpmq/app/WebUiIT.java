@@ -103,6 +103,11 @@ class WebUiIT {
     }
 
     @Test
+    void changesAQueueAndSkipsAMessageWhileItIsPaused() throws Exception {
+        play("change");
+    }
+
+    @Test
     void showsAndChangesARing() throws Exception {
         play("ring");
     }

@@ -144,6 +144,12 @@ class QueueChangeTest extends BrokerScene {
         restartWith(file.formatted("elastic"));
         run(problems("definition_differs").get(0).path("command").asText().replace("jumpmq ", ""));
         assertThat(problems("definition_differs")).isEmpty();
+
+        restartWith(file.formatted("quorum"));
+        JsonNode outdated = problems("definition_differs").get(0);
+        assertThat(outdated.toString()).contains("from before the queue was changed");
+        assertThat(run(outdated.path("command").asText().replace("jumpmq ", "")))
+                .contains("elastic");
     }
 
     @Test
@@ -193,5 +199,14 @@ class QueueChangeTest extends BrokerScene {
         assertThat(get(QUEUE + "/keys/stuck").path("total").asInt()).isEqualTo(1);
         run("queues resume q q");
         assertThat(take(3)).startsWith("1");
+    }
+
+    @Test
+    void aChangeThatEndsDeduplicationByMessageIdAsks() {
+        declare("'x-queue-type':'quorum','x-deduplication-window':60000").expect(201);
+
+        assertThat(patch("{'arguments':{'x-queue-type':'elastic'}}").expect(409).text())
+                .contains("may miss duplicates");
+        patch("{'arguments':{'x-elastic':true}}").expect(200);
     }
 }

@@ -53,7 +53,17 @@ public final class DefinitionDifferences {
         boolean inPlace = differences.isEmpty()
                 && arguments.stream().allMatch(ArgumentDifference::isPlain)
                 && changesInPlace(queue, wanted, arguments);
+        boolean isOutdated = differences.isEmpty()
+                && queue.earlierArguments().stream()
+                        .anyMatch(earlier -> ArgumentDifference.between(wanted.arguments(), earlier)
+                                .isEmpty());
         arguments.forEach(one -> differences.add(one.describe()));
+        if (isOutdated) {
+            return problem("queue", queue.vhost(), queue.name(), differences)
+                    .map(problem -> problem.next(
+                            "The file has the arguments from before the queue was changed. Give the file the present ones, and restart the node.",
+                            new NextCommand("ctl list_queues", queue.vhost(), "name", "arguments")));
+        }
         return problem("queue", queue.vhost(), queue.name(), differences)
                 .map(problem -> inPlace
                         ? problem.next(

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSetting;
 import io.jumpmq.broker.catalog.UnprotectedLimit;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
+import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.value.PlainValues;
@@ -154,6 +155,13 @@ final class QueueChangePreview {
         if (sorts() && contents.pausedKeys > 0) {
             losses.add(String.format(
                     Locale.ROOT, "The keys change, so the paused ones are resumed: %,d.", contents.pausedKeys));
+        }
+        DeduplicationSettings window = before.settings().deduplication();
+        if (window.isEnabled()
+                && next.deduplication().isEnabled()
+                && !window.ids().equals(next.deduplication().ids())) {
+            losses.add(
+                    "The ids of messages then come from another source, so the queue may miss duplicates that it discards now. Check the setting deduplication-header.");
         }
         if (!after.hasTenants() && !before.tenantOverrides().isEmpty()) {
             losses.add("The tenants' weights, limits and pauses are deleted.");
