@@ -303,7 +303,7 @@ public final class TenantCost {
                 "{\"arguments\": {\"x-queue-type\": \"elastic\", \"x-tenant-header\": \"account\"}}");
         int published = 0;
         do {
-            published += publishSmall("new", 200);
+            published += publishSmall("new", 500);
         } while (ask(http, url + "/members", "").contains("key_change")
                 && System.currentTimeMillis() < start + TIMEOUT_MILLIS);
         long sorted = System.currentTimeMillis();

@@ -82,7 +82,7 @@ class KeyChangeStoryTest {
         private QueueSettings draw(int keyChanges) {
             TenantSettings tenants =
                     random.nextBoolean() ? null : new TenantSettings(null, 1, TenantRules.DEFAULT, Map.of());
-            Balance balance = Balance.values()[random.nextInt(Balance.values().length)];
+            Balance balance = List.of(Balance.values()).get(random.nextInt(Balance.values().length));
             ElasticSettings elastic = new ElasticSettings(
                     16,
                     null,

@@ -159,6 +159,7 @@ class KeyChangeTest {
 
         change(test, changed(KeyedQueue.elastic()));
 
+        assertThat(tester.isHeldBack()).isFalse();
         assertThat(test.workOff()).containsExactlyInAnyOrder("a", "b");
     }
 }

@@ -102,10 +102,10 @@ public final class EntrySource {
     /** Creates the entry of a message that was paged out in this line. */
     BucketEntry loaded(MessageLine line, LogListener.Stored stored) {
         Message message = stored.message();
-        long hash = messageKeys.hashOf(message);
         boolean isSorted = !(line instanceof UnsortedLine);
-        BucketLine bucket = isSorted ? line.shared().bucket() : buckets.lineOfKey(hash);
         TenantBacklog tenant = isSorted ? line.shared().tenant() : tenantOf(message);
+        long hash = MessageKeys.hash(messageKeys.qualified(messageKeys.keyOf(message), tenant.name()));
+        BucketLine bucket = isSorted ? line.shared().bucket() : buckets.lineOfKey(hash);
         return new BucketEntry(
                 message, stored.position(), stored.expiresAtMillis(), stored.stamp(), bucket.number(), hash, tenant);
     }
