@@ -755,7 +755,14 @@ class DecisionsTest {
                             connection());
                 }
                 case 10 -> new Command.DeleteExchange(vhost(), exchange(), random.nextBoolean());
-                case 11, 12, 13 ->
+                case 13 ->
+                    new Command.ChangeQueue(
+                            vhost(),
+                            queue(),
+                            arguments(QUEUE_ARGUMENTS),
+                            random.nextBoolean() ? List.of() : List.of(any(QUEUE_ARGUMENTS)),
+                            List.of());
+                case 11, 12 ->
                     new Command.DeclareQueue(
                             vhost(),
                             queue(),
