@@ -911,12 +911,12 @@ const scenarios = {
     assert.strictEqual(await form.getByLabel('Priority').inputValue(), '3');
     assert.deepStrictEqual(
         await form.getByLabel('Definition: value').evaluateAll(all => all.map(one => one.value)), ['10', 'reject-publish']);
-    await form.locator('.row small', {hasText: 'The maximum number of ready messages.'}).waitFor();
-    await form.locator('.row small', {hasText: 'What a full queue does'}).waitFor();
+    await form.locator('.row small', {hasText: 'How many ready messages the queue may have.'}).waitFor();
+    await form.locator('.row small', {hasText: 'Whether a full queue drops'}).waitFor();
     await form.getByLabel('Definition: value').first().fill('20');
     await form.getByRole('button', {name: 'Add a row'}).click();
     await form.getByLabel('Definition: name').last().fill('message-ttl');
-    await form.locator('.row small', {hasText: 'in milliseconds'}).waitFor();
+    await form.locator('.row small', {hasText: 'milliseconds'}).waitFor();
     assert.strictEqual(await form.getByLabel('Definition: type').last().inputValue(), 'number');
     await form.getByLabel('Definition: value').last().fill('60000');
     await page.screenshot({path: path.join(shots, 'policy-edited-1280.png'), fullPage: true});
