@@ -4,20 +4,25 @@ const handle = require('./handle');
 
 const HANDLERS = 50;
 const TIMEOUT_MS = Number(process.env.HANDLER_TIMEOUT_MS ?? 30_000);
-const running = new Set();
+const LEASE_MS = Number(process.env.LEASE_MS ?? 30_000);
+const running = new Map();
+const stopping = new Promise(resolve => process.once('SIGTERM', resolve));
 
-async function processMessage(channel, message) {
-  const handler = new AbortController();
+async function processMessage(channel, message, handler) {
+  const request = (verb, ms) =>
+    channel.publish('amq.delivery', verb, Buffer.alloc(0), {headers: {tag: message.fields.deliveryTag, ms}});
   const timer = setTimeout(() => handler.abort(), TIMEOUT_MS);
-  running.add(handler);
+  const lease = setInterval(() => handler.signal.aborted || request('extend', LEASE_MS), LEASE_MS / 3);
   try {
     await handle(message, handler.signal);
     channel.ack(message); // Only now does the queue deliver this key's next message.
   } catch (error) {
     console.error(`${message.fields.routingKey} failed: ${error.message}`);
-    channel.nack(message); // The queue retries it after a delay, and the key's later messages wait.
+    if (error.retryAfterMs !== undefined) request('back-off', error.retryAfterMs);
+    else channel.nack(message); // The queue retries it after a delay, and the key's later messages wait.
   } finally {
     clearTimeout(timer);
+    clearInterval(lease);
     running.delete(handler);
   }
 }
@@ -25,14 +30,20 @@ async function processMessage(channel, message) {
 withChannel(async channel => {
   await channel.prefetch(HANDLERS);
   try {
-    await new Promise((_, fail) => {
+    await new Promise((done, fail) => {
       channel.on('close', () => fail(new Error('the channel has closed')));
       channel.consume('jobs', message => {
-        if (message === null) fail(new Error('the broker has cancelled the consumer'));
-        else processMessage(channel, message).catch(fail);
+        if (message === null) return fail(new Error('the broker has cancelled the consumer'));
+        const handler = new AbortController();
+        running.set(handler, processMessage(channel, message, handler).catch(fail));
+      }).then(async ({consumerTag}) => {
+        await stopping;
+        await channel.cancel(consumerTag);
+        await Promise.all(running.values()); // The running jobs finish, and are acknowledged.
+        done(channel.close());
       }).catch(fail);
     });
   } finally {
-    running.forEach(handler => handler.abort()); // The queue delivers their messages again.
+    running.forEach((_, handler) => handler.abort()); // The queue delivers their messages again.
   }
 });

@@ -1,0 +1,68 @@
+# worker.py
+import os, signal, sys, time, urllib.error, urllib.request
+from concurrent.futures import ThreadPoolExecutor
+import pika
+
+HANDLERS = 20
+LEASE_MS = int(os.environ.get('LEASE_MS', 30_000))
+stopping = []
+signal.signal(signal.SIGTERM, lambda *_: stopping.append(True))
+
+
+def handle(body):
+    """Your code. Returns the milliseconds for which the service asks to wait, or None if the job is done."""
+    try:
+        urllib.request.urlopen(os.environ['SERVICE_URL'], body, timeout=600).close()
+    except urllib.error.HTTPError as error:
+        if error.code != 429:
+            raise
+        seconds = error.headers.get('Retry-After', '')
+        return 1000 * (int(seconds) if seconds.isdigit() else 1)
+
+
+def work(connection, pool):
+    channel = connection.channel()
+    channel.queue_declare('jobs', durable=True, arguments={'x-queue-type': 'elastic', 'x-tenant-word': 1})
+    channel.queue_bind('jobs', 'amq.topic', '#')
+    channel.basic_qos(prefetch_count=HANDLERS)
+    running = {}  # For each delivery tag, the time of its next extension.
+
+    def request(verb, tag, ms):
+        channel.basic_publish('amq.delivery', verb, b'', pika.BasicProperties(headers={'tag': tag, 'ms': ms}))
+
+    def finish(tag, job):
+        del running[tag]
+        if job.exception():
+            print('failed:', job.exception(), file=sys.stderr)
+            channel.basic_nack(tag)  # The queue retries it after a delay.
+        elif job.result() is None:
+            channel.basic_ack(tag)
+        else:
+            request('back-off', tag, job.result())
+
+    def start(_channel, method, _properties, body):
+        tag = method.delivery_tag
+        running[tag] = time.monotonic() + LEASE_MS / 3000
+        job = pool.submit(handle, body)
+        # Only the connection's thread may use the channel.
+        job.add_done_callback(lambda _: connection.add_callback_threadsafe(lambda: finish(tag, job)))
+
+    consumer = channel.basic_consume('jobs', start)
+    while channel.is_open and (channel.consumer_tags or running):  # The broker may cancel the consumer, too.
+        connection.process_data_events(time_limit=0.2)
+        if stopping and channel.consumer_tags:
+            channel.basic_cancel(consumer)
+        for tag, due in running.items():
+            if due <= time.monotonic():
+                running[tag] = time.monotonic() + LEASE_MS / 3000
+                request('extend', tag, LEASE_MS)
+
+
+nodes = [pika.URLParameters(uri) for uri in os.environ.get('AMQP_URI', 'amqp://localhost').split(',')]
+while not stopping:
+    try:
+        with ThreadPoolExecutor(HANDLERS) as pool, pika.BlockingConnection(nodes) as connection:
+            work(connection, pool)
+    except (pika.exceptions.AMQPError, OSError) as error:
+        print(f'{error!r}; connecting again in 1 s', file=sys.stderr)
+        time.sleep(1)
