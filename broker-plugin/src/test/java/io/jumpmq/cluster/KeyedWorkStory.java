@@ -6,6 +6,7 @@ import static io.jumpmq.cluster.WorkNodes.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.LostOrder;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.management.api.ListedProblem;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.simulation.SimulatedNetwork;
@@ -30,6 +31,7 @@ import java.util.Map;
  * <li>{@link WorkIncidents}: with most seeds, a queue meets an outage, a hang, a crash loop and a pause.
  * <li>{@link TenantIncidents}: in runs with tenants, one of them floods, fails, crashes consumers, and is limited,
  *     paused, purged and redriven.
+ * <li>{@link RequestIncidents}: a worker asks for more time, postpones a message or backs off.
  * </ul>
  *
  * <p>Some runs end with a node permanently down, and meet another incident then. In the end the running nodes must
@@ -66,6 +68,7 @@ final class KeyedWorkStory extends Story {
     private final WorkIncidents incidents;
     private final TenantIncidents tenantIncidents;
     private final StandardQueue standard;
+    private final RequestIncidents requests;
 
     KeyedWorkStory(long seed, boolean hasTenants) {
         super(seed);
@@ -84,6 +87,7 @@ final class KeyedWorkStory extends Story {
         standard = new StandardQueue(context, clients, queues, ring, faults);
         incidents = new WorkIncidents(context, clients, queues, standard);
         tenantIncidents = new TenantIncidents(context, clients, queues, standard);
+        requests = new RequestIncidents(context, clients, standard);
     }
 
     @Override
@@ -128,6 +132,9 @@ final class KeyedWorkStory extends Story {
             shovels.observe();
             cluster.brokers.runPartly(dice.below(40));
         }
+        if (plan.hasIncidents()) {
+            requests.strike(verbOf(seed));
+        }
         settle();
         check();
     }
@@ -135,6 +142,11 @@ final class KeyedWorkStory extends Story {
     private static WorkIncidents.Kind incidentOf(long number) {
         List<WorkIncidents.Kind> kinds = List.of(WorkIncidents.Kind.values());
         return kinds.get((int) (number % kinds.size()));
+    }
+
+    private static DeliveryRequest.Verb verbOf(long number) {
+        List<DeliveryRequest.Verb> verbs = List.of(DeliveryRequest.Verb.values());
+        return verbs.get((int) (number % verbs.size()));
     }
 
     private void declare() throws IOException {
@@ -284,6 +296,8 @@ final class KeyedWorkStory extends Story {
                 incidents.strike(kind);
                 counts.add(kind + " beside a dead node");
             }
+            requests.strike(verbOf(seed / 3));
+            counts.add(verbOf(seed / 3) + " beside a dead node");
         }
         if (plan.hasTenants()) {
             tenantIncidents.strike(dice.pick(List.of(TenantIncidents.Kind.values())));

@@ -166,6 +166,13 @@ final class QueueClient implements SimulatedClient.Listener {
         settle(delivery, new Method.BasicReject(delivery.tag, true));
     }
 
+    /** Postpones a delivery or backs off, and then acknowledges it, which the broker must ignore. */
+    void handBack(Delivery delivery, String verb, long millis) {
+        FieldTable headers = FieldTable.of(Map.of("tag", delivery.tag, "ms", millis));
+        peer.publish(CHANNEL, "amq.delivery", verb, TRANSIENT.with(headers), "");
+        settle(delivery, new Method.BasicAck(delivery.tag, false));
+    }
+
     void reject(Delivery delivery) {
         if (queue.deadLetters == null) {
             queue.release(delivery.name);

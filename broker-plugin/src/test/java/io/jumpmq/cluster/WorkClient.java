@@ -1,6 +1,7 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
@@ -31,6 +32,9 @@ final class WorkClient implements SimulatedClient.Listener {
 
     /** The tags of deliveries whose handlers hang, while other handlers go on. */
     private final List<Long> hung = new ArrayList<>();
+
+    /** What to do when a request is confirmed, by its sequence number. */
+    private final NavigableMap<Long, Runnable> requests = new TreeMap<>();
 
     private String queue = "";
     private long published;
@@ -108,6 +112,37 @@ final class WorkClient implements SimulatedClient.Listener {
         send(new Method.BasicNack(held.pollFirstEntry().getKey(), false, true));
     }
 
+    /** Postpones its oldest delivery or backs off, and then acknowledges it, as a framework does when its handler returns. */
+    void handBack(Verb verb, long millis, Runnable confirmed) {
+        request(verb, millis, confirmed);
+        ack();
+    }
+
+    /** Extends its oldest delivery, whose handler then runs until {@link #finishLongJob}. */
+    long beginLongJob(long millis, Runnable confirmed) {
+        request(Verb.EXTEND, millis, confirmed);
+        return held.pollFirstEntry().getKey();
+    }
+
+    /** Returns false if it has left or was cancelled meanwhile. */
+    boolean finishLongJob(long tag) {
+        boolean isWorking = isOpen && !isLeaving && !isCancelled;
+        if (isWorking) {
+            send(new Method.BasicAck(tag, false));
+        }
+        return isWorking;
+    }
+
+    boolean awaitsRequest() {
+        return isOpen && !requests.isEmpty();
+    }
+
+    private void request(Verb verb, long millis, Runnable confirmed) {
+        requests.put(++published, confirmed);
+        FieldTable headers = FieldTable.of(Map.of("tag", held.firstKey(), "ms", millis));
+        peer.publish(CHANNEL, "amq.delivery", verb.text(), MessageProperties.NONE.with(headers), "", true);
+    }
+
     /** Requeues all its deliveries with one frame, as a batch listener does. */
     void nackAll() {
         send(new Method.BasicNack(held.lastKey(), true, true));
@@ -174,8 +209,15 @@ final class WorkClient implements SimulatedClient.Listener {
         if (method instanceof Method.BasicAck ack) {
             Map<Long, Job> answered = answered(ack.deliveryTag(), ack.multiple());
             answered.values().forEach(jobs::confirmed);
+            Map<Long, Runnable> confirmed =
+                    requests.subMap(ack.multiple() ? 0 : ack.deliveryTag(), true, ack.deliveryTag(), true);
+            confirmed.values().forEach(Runnable::run);
+            confirmed.clear();
             answered.clear();
+        } else if (method instanceof Method.BasicReturn) {
+            requests.clear();
         } else if (method instanceof Method.BasicNack nack) {
+            requests.remove(nack.deliveryTag());
             Map<Long, Job> answered = answered(nack.deliveryTag(), nack.multiple());
             answered.values().forEach(jobs::unanswered);
             answered.clear();

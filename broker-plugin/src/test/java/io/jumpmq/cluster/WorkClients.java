@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -63,6 +64,9 @@ final class WorkClients {
     /** The fate of an incident that affects the standard queue's consumers now; {@link Fate#HEALTHY} for none. */
     private Fate affectedBy = Fate.HEALTHY;
 
+    /** Lets those consumers make a request for a job instead of processing it. Returns whether they have. */
+    private BiPredicate<WorkClient, Job> requesting = (consumer, job) -> false;
+
     private int connections;
 
     WorkClients(WorkContext context) {
@@ -115,6 +119,10 @@ final class WorkClients {
 
     void refuse(Predicate<Job> affected) {
         refused = affected;
+    }
+
+    void requestWith(BiPredicate<WorkClient, Job> handler) {
+        requesting = handler;
     }
 
     void crashFor(Predicate<Job> affected) {
@@ -282,7 +290,8 @@ final class WorkClients {
     }
 
     private void process(WorkClient consumer, Job job) {
-        if (consumer.queue().equals(WorkQueue.STANDARD) && suffersIncident(consumer, job)) {
+        if (consumer.queue().equals(WorkQueue.STANDARD)
+                && (requesting.test(consumer, job) || suffersIncident(consumer, job))) {
             return;
         }
         if (job.fate != Fate.POISON && job.fate != Fate.FATAL && (job.fate != Fate.FLAKY || job.failures > 0)) {

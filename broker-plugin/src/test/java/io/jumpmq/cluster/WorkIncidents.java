@@ -28,7 +28,7 @@ final class WorkIncidents {
     private record Misbehaviour(Job culprit, List<Job> healthy) {}
 
     private static final int TIMEOUT_MILLIS = 3_000;
-    private static final int LONG_TIMEOUT_MILLIS = 1_800_000;
+    static final int LONG_TIMEOUT_MILLIS = 1_800_000;
     private static final int PAUSE_MILLIS = 15_000;
 
     private final WorkPlan plan;

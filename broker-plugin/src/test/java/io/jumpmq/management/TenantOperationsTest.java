@@ -81,7 +81,7 @@ class TenantOperationsTest extends KeyScenario {
                         "Tenants with messages: 3; held back: 0",
                         "\nlarge\t5\t0\t",
                         "\n\"\"\t3\t",
-                        "weight=0.5 rate=600/m\n");
+                        "weight=0.5 rate=600/m\t0.0\n");
         assertThat(Api.json(queues(0, "tenants work --tenant small --format json"))
                         .at("/tenants/0/messages_ready")
                         .asInt())
@@ -105,6 +105,56 @@ class TenantOperationsTest extends KeyScenario {
         assertThat(queues(0, "resume work --tenant=" + tenant)).isEqualTo("The tenant was not paused.\n");
         awaitHeldBy(tenant, "null");
         assertThat(drain("work")).containsExactly(tenant, tenant);
+    }
+
+    private void backOff(long tag) throws Exception {
+        AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
+                .headers(Map.of("tag", tag, "ms", 3_600_000))
+                .build();
+        channel.basicPublish("amq.delivery", "back-off", properties, null);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+    }
+
+    @Test
+    void aBackOffIsListedUntilAnOperatorResumesTheTenant() throws Exception {
+        publish("a", 1);
+        backOff(channel.basicGet("work", false).getEnvelope().getDeliveryTag());
+        publish("b", 1);
+        assertThat(drain("work")).containsExactly("b");
+        assertThat(queues(0, "tenants work")).contains("back_off, resumes in");
+        assertThat(api.get("problems").json().toString()).contains("tenant_backing_off", "Tenant 'a' backs off");
+
+        assertThat(queues(0, "resume work --tenant a")).isEqualTo("The tenant is resumed.\n");
+        assertThat(drain("work")).containsExactly("a");
+    }
+
+    @Test
+    void aTenantWithMostFailuresIsNamedWithARateToSet() throws Exception {
+        publish("a", 60);
+        for (int i = 0; i < 30; i++) {
+            channel.basicNack(channel.basicGet("work", false).getEnvelope().getDeliveryTag(), false, true);
+            channel.basicAck(channel.basicGet("work", false).getEnvelope().getDeliveryTag(), false);
+        }
+        assertThat(api.get(QUEUE + "/members")
+                        .json()
+                        .at("/verdict/failing_tenant")
+                        .asText())
+                .isEqualTo("a");
+        assertThat(Double.parseDouble(column("", "failures_per_second").get(0))).isPositive();
+        assertThat(api.get("problems").json().toString()).contains("tenant_failing", "set-tenant work a --rate");
+    }
+
+    @Test
+    void aRequestOverHttpIsUnroutable() {
+        String body =
+                "{\"properties\":{\"headers\":{\"tag\":1,\"ms\":1}},\"routing_key\":\"postpone\",\"payload\":\"\",\"payload_encoding\":\"string\"}";
+        assertThat(api.post("exchanges/%2F/amq.delivery/publish", body)
+                        .expect(200)
+                        .json()
+                        .get("routed")
+                        .asBoolean())
+                .isFalse();
+        assertThat(api.get("definitions").json().toString()).doesNotContain("amq.delivery");
     }
 
     /** Binds the queue to a ring in place of the fanout exchange, and retires it in favour of the queue "next". */
@@ -172,7 +222,7 @@ class TenantOperationsTest extends KeyScenario {
 
         queues(0, "set-tenant work a --max-unacked default --max-length unlimited");
         await().until(() -> channel.basicGet("work", false) != null);
-        assertThat(queues(0, "tenants work")).endsWith("\tmax-length=unlimited\n");
+        assertThat(queues(0, "tenants work")).endsWith("\tmax-length=unlimited\t0.0\n");
     }
 
     @Test

@@ -99,7 +99,12 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
     }
 
     public void publish(int channel, String exchange, String key, MessageProperties with, String text) {
-        FrameWriter.method(unread, channel, new Method.BasicPublish(exchange, key, false, false));
+        publish(channel, exchange, key, with, text, false);
+    }
+
+    public void publish(
+            int channel, String exchange, String key, MessageProperties with, String text, boolean mandatory) {
+        FrameWriter.method(unread, channel, new Method.BasicPublish(exchange, key, mandatory, false));
         FrameWriter.content(unread, channel, PropertiesCodec.encode(with), text.getBytes(UTF_8), FRAME_MAX);
         decodeSoon();
     }

@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.value.FieldTable;
@@ -35,6 +36,18 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         }
         exchange.adopt(EffectivePolicy.of(vhost.policies(), declared));
         vhost.exchanges.put(declared.name(), exchange);
+        if (declared.name().equals(VirtualHost.DEFAULT_EXCHANGE)) {
+            Change.ExchangeDeclared delivery = new Change.ExchangeDeclared(
+                    declared.vhost(),
+                    VirtualHost.DELIVERY_EXCHANGE,
+                    "direct",
+                    true,
+                    false,
+                    false,
+                    FieldTable.EMPTY,
+                    Incarnation.UNKNOWN);
+            vhost.deliveryExchange = new ExchangeRecord(delivery, types.router(delivery), false);
+        }
         return true;
     }
 

@@ -111,6 +111,9 @@ public final class ClusterRecord {
     /** Once all members know this version, a queue's arguments can change, and values given as text are kept as text. */
     public static final int QUEUE_CHANGES = 8;
 
+    /** Once all members know this version, workers can postpone messages and back off. */
+    public static final int DELIVERY_REQUESTS = 8;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 
@@ -262,6 +265,13 @@ public final class ClusterRecord {
      */
     boolean awaitsOnlyMoves() {
         return version == NODE_LIFECYCLE && allKnow(REPLICATION);
+    }
+
+    /** The refusal (406) of a feature that a member does not know yet. */
+    public static AmqpException unsupported(String feature) {
+        return new AmqpException(
+                ReplyCode.PRECONDITION_FAILED,
+                feature + " is not supported by all nodes of the cluster: finish the upgrade first");
     }
 
     /** Whether the software of every member knows a catalog version; true on a standalone node. */

@@ -52,9 +52,7 @@ public final class QueueChanges {
     /** Refuses a change (406) while the cluster has a member that could not read it. */
     public static void requireProposable(Command command, ClusterRecord cluster) {
         if (command instanceof Command.ChangeQueue && !cluster.allKnow(ClusterRecord.QUEUE_CHANGES)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "changing a queue is not supported by all nodes of the cluster: finish the upgrade first");
+            throw ClusterRecord.unsupported("changing a queue");
         }
     }
 

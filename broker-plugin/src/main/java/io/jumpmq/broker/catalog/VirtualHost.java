@@ -38,6 +38,9 @@ public final class VirtualHost {
     /** The default exchange, which routes a message to the queue that its routing key names. */
     public static final String DEFAULT_EXCHANGE = "";
 
+    /** The exchange to which a channel publishes requests for its deliveries. All other messages for it are unroutable. */
+    public static final String DELIVERY_EXCHANGE = "amq.delivery";
+
     private final String name;
     private final RingWaits ringWaits = new RingWaits();
     private final Retirements retirements = new Retirements();
@@ -53,6 +56,10 @@ public final class VirtualHost {
     private final Map<IdSource, Integer> queuesByIdSource = new ConcurrentHashMap<>();
     private final Set<IdSource> idSources = Collections.unmodifiableSet(queuesByIdSource.keySet());
     final Map<String, ExchangeRecord> exchanges = new ConcurrentHashMap<>();
+
+    /** The {@link #DELIVERY_EXCHANGE}. The catalog neither stores nor lists it, so nothing may refer to it. */
+    volatile @Nullable ExchangeRecord deliveryExchange;
+
     public final Map<String, QueueRecord> queues = new ConcurrentHashMap<>();
 
     VirtualHost(String name) {
@@ -275,7 +282,8 @@ public final class VirtualHost {
     }
 
     public @Nullable ExchangeRecord exchange(String exchange) {
-        return exchanges.get(exchange);
+        ExchangeRecord found = exchanges.get(exchange);
+        return found == null && exchange.equals(DELIVERY_EXCHANGE) ? deliveryExchange : found;
     }
 
     public @Nullable QueueRecord queue(String queue) {
@@ -301,7 +309,7 @@ public final class VirtualHost {
      * @throws AmqpException NOT_FOUND if there is none
      */
     public ExchangeRecord requireExchange(String exchange) {
-        ExchangeRecord found = exchanges.get(exchange);
+        ExchangeRecord found = exchange(exchange);
         if (found == null) {
             throw new AmqpException(ReplyCode.NOT_FOUND, "no exchange '" + exchange + "' in vhost '" + name + "'");
         }
@@ -544,8 +552,16 @@ public final class VirtualHost {
         if (kind == DestinationKind.QUEUE) {
             return requireQueue(name).requireOrdinary();
         }
-        requireNotDefault(name);
+        requireBindable(name);
         return requireExchange(name);
+    }
+
+    /** Refuses the exchanges that take no bindings. */
+    public static void requireBindable(String exchange) {
+        requireNotDefault(exchange);
+        if (exchange.equals(DELIVERY_EXCHANGE)) {
+            throw new AmqpException(ReplyCode.ACCESS_REFUSED, "exchange '" + exchange + "' takes no bindings");
+        }
     }
 
     /** Refuses the default exchange, whose bindings are implicit and cannot be added or removed. */

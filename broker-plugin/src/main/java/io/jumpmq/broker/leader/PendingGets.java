@@ -38,7 +38,10 @@ final class PendingGets {
                 reply(Fetched.OUT_OF_MEMORY);
             } else if (!queue.awaitsLoad(!get.noAck, ownerLoop.nowMillis())) {
                 Delivery delivery = queue.get(get.noAck, ownerLoop.nowMillis());
-                reply(new Fetched(delivery, queue.ready()));
+                // The messages in memory may have turned out to be postponed.
+                if (delivery != null || !queue.awaitsLoad(!get.noAck, ownerLoop.nowMillis())) {
+                    reply(new Fetched(delivery, queue.ready()));
+                }
             } else if (!queue.isLoading() && queue.unacknowledged() > 0) {
                 reply(Fetched.OUT_OF_MEMORY);
             } else {

@@ -3,6 +3,7 @@ package io.jumpmq.broker.leader;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.QueueReply;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,9 +18,14 @@ record QueueRequests(Loop loop, QueueMailbox mailbox, QueueDeletion deletion, Sa
     }
 
     <R> void answerWhenSafe(Loop from, Receiver<QueueReply<R>> answer, Supplier<R> value) {
+        answerWhenSafe(from, answer, Runnable::run, value);
+    }
+
+    /** @param written runs an action once the writes that the answer depends on have been passed to the log */
+    <R> void answerWhenSafe(Loop from, Receiver<QueueReply<R>> answer, Executor written, Supplier<R> value) {
         Runnable fail = () -> loop.send(from, answer, new QueueReply.Unreachable<>());
         if (deletion.isOpen()) {
-            safety.add(() -> loop.send(from, answer, new QueueReply.Answered<>(value.get())), fail);
+            safety.add(written, () -> loop.send(from, answer, new QueueReply.Answered<>(value.get())), fail);
         } else {
             fail.run();
         }

@@ -220,7 +220,7 @@ final class RetirementWatch {
         } else if (awaitsEarlierChange()) {
             return "an earlier change of the ordered ring has not finished";
         } else if (hasParkedMessages()) {
-            return "keys are paused, or wait for a retry";
+            return "keys are paused or postponed, or wait for a retry";
         } else if (hasPausedTenant()) {
             return "an operator has paused a tenant; resume or purge it";
         }

@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.log.MessageLog;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 
 /**
  * Defers actions, such as confirms, until a queue's earlier writes are safe. If the leader stops first, each action's
@@ -25,13 +26,18 @@ final class SafetyWaits {
      * Runs {@code ifSafe} once all writes to the log so far are safe, or {@code ifAbandoned} if the leader ends first.
      */
     void add(Runnable ifSafe, Runnable ifAbandoned) {
+        add(Runnable::run, ifSafe, ifAbandoned);
+    }
+
+    /** The same for the writes up to the time at which {@code written} runs its action. */
+    void add(Executor written, Runnable ifSafe, Runnable ifAbandoned) {
         long number = ++lastNumber;
         waiting.put(number, ifAbandoned);
-        log.whenSafe(() -> {
+        written.execute(() -> log.whenSafe(() -> {
             if (waiting.remove(number) != null) {
                 ifSafe.run();
             }
-        });
+        }));
     }
 
     void abandon() {

@@ -117,9 +117,7 @@ public final class KeyBacklog {
 
     /** The position of the message that parks the key; {@link KeyState#NO_MESSAGE} if there is none. */
     public long failingPosition() {
-        KeyState state = elastic == null || range.tenant() != null
-                ? null
-                : retries.stuck().get(id);
+        KeyState state = elastic == null || range.tenant() != null ? null : retries.key(id);
         return state == null ? KeyState.NO_MESSAGE : state.position();
     }
 

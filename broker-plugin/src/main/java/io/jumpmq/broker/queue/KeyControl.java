@@ -187,7 +187,7 @@ public final class KeyControl {
      * id, because it may be a shortened key, or stand for a value that is not a string.
      */
     private List<Long> idsOf(byte[] key) {
-        List<Long> listed = retries.stuck().values().stream()
+        List<Long> listed = retries.keys()
                 .filter(state -> state.hasKey(key))
                 .map(KeyState::id)
                 .sorted()
@@ -316,8 +316,7 @@ public final class KeyControl {
         return elastic == null
                 ? Stream.empty()
                 : elastic.parkedBefore(position)
-                        .map(id ->
-                                Objects.requireNonNull(retries.stuck().get(id)).key());
+                        .map(id -> Objects.requireNonNull(retries.key(id)).key());
     }
 
     /**

@@ -223,6 +223,11 @@ public final class MessageQueue {
         return new KeyControl(parts);
     }
 
+    /** The operations by which workers ask for more time, postpone a message or back off. */
+    public WorkerRequests requests() {
+        return new WorkerRequests(parts, settings().retry());
+    }
+
     /** The operations by which single messages are read, or move to and from other queues. */
     public MessageMoves moves() {
         return new MessageMoves(parts);
@@ -235,8 +240,8 @@ public final class MessageQueue {
     }
 
     /** Gives an outstanding delivery a new header, before its consumer returns it. */
-    public void annotate(Delivery delivery, MessageHeader header) {
-        deliveries.annotate(delivery, header);
+    public void annotate(Delivery delivery, MessageHeader header, long nowMillis) {
+        deliveries.annotate(delivery, header, nowMillis);
     }
 
     /** Drops all ready and dead messages, and returns their number. Unacknowledged ones stay. */
@@ -387,9 +392,10 @@ public final class MessageQueue {
         deliveries.deliverReady(nowMillis); // Declines waiting relays, and ends AMQP 1.0 drains.
     }
 
-    /** Ends an operator's pause of the queue, if there is one. Paused keys stay paused. */
+    /** Ends an operator's pause of the queue, and all back-offs. Paused keys stay paused. */
     public void resume(long nowMillis) {
         parts.pause().end(nowMillis);
+        parts.backOffs().endAll(nowMillis);
         deliveries.deliverReady(nowMillis);
     }
 

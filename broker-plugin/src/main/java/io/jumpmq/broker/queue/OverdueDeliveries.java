@@ -74,7 +74,7 @@ final class OverdueDeliveries {
 
     /**
      * Returns one unsettled delivery of at least this age for each key that is not failing or paused. It omits the
-     * deliveries that only wait in the prefetch of a consumer that is working.
+     * deliveries that are extended, or only wait in the prefetch of a consumer that is working.
      *
      * <p>They are in the order of delivery, also within a millisecond. A consumer with one handler hangs on the first,
      * and has not begun the others.
@@ -91,8 +91,11 @@ final class OverdueDeliveries {
     }
 
     private Stream<QueueEntry> heldFor(long minAgeMillis, long nowMillis) {
+        Set<QueueConsumer> extended = unacked.extendedConsumers();
         return (ready instanceof BucketBacklog ? unacked.entries() : head())
                 .filter(entry -> ageMillis(entry, nowMillis) >= minAgeMillis)
+                .filter(entry -> !unacked.isExtended(entry))
+                .filter(entry -> !extended.contains(entry.consumer()) || ElasticMember.isPassed(entry))
                 .filter(entry -> !KeyLookup.waitsInPrefetch(entry, minAgeMillis, nowMillis));
     }
 
@@ -143,6 +146,7 @@ final class OverdueDeliveries {
                 failing.crashingKeys(),
                 failing.parkedKeys(),
                 failing.pausedKeys(),
+                failing.postponedKeys(),
                 failing.parkedMessages(),
                 failing.heldBuckets(),
                 Math.min(failing.oldestSinceMillis(), oldestSinceMillis));

@@ -52,6 +52,7 @@ final class QueueAssembly {
     private final Deduplication window;
     private final Lease lease;
     private final QueuePause pause;
+    private final BackOffs backOffs;
     private volatile QueueParts parts;
 
     /** Creates the parts of a queue without messages or consumers. */
@@ -97,6 +98,7 @@ final class QueueAssembly {
         this.window = new Deduplication(settings.deduplication(), storage, output, counters);
         this.lease = new Lease(consumers);
         this.pause = new QueuePause(storage.states(), control, lease, output::report);
+        this.backOffs = new BackOffs(storage.states(), control, this::backlog);
         this.parts = connect(settings, ready, feed);
         deadLetters.adopt(settings);
         lease.adopt(settings, nowMillis);
@@ -119,7 +121,7 @@ final class QueueAssembly {
     }
 
     private Interruptions interruptions(DeliveryControl limits) {
-        return new Interruptions(this::pausePeriod, this::failures, limits::isAtLimit);
+        return new Interruptions(this::pausePeriod, this::failures, limits);
     }
 
     private QueueParts connect(QueueSettings settings, Backlog ready, Feed feed) {
@@ -150,6 +152,7 @@ final class QueueAssembly {
                 window,
                 lease,
                 pause,
+                backOffs,
                 statistics);
     }
 
@@ -168,6 +171,10 @@ final class QueueAssembly {
 
     private void died(QueueEntry entry) {
         parts.retries().forget(entry);
+    }
+
+    private Backlog backlog() {
+        return parts.ready();
     }
 
     private Failures failures() {

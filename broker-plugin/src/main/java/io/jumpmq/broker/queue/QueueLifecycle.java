@@ -47,6 +47,7 @@ final class QueueLifecycle {
                         parts.deadLetters(),
                         parts.window(),
                         parts.pause(),
+                        parts.backOffs(),
                         parts.output())
                 .run(settings, recovered, () -> isClosed, nowMillis, then);
     }
@@ -93,11 +94,13 @@ final class QueueLifecycle {
             handOver.accept(new KeyChange(parts, successors));
             parts = successors;
             assembly.replace(successors);
+            parts.backOffs().restore();
         }
     }
 
     void tick(long nowMillis) {
         parts.pause().tick(nowMillis);
+        parts.backOffs().tick(nowMillis);
         parts.retries().release(nowMillis);
         parts.ready().resume();
         parts.forwarding().paging.pager.resume();
@@ -120,6 +123,7 @@ final class QueueLifecycle {
         next = Math.min(next, parts.consumers().awaitedUntilMillis());
         next = Math.min(next, parts.forwarding().retryAtMillis());
         next = Math.min(next, parts.pause().untilMillis());
+        next = Math.min(next, parts.backOffs().nextDeadline());
         next = Math.min(next, parts.control().nextDeadline());
         next = Math.min(next, parts.retries().nextDueMillis());
         next = Math.min(next, parts.feed().nextDeadline());
@@ -167,6 +171,7 @@ final class QueueLifecycle {
         isClosed = true;
         parts.lease().cancel();
         parts.pause().close();
+        parts.backOffs().close();
         parts.feed().close();
         parts.retries().close();
         parts.relays().close();

@@ -38,4 +38,5 @@ record QueueParts(
         Deduplication window,
         Lease lease,
         QueuePause pause,
+        BackOffs backOffs,
         QueueStatistics statistics) {}

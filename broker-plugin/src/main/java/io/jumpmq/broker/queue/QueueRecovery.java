@@ -29,6 +29,7 @@ record QueueRecovery(
         DeadLettering deadLetters,
         Deduplication window,
         QueuePause pause,
+        BackOffs backOffs,
         QueueOutput output) {
     /** See {@link MessageQueue#recover}. */
     void run(
@@ -45,11 +46,14 @@ record QueueRecovery(
             storage.states().recovered(record);
             if (KeyChange.STATE_OF_KEYS.stream().anyMatch(slot -> slot.has(record))) {
                 ofKeys.add(record);
+            } else if (StateSlot.BACK_OFFS.has(record)) {
+                backOffs.recovered(record);
             }
         };
         Runnable finish = () -> {
             pause.restore(nowMillis);
             restoreKeys(ofKeys, KeyChange.position(settings, storage));
+            backOffs.restore();
             restore(recovered);
             then.run();
         };

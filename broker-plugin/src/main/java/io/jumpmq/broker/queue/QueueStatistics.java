@@ -19,6 +19,7 @@ import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
+import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.TenantListing;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -147,7 +148,8 @@ public final class QueueStatistics {
     }
 
     private boolean hasStuckKeys() {
-        return overdue.addTo(retries.figures()).stuckKeys() > 0;
+        StuckFigures stuck = overdue.addTo(retries.figures());
+        return stuck.stuckKeys() > 0 || stuck.heldBuckets() > 0;
     }
 
     /**

@@ -40,7 +40,7 @@ final class KeyVerbs {
             new Entry(
                     "resume <queue> [<key>] [--tenant <tenant>] [--all] [--stuck-keys [--dry-run]]",
                     KeyVerbs::resume,
-                    "Ends the pause of a key or a tenant, with --all that of the queue, or with --stuck-keys those of all its keys."),
+                    "Ends the pause of a key or a tenant, with --all that of the queue, or with --stuck-keys those of all its keys. For a tenant or the queue, it also ends back-offs."),
             new Entry(
                     "skip <queue> [<key>] [--tenant <tenant>] [--stuck-keys [--dry-run]] [--position <n>]",
                     KeyVerbs::skip,
@@ -140,9 +140,11 @@ final class KeyVerbs {
             return;
         }
         List<JsonNode> rows = stuck.path("keys").valueStream().toList();
+        int postponed = stuck.path("postponed").asInt();
         int total = stuck.path("total").asInt();
         command.banner(command.line("Stuck keys: %,d", total)
-                + (total > rows.size() ? command.line("; these %,d are the oldest", rows.size()) : ""));
+                + (total > rows.size() ? command.line("; these %,d are the oldest", rows.size()) : "")
+                + (postponed > 0 ? command.line(". Keys that consumers have postponed: %,d", postponed) : ""));
         command.print(table(rows));
     }
 

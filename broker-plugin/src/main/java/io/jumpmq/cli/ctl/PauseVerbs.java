@@ -31,13 +31,13 @@ record PauseVerbs(QueuesCommand command, String queue) {
 
     /** Resumes the queue, and mentions its paused keys, which the operator may have meant. */
     void resumeQueue() {
-        JsonNode before = command.client().get(path() + "?columns=state");
+        JsonNode before = command.client().get(path() + "?columns=state,back_off_milliseconds");
         long pausedKeys = command.client()
                 .get(command.keysPath(queue, "stuck/resume"))
                 .path("total")
                 .asLong();
         command.client().put(path() + "/resume", JsonNodeFactory.instance.objectNode());
-        String result = before.path("state").asText().equals("running")
+        String result = before.path("state").asText().equals("running") && !before.has("back_off_milliseconds")
                 ? "The queue was not paused.\n"
                 : "The queue is resumed.\n";
         String keys = pausedKeys == 0

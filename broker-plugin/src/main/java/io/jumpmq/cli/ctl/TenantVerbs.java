@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.ctl.QueuesCommand.Entry;
@@ -32,7 +33,8 @@ record TenantVerbs(QueuesCommand command, String queue) {
             "oldest",
             "deliveries_per_second",
             "held_by",
-            "overrides");
+            "overrides",
+            "failures_per_second");
     private static final String NO_NAME = "\"\"";
 
     private void list() {
@@ -59,7 +61,9 @@ record TenantVerbs(QueuesCommand command, String queue) {
     }
 
     private static JsonNode row(JsonNode tenant) {
-        JsonNode left = tenant.path("resumes_in_milliseconds");
+        boolean backsOff = tenant.path("held_by").asText().equals("back_off")
+                && tenant.path("back_off_milliseconds").asLong() > 0;
+        JsonNode left = tenant.path(backsOff ? "back_off_milliseconds" : "resumes_in_milliseconds");
         return tenant.<ObjectNode>deepCopy()
                 .put("tenant", shown(tenant.path("tenant").asText()))
                 .put("oldest", KeyVerbs.seconds(tenant.path("oldest_milliseconds")))
@@ -108,25 +112,30 @@ record TenantVerbs(QueuesCommand command, String queue) {
     }
 
     void resume(String tenant) {
+        boolean backedOff = rowOf(tenant).path("held_by").asText().equals("back_off");
         boolean wasPaused = command.client()
                 .post(path() + "/resume", command.tenantField(tenant))
                 .path("was_paused")
                 .asBoolean();
         command.print(
                 KeyVerbs.ok().put("was_paused", wasPaused),
-                wasPaused ? "The tenant is resumed.\n" : "The tenant was not paused.\n");
+                wasPaused || backedOff ? "The tenant is resumed.\n" : "The tenant was not paused.\n");
     }
 
-    /** A hint at a mistyped name. The change has succeeded, so a queue without a leader only means that there is none. */
+    /** A hint at a mistyped name. */
     private String idleNote(String tenant) {
+        JsonNode row = rowOf(tenant);
+        long messages = row.path("messages_ready").asLong()
+                + row.path("messages_unacknowledged").asLong();
+        return row.isObject() && messages == 0 ? "No message has this tenant now.\n" : "";
+    }
+
+    /** A tenant's row, for a remark. A change does not depend on it, so it is missing if the queue has no leader. */
+    private JsonNode rowOf(String tenant) {
         try {
-            JsonNode row = fetch(tenant).path("tenants").path(0);
-            boolean isIdle = row.path("messages_ready").asLong()
-                            + row.path("messages_unacknowledged").asLong()
-                    == 0;
-            return isIdle ? "No message has this tenant now.\n" : "";
+            return fetch(tenant).path("tenants").path(0);
         } catch (ManagementException e) {
-            return "";
+            return MissingNode.getInstance();
         }
     }
 

@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
@@ -289,6 +290,15 @@ public final class FailoverQueue implements QueuePort {
         OriginQueue queue = byLoop.get(OriginConsumers.loopOf(consumer, byLoop.length()));
         FailoverConsumer known = queue == null ? null : queue.consumers.get(consumer);
         return known != null && known.isServed();
+    }
+
+    @Override
+    public void request(
+            Loop from,
+            Delivery delivery,
+            DeliveryRequest request,
+            Receiver<QueueReply<DeliveryRequest.Outcome>> answer) {
+        new WorkerRequest(on(from), delivery, request).send(answer);
     }
 
     @Override

@@ -4,8 +4,10 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -50,6 +52,9 @@ final class Settlements {
 
         private @Nullable MessageHeader annotation;
         private @Nullable Receiver<Boolean> watcher;
+
+        /** The worker's latest extension, which each new leader must learn of. */
+        private @Nullable DeliveryRequest extension;
 
         /** Whether a leader may have applied its settlement. */
         private boolean wasSent;
@@ -148,6 +153,30 @@ final class Settlements {
         if (leader != null) {
             leader.port.annotate(owner.loop, forLeader(held), header);
         }
+    }
+
+    /** Sends a {@link WorkerRequest}. A leader that has resigned ignores it, so the next one gets a claim. */
+    void request(
+            LeaderPort leader,
+            Delivery delivery,
+            DeliveryRequest request,
+            Receiver<QueueReply<DeliveryRequest.Outcome>> answer) {
+        long tag = tagOf(delivery);
+        Held held = request.endsDelivery() ? unsettled.take(tag) : unsettled.get(tag);
+        if (held == null || held.isVoid) {
+            owner.loop.send(owner.loop, answer, new QueueReply.Answered<>(DeliveryRequest.Outcome.NOT_HELD));
+            return;
+        }
+        held.extension = request.endsDelivery() ? null : request;
+        Attachment attachment = owner.attachment();
+        leader.request(owner.loop, forLeader(held), request, reply -> {
+            if (request.endsDelivery()
+                    && reply instanceof QueueReply.NotLeader<?>
+                    && attachment == owner.attachment()) {
+                unsettled.putBack(tag, held);
+            }
+            answer.receive(reply);
+        });
     }
 
     /** Reports whether the delivery's coming settlement has become safe: see {@link QueuePort#watchSettlement}. */
@@ -328,6 +357,9 @@ final class Settlements {
             }
             if (held.annotation != null) {
                 leader.annotate(owner.loop, forLeader(held), held.annotation);
+            }
+            if (held.extension != null) {
+                leader.request(owner.loop, forLeader(held), held.extension, unused -> {});
             }
             boolean wasDeferredSince = held.how == null
                     && held.consumer == null

@@ -7,6 +7,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.QueueReply;
@@ -399,6 +400,19 @@ final class HostedDeliveries {
         read(in, named::put);
         MessageHeader header = messages.apply(in).header();
         named.forEach((queue, delivery) -> queue.annotate(loop, delivery, header));
+    }
+
+    void request(ByteBuf in) {
+        Map<LeaderPort, Delivery> named = new HashMap<>();
+        read(in, named::put);
+        DeliveryRequest request = new DeliveryRequest(Numbers.VERBS.read(in), in.readLong());
+        long requestId = in.readLong();
+        Receiver<QueueReply<DeliveryRequest.Outcome>> answer =
+                reply -> outbox.answer(requestId, reply, Numbers.REQUEST_OUTCOMES::write);
+        if (named.isEmpty()) {
+            answer.receive(new Answered<>(DeliveryRequest.Outcome.NOT_HELD));
+        }
+        named.forEach((queue, delivery) -> queue.request(loop, delivery, request, answer));
     }
 
     void settle(ByteBuf in) {

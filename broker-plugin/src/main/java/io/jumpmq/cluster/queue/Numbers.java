@@ -2,6 +2,7 @@ package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.DeleteResult.Status;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscriber.Cancellation;
@@ -45,9 +46,9 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /**
      * The current protocol version. Version 5 adds three codes for departures. A leader of that
      * version blames every delivery with the first code, and never one with the second. Version 6 adds {@code TIMEOUT}, {@code BUSY_DEPARTURE}, the
-     * availability version to the publishes of transfers, and {@link Order#RELAY}.
+     * availability version to the publishes of transfers, and {@link Order#RELAY}. Version 7 adds {@link Order#REQUEST}.
      */
-    static final int PROTOCOL = 6;
+    static final int PROTOCOL = 7;
 
     // The values of an answer's first byte.
     static final int UNREACHABLE = 0;
@@ -83,7 +84,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.AWAIT_CAPACITY,
             Order.SET_PREFETCH,
             Order.ENQUEUE,
-            Order.RELAY));
+            Order.RELAY,
+            Order.REQUEST));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.HAVE,
@@ -115,6 +117,10 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Settlement.TIMEOUT,
             Settlement.BUSY_DEPARTURE));
 
+    static final Numbers<DeliveryRequest.Verb> VERBS = new Numbers<>(
+            List.of(DeliveryRequest.Verb.EXTEND, DeliveryRequest.Verb.POSTPONE, DeliveryRequest.Verb.BACK_OFF));
+    static final Numbers<DeliveryRequest.Outcome> REQUEST_OUTCOMES = new Numbers<>(
+            List.of(DeliveryRequest.Outcome.DONE, DeliveryRequest.Outcome.NOT_HELD, DeliveryRequest.Outcome.RETURNED));
     static final Numbers<PublishOutcome> PUBLISH_OUTCOMES = new Numbers<>(List.of(
             PublishOutcome.ACCEPTED,
             PublishOutcome.REFUSED,

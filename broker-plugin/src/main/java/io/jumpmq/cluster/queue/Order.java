@@ -44,5 +44,7 @@ enum Order {
     /** A publish with its sequence number at the origin, answered by {@link Report#OUTCOMES}. */
     ENQUEUE,
     /** Carries a retiring queue's delivery for a consumer, and is answered with its settlement. */
-    RELAY
+    RELAY,
+    /** Carries a worker's request for a delivery, and is answered with its outcome. */
+    REQUEST
 }

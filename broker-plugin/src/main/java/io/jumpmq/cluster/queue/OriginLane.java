@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.PublishLedger;
 import io.jumpmq.broker.queue.port.QueueReply;
@@ -295,6 +296,25 @@ final class OriginLane implements LaneHandler {
         writeDeliveries(out, queue, List.of(delivery));
         publishes.write(out, new Message("", new byte[0], header, new byte[0]));
         outbox.end();
+    }
+
+    /** A leader of an earlier release knows no requests. An extension works without it, because the origin applies that. */
+    void request(
+            long queue,
+            Delivery delivery,
+            DeliveryRequest request,
+            Receiver<QueueReply<DeliveryRequest.Outcome>> answer) {
+        if (peerVersion >= 7) {
+            ByteBuf out = begin(Order.REQUEST, 0);
+            writeDeliveries(out, queue, List.of(delivery));
+            Numbers.VERBS.write(out, request.verb());
+            endRequest(out.writeLong(request.millis()), answer, Numbers.REQUEST_OUTCOMES::read);
+        } else if (request.endsDelivery()) {
+            settle(queue, Settlement.RETURN, delivery);
+            loop.send(loop, answer, new QueueReply.Answered<>(DeliveryRequest.Outcome.RETURNED));
+        } else {
+            loop.send(loop, answer, new QueueReply.Answered<>(DeliveryRequest.Outcome.DONE));
+        }
     }
 
     void settle(long queue, Settlement how, Delivery delivery) {

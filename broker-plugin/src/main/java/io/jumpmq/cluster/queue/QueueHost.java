@@ -295,6 +295,7 @@ final class QueueHost implements LaneHandler {
                         "the peer is finishing a queue move that began on 0.1.0-SNAPSHOT: upgrade the peer too");
             case ANNOTATE -> deliveries.annotate(in, publishes::read);
             case SETTLE -> deliveries.settle(in);
+            case REQUEST -> deliveries.request(in);
             case SUBSCRIBE -> deliveries.subscribe(id, queue(id), in);
             case CREDIT -> deliveries.credit(in);
             case REQUIRE_CREDIT -> deliveries.requireCredit(in);

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.NumberedPublish;
@@ -203,6 +204,20 @@ final class RemoteQueue implements LeaderPort {
             unreachable.unsubscribe(from, consumer, ended);
         } else {
             lane.unsubscribe(id, consumer, ended);
+        }
+    }
+
+    @Override
+    public void request(
+            Loop from,
+            Delivery delivery,
+            DeliveryRequest request,
+            Receiver<QueueReply<DeliveryRequest.Outcome>> answer) {
+        OriginLane lane = peer.lane(from);
+        if (lane == null) {
+            unreachable.request(from, delivery, request, answer);
+        } else {
+            lane.request(id, delivery, request, answer);
         }
     }
 

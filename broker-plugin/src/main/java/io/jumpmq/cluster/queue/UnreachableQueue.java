@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.NumberedPublish;
@@ -104,6 +105,15 @@ final class UnreachableQueue implements LeaderPort {
     @Override
     public void unsubscribe(Loop from, long consumer, Receiver<Long> ended) {
         from.send(from, ended, consumer);
+    }
+
+    @Override
+    public void request(
+            Loop from,
+            Delivery delivery,
+            DeliveryRequest request,
+            Receiver<QueueReply<DeliveryRequest.Outcome>> answer) {
+        from.send(from, answer, new QueueReply.Unreachable<>(/* isInDoubt= */ false));
     }
 
     @Override

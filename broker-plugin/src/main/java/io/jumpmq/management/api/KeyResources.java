@@ -71,7 +71,9 @@ final class KeyResources {
                 queue,
                 (leader, loop, reply) -> search.in(leader).stuck(loop, KeyOperations.OVERDUE_MILLIS, end, reply));
         List<StuckKey> page = stuck.oldestFirst().stream().skip(offset).toList();
-        return Answer.of(document(queue, new StuckKeys(stuck.total(), page)));
+        Map<String, Object> document = document(queue, new StuckKeys(stuck.total(), page));
+        document.put("postponed", leaders.leaderOf(queue).keys().figures().postponedKeys());
+        return Answer.of(document);
     }
 
     static Map<String, Object> document(QueueRecord queue, StuckKeys stuck) {

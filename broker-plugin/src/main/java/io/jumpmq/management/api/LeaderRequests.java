@@ -122,7 +122,7 @@ final class LeaderRequests {
      * a later request. If the leader changes meanwhile, the earlier one's node must report the change too, because it
      * delivers until it learns that it was replaced.
      *
-     * @param name the {@linkplain #route route} of a request that changes nothing, and that the queue itself answers
+     * @param name the {@linkplain #route route} of a request that may be repeated, and that the queue itself answers
      * @throws HttpError {@link HttpError#unanswered} for every failure after the catalog has stored the change
      */
     void carryOut(Command command, String name, BiFunction<Call, QueueRecord, Answer> handler, Call call) {

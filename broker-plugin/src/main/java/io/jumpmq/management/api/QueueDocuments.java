@@ -230,6 +230,14 @@ final class QueueDocuments {
             Map<String, @Nullable Object> map, QueueRecord queue, @Nullable QueueStat stat, QueueFigures figures) {
         QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
         PausePeriod pause = leader == null ? null : leader.pausePeriod();
+        if (leader != null) {
+            leader.backOffMillis(node.clock().nowMillis())
+                    .ifPresent(millis -> map.put("back_off_milliseconds", millis));
+            int postponed = leader.keys().figures().postponedKeys();
+            if (postponed > 0) {
+                map.put("postponed_keys", postponed);
+            }
+        }
         if (stat == null || pause == null) {
             map.put("state", stat == null ? "down" : figures.stopped() ? "stopped" : "running");
             return;

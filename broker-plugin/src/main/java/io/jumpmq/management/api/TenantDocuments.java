@@ -26,6 +26,9 @@ final class TenantDocuments {
     private static final String FLOOD_ADVICE = "The other tenants still get their turns. If they wait too long for a"
             + " free handler, limit this one with 'jumpmq queues set-tenant QUEUE TENANT --max-unacked N'.";
 
+    static final String FAILURE_ADVICE =
+            "If the service behind the consumers limits this tenant, give it that limit as its rate, or let the consumers back off.";
+
     /** Control and format characters, which could break or reorder a sentence. */
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
@@ -54,15 +57,17 @@ final class TenantDocuments {
         map.put("messages_unacknowledged", backlog.unsettled());
         map.put("oldest_milliseconds", backlog.oldestMillis());
         map.put("deliveries_per_second", Math.round(backlog.deliveriesPerSecond() * 10) / 10.0);
+        map.put("failures_per_second", Math.round(backlog.failuresPerSecond() * 10) / 10.0);
         map.put("held_by", hold == null ? null : hold.name().toLowerCase(Locale.ROOT));
         map.put("resumes_in_milliseconds", until > nowMillis && until != Long.MAX_VALUE ? until - nowMillis : null);
+        map.put("back_off_milliseconds", backlog.backOffMillis());
         map.put("full", backlog.ready() >= rules.maxLength());
         map.put("overrides", overrides);
         return map;
     }
 
     /**
-     * Adds a flooding and a limited tenant to the document of a verdict, whose kind still describes the whole queue.
+     * Adds a flooding, a failing and a limited tenant to the document of a verdict, whose kind still describes the whole queue.
      *
      * @param showsNames whether the user may read the queue
      */
@@ -72,6 +77,16 @@ final class TenantDocuments {
         Backlog limited = limitedTenant(verdict, tenants);
         document.put("flooding_tenant", flooding == null ? null : showsNames ? flooding.tenant() : KeyFields.HIDDEN);
         document.put("limited_tenant", limited == null ? null : showsNames ? limited.tenant() : KeyFields.HIDDEN);
+        Backlog failing = failingTenant(verdict, tenants);
+        document.put("failing_tenant", failing == null ? null : showsNames ? failing.tenant() : KeyFields.HIDDEN);
+        if (failing != null) {
+            append(document, "summary", failureSentence(failing, showsNames));
+            append(
+                    document,
+                    "advice",
+                    FAILURE_ADVICE + " Use 'jumpmq queues set-tenant QUEUE TENANT --rate " + proposedRate(failing)
+                            + "'.");
+        }
         if (flooding != null) {
             append(document, "summary", sentence(flooding, showsNames));
             append(document, "advice", FLOOD_ADVICE);
@@ -86,6 +101,33 @@ final class TenantDocuments {
 
     static @Nullable Backlog floodingTenant(Verdict verdict, TenantFigures tenants) {
         return OVERLOADS.contains(verdict.kind()) ? tenants.flooding() : null;
+    }
+
+    /** While all keys fail, no tenant is the cause. */
+    static @Nullable Backlog failingTenant(Verdict verdict, TenantFigures tenants) {
+        return verdict.kind() == Verdict.Kind.OUTAGE ? null : tenants.failing();
+    }
+
+    /** The rate at which a failing tenant's deliveries succeed. */
+    static String proposedRate(Backlog failing) {
+        double perSecond = failing.deliveriesPerSecond() - failing.failuresPerSecond();
+        return perSecond >= 1 ? Math.round(perSecond) + "/s" : Math.max(1, Math.round(60 * perSecond)) + "/m";
+    }
+
+    static String failureSentence(Backlog failing, boolean showsName) {
+        return String.format(
+                Locale.ROOT,
+                "%s has most of the failures: %,.1f of its %,.1f deliveries a second.",
+                subject(failing, showsName),
+                failing.failuresPerSecond(),
+                failing.deliveriesPerSecond());
+    }
+
+    private static String subject(Backlog backlog, boolean showsName) {
+        String name = backlog.tenant().isEmpty()
+                ? "The tenant without a name"
+                : "Tenant '" + printable(backlog.tenant()) + "'";
+        return showsName ? name : "A tenant";
     }
 
     /** Replaces the characters that could break or reorder a sentence. */
@@ -110,18 +152,16 @@ final class TenantDocuments {
                 ? "floods the queue"
                 : switch (hold) {
                     case PAUSE -> "is paused";
+                    case BACK_OFF -> "backs off at a consumer's request";
                     case OUTAGE -> "has an outage";
                     case TRIAL -> "is suspected of crashing consumers";
                     case MAX_UNACKED -> "is at its limit of unacknowledged messages";
                     case RATE -> "is limited by its rate";
                 };
-        String name = backlog.tenant().isEmpty()
-                ? "The tenant without a name"
-                : "Tenant '" + printable(backlog.tenant()) + "'";
         return String.format(
                 Locale.ROOT,
                 "%s %s, with %,d ready message%s.",
-                showsName ? name : "A tenant",
+                subject(backlog, showsName),
                 state,
                 backlog.ready(),
                 backlog.ready() == 1 ? "" : "s");

@@ -1,8 +1,10 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.TenantOverride;
+import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.stats.TenantFigures.Backlog;
 import io.jumpmq.broker.queue.stats.TenantListing;
@@ -15,11 +17,14 @@ import io.jumpmq.management.node.Node;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiFunction;
 
 /** {@code /queues/VHOST/NAME/tenants}: lists, overrides, pauses and resumes the tenants of an elastic queue. */
 final class TenantResources {
     static final String TENANTS = "/queues/{vhost}/{name}/tenants";
     private static final String LISTING = "tenants";
+    private static final String END_BACK_OFF = "tenants/end-back-off";
     private static final int DEFAULT_COUNT = 20;
     private static final int MAX_COUNT = 1_000;
 
@@ -32,6 +37,7 @@ final class TenantResources {
     }
 
     void addTo(Routes routes) {
+        leaders.route(END_BACK_OFF, this::endBackOff);
         routes.get(TENANTS, leaders.recentRoute(LISTING, "listing tenants", this::list))
                 .put(TENANTS + "/overrides", QueueSelection::requireChangeable, this::override)
                 .post(TENANTS + "/pause", QueueSelection::requireChangeable, this::pause)
@@ -56,7 +62,7 @@ final class TenantResources {
         TenantListing listing = leaders.ask(queue, (leader, loop, reply) -> leader.tenants(loop, count, named, reply));
         Map<String, Backlog> rows = new LinkedHashMap<>();
         listing.backlogs().forEach(backlog -> rows.put(backlog.tenant(), backlog));
-        named.forEach(name -> rows.putIfAbsent(name, new Backlog(name, 0, 0, 0, 0, null)));
+        named.forEach(name -> rows.putIfAbsent(name, new Backlog(name, 0, 0, 0, 0, 0, 0, null)));
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("total", listing.figures().total());
         map.put("held_back", listing.figures().heldBack());
@@ -99,22 +105,45 @@ final class TenantResources {
         TenantSettings before = TenantOverride.requireTenants(QueueSelection.named(call));
         boolean wasPaused =
                 before.rulesOf(tenant).pausedUntilMillis() > node.clock().nowMillis();
-        carryOut(call, List.of(new TenantOverride(tenant, TenantOverride.Rule.PAUSE, TenantOverride.UNSET)));
+        List<TenantOverride> resumed =
+                List.of(new TenantOverride(tenant, TenantOverride.Rule.PAUSE, TenantOverride.UNSET));
+        if (node.broker().catalog().cluster().allKnow(ClusterRecord.DELIVERY_REQUESTS)) {
+            carryOut(call, resumed, END_BACK_OFF, this::endBackOff, tenant);
+        } else {
+            carryOut(call, resumed);
+        }
         return Answer.of(Map.of("was_paused", wasPaused));
+    }
+
+    private Answer endBackOff(Call call, QueueRecord queue) {
+        String tenant = Objects.requireNonNull(call.query("tenant"));
+        leaders.<QueueReply.Done>ask(queue, (leader, loop, reply) -> leader.endBackOff(loop, tenant, reply));
+        return Answer.done();
+    }
+
+    /** The listing of one tenant is the cheapest request that every leader with tenants answers. */
+    private void carryOut(Call call, List<TenantOverride> overrides) {
+        carryOut(call, overrides, LISTING, this::list, "");
     }
 
     /**
      * Stores overrides in the catalog, and waits until the queue's leader has applied them. A router must check the
      * upgrade itself, because an older node could not even read its command.
+     *
+     * @param route the request about a tenant that the leader then answers
      */
-    private void carryOut(Call call, List<TenantOverride> overrides) {
+    private void carryOut(
+            Call call,
+            List<TenantOverride> overrides,
+            String route,
+            BiFunction<Call, QueueRecord, Answer> handler,
+            String tenant) {
         leaders.requireUpgraded("overriding or pausing a tenant");
         QueueRecord queue = QueueSelection.named(call);
         Command command = new Command.OverrideTenants(
                 queue.vhost(), queue.name(), overrides, node.clock().nowMillis());
-        // The listing of one tenant is the cheapest request that every leader with tenants answers.
-        Call listing = call.withoutQuery().withoutBody().asking(Map.of("tenant", ""));
-        leaders.carryOut(command, LISTING, this::list, listing);
+        leaders.carryOut(
+                command, route, handler, call.withoutQuery().withoutBody().asking(Map.of("tenant", tenant)));
         call.awaitAllIfAsked(); // This comes last, or its 202 would hide a leader that is down.
     }
 }

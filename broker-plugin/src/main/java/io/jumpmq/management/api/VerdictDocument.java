@@ -35,6 +35,10 @@ final class VerdictDocument {
             + KeyOperations.OVERDUE_MILLIS / 1000
             + " s, and skip the message. A consumer with one handler then needs another restart.";
 
+    static final String BACKS_OFF = "The queue backs off at a consumer's request.";
+    static final String BACK_OFF_ADVICE =
+            "Deliveries resume by themselves, and start gradually; more consumers would not help.";
+
     private static final String TENANTS_ADVICE =
             " If one customer's messages delay all others, let them take turns: add"
                     + " x-tenant-header or x-tenant-word with 'jumpmq queues change'.";
@@ -96,6 +100,7 @@ final class VerdictDocument {
             case PAUSED -> paused(Objects.requireNonNull(figures.pause()));
             case OUTAGE -> outage(Objects.requireNonNull(figures.outage()));
             case LIMITED -> "The queue is at its limit on deliveries.";
+            case BACKING_OFF -> BACKS_OFF;
             case RECOVERING -> "The queue is recovering from an outage.";
         };
     }
@@ -190,6 +195,7 @@ final class VerdictDocument {
             case PAUSED -> "Publishing continues.";
             case OUTAGE -> "Check the service behind the consumers; more consumers would not help.";
             case LIMITED -> "To deliver faster, raise its delivery-rate or max-unacked.";
+            case BACKING_OFF -> BACK_OFF_ADVICE;
             case RECOVERING -> "Wait for the consumers to clear the backlog.";
         };
     }

@@ -48,7 +48,7 @@ final class ElasticMetrics {
         families.gauge("elastic_members", "Members, with those in their grace period", figures.members(), labels);
         families.gauge(
                 "elastic_needed_consumers",
-                "Consumers that the queue needs, without parked keys and at most its buckets with work",
+                "Consumers that the queue needs, without parked keys, and at most its buckets with work and what its limits let work",
                 figures.verdict().neededConsumers(),
                 labels);
         families.gauge(
@@ -77,7 +77,7 @@ final class ElasticMetrics {
             families.gauge("elastic_tenants", "Tenants with messages", tenants.total(), labels);
             families.gauge(
                     "elastic_tenants_held_back",
-                    "Tenants whose ready messages wait for a pause, an outage or a limit",
+                    "Tenants whose ready messages wait for a pause, a back-off, an outage or a limit",
                     tenants.heldBack(),
                     labels);
             families.gauge(
@@ -95,8 +95,8 @@ final class ElasticMetrics {
                 labels);
         families.gauge(
                 "elastic_limited",
-                "1 while messages wait for the queue's delivery-rate or max-unacked",
-                figures.verdict().kind() == Verdict.Kind.LIMITED ? 1 : 0,
+                "1 while messages wait for the queue's delivery-rate or max-unacked, or for its back-off",
+                kind == Verdict.Kind.LIMITED || kind == Verdict.Kind.BACKING_OFF ? 1 : 0,
                 labels);
         families.gauge(
                 "elastic_recovering",

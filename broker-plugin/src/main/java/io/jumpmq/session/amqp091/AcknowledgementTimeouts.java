@@ -1,12 +1,16 @@
 package io.jumpmq.session.amqp091;
 
+import io.jumpmq.broker.catalog.ConsumerTimeout;
 import io.jumpmq.metrics.NodeCounters;
+import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +28,15 @@ final class AcknowledgementTimeouts {
     private final ChannelMachine channel;
     private final OpenConnection connection;
     private final ChannelSettling settling;
+
+    private record Extension(long millis, long dueMillis) {}
+
+    /** The deliveries for which the client has asked for more time, by tag. */
+    private final Map<Long, Extension> extensions = new HashMap<>(0);
+
+    /** The extended deliveries that have ended. Later ones may have waited for them in the client's buffer. */
+    private final ConsumerProgress afterExtensions = new ConsumerProgress();
+
     private long nextLookMillis = NEVER;
 
     /** When the channel closes if it has no consumer, because its client has ignored a cancel. */
@@ -40,6 +53,34 @@ final class AcknowledgementTimeouts {
         nextLookMillis = Math.min(nextLookMillis, Math.min(nowMillis + LOOK_MILLIS, due(nowMillis, source)));
     }
 
+    /** Notes that the client has settled or extended a delivery, and so has not stopped at an earlier one. */
+    void reached(long tag, Unacked held) {
+        ChannelConsumer consumer = held.consumer();
+        if (consumer != null && held.queue().settings().retry().incidents().timesOutMessages()) {
+            long timeoutMillis = consumer.timeoutMillis(connection.context());
+            consumer.progress.settled(tag, connection.nowMillis(), timeoutMillis);
+            consumer.progressInTime.settled(held.deliveredMillis(), connection.nowMillis(), timeoutMillis);
+        }
+    }
+
+    /** Starts a delivery's timeout again, with this duration unless an operator policy's is shorter. */
+    void extend(long tag, Unacked held, long millis) {
+        long boundedMillis = ConsumerTimeout.bounded(millis, held.queue());
+        long dueMillis = connection.nowMillis() + boundedMillis;
+        extensions.put(tag, new Extension(boundedMillis, dueMillis));
+        nextLookMillis = Math.min(nextLookMillis, dueMillis);
+        reached(tag, held);
+    }
+
+    /** Notes that a delivery is settled or taken back. */
+    void ended(long tag, Unacked held) {
+        if (!extensions.isEmpty() && extensions.remove(tag) != null) {
+            long nowMillis = connection.nowMillis();
+            afterExtensions.settled(tag, nowMillis, held.source().timeoutMillis(connection.context()));
+            nextLookMillis = Math.min(nextLookMillis, nowMillis);
+        }
+    }
+
     /** Notes that the client has subscribed, and so has not ignored an earlier cancel. */
     void subscribed() {
         resubscribeByMillis = NEVER;
@@ -49,7 +90,7 @@ final class AcknowledgementTimeouts {
     private long startOf(long tag, Unacked held) {
         ChannelConsumer consumer = held.consumer();
         if (consumer == null || !held.queue().settings().retry().incidents().timesOutMessages()) {
-            return held.deliveredMillis();
+            return afterExtensions.startOf(tag, held.deliveredMillis());
         }
         long startMillis = consumer.progress.startOf(tag, held.deliveredMillis());
         OptionalLong eta = CeleryEta.of(held.delivery().message());
@@ -66,7 +107,11 @@ final class AcknowledgementTimeouts {
         return consumer != null && consumer.progress.hasPassed(tag);
     }
 
+    /** Empty while the client has an extension, because it then does not count as hanging. */
     Optional<CurrentDelivery> currentDelivery() {
+        if (!extensions.isEmpty()) {
+            return Optional.empty();
+        }
         List<CurrentDelivery> first = new ArrayList<>(1);
         settling.forEach((tag, held) -> {
             if (first.isEmpty()
@@ -79,6 +124,15 @@ final class AcknowledgementTimeouts {
             }
         });
         return first.stream().findFirst();
+    }
+
+    /** A delivery after an extended one may be waiting for it in the client's buffer, so its time does not run yet. */
+    private long due(long tag, Unacked delivery, long firstExtended) {
+        Extension extended = extensions.get(tag);
+        if (delivery.isTakenBack() || (extended == null && tag > firstExtended && !isPassed(tag, delivery))) {
+            return NEVER;
+        }
+        return extended == null ? due(startOf(tag, delivery), delivery.source()) : extended.dueMillis;
     }
 
     private long due(long startMillis, Unacked.Source source) {
@@ -119,8 +173,10 @@ final class AcknowledgementTimeouts {
     private void look(long nowMillis) {
         nextLookMillis = settling.outstanding() == 0 ? NEVER : nowMillis + LOOK_MILLIS;
         Map<Long, Unacked> late = new LinkedHashMap<>();
+        long firstExtended =
+                extensions.keySet().stream().min(Comparator.naturalOrder()).orElse(Long.MAX_VALUE);
         settling.forEach((tag, delivery) -> {
-            long due = delivery.isTakenBack() ? NEVER : due(startOf(tag, delivery), delivery.source());
+            long due = due(tag, delivery, firstExtended);
             if (due <= nowMillis) {
                 late.put(tag, delivery);
             }
@@ -139,7 +195,8 @@ final class AcknowledgementTimeouts {
             return;
         }
         ChannelConsumer consumer = delivery.consumer();
-        long timeout = delivery.source().timeoutMillis(connection.context());
+        Extension extension = extensions.get(tag);
+        long timeout = extension == null ? delivery.source().timeoutMillis(connection.context()) : extension.millis;
         connection.context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
         boolean isTransactional = channel.mode() instanceof TransactionMode;
         if (isPassed(tag, delivery) && !isTransactional) {

@@ -216,6 +216,7 @@ final class ChannelConsuming {
             if (unacked.consumer() == consumer && !unacked.isTakenBack()) {
                 handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery(), settling.departureOf(unacked));
                 prefetch.settledDelivery();
+                settling.timeouts().ended(tag, unacked);
             }
         });
         waiting.removeIf(next -> {

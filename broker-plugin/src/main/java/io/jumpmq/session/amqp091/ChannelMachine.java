@@ -40,6 +40,7 @@ final class ChannelMachine {
     private final ChannelTopology topology;
     private final ChannelPublishing publishing;
     private final ChannelSettling settling;
+    private final ChannelRequests requests;
     private final ChannelConsuming consuming;
 
     private State state = State.OPEN;
@@ -54,8 +55,9 @@ final class ChannelMachine {
         this.replies = new DirectReplies(connection.context().broker().replies());
         this.topology = new ChannelTopology(this, connection);
         ContentWriter writer = new ContentWriter(number, connection);
-        this.publishing = new ChannelPublishing(this, connection, replies, writer, counters);
         this.settling = new ChannelSettling(this, connection, prefetch, writer, counters);
+        this.requests = new ChannelRequests(this, connection, settling, writer);
+        this.publishing = new ChannelPublishing(this, connection, replies, requests, writer, counters);
         this.consuming = new ChannelConsuming(this, connection, settling, replies, prefetch, writer, counters);
         totals.channels(loop()).channelOpened();
     }
@@ -223,7 +225,7 @@ final class ChannelMachine {
         if (mode instanceof ConfirmMode) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "cannot switch from confirm to tx mode");
         } else if (mode == ChannelMode.Plain.PLAIN) {
-            mode = new TransactionMode(this, connection, publishing, settling);
+            mode = new TransactionMode(this, connection, publishing, settling, requests);
         }
         send(new Method.TxSelectOk());
     }

@@ -43,6 +43,7 @@ final class ChannelPublishing {
     private final ChannelMachine channel;
     private final OpenConnection connection;
     private final DirectReplies replies;
+    private final ChannelRequests requests;
     private final ContentWriter writer;
     private final ChannelCounters counters;
     private final Publisher publisher;
@@ -75,11 +76,13 @@ final class ChannelPublishing {
             ChannelMachine channel,
             OpenConnection connection,
             DirectReplies replies,
+            ChannelRequests requests,
             ContentWriter writer,
             ChannelCounters counters) {
         this.channel = channel;
         this.connection = connection;
         this.replies = replies;
+        this.requests = requests;
         this.writer = writer;
         this.counters = counters;
         this.publisher = connection.newPublisher();
@@ -87,12 +90,24 @@ final class ChannelPublishing {
 
     /** Reads the arguments of basic.publish. {@link #publish} follows when the content is complete. */
     void onPublish(ByteBuf in, int index, int length) {
-        connection.gate().beginPublish();
         arguments.read(in, index, length);
+        if (!ChannelRequests.isRequest(arguments)) {
+            connection.gate().beginPublish();
+        }
     }
 
     /** Routes and publishes a message whose content is complete. */
     void publish(ContentAssembly content) {
+        if (ChannelRequests.isRequest(arguments)) {
+            requests.onRequest(
+                    new Message(
+                            VirtualHost.DELIVERY_EXCHANGE,
+                            arguments.routingKey(),
+                            content.header(),
+                            content.takeBody()),
+                    arguments.isMandatory());
+            return;
+        }
         Target to = target();
         Message message =
                 new Message(to.exchange.name(), arguments.routingKey(), admitted(content.header()), content.takeBody());

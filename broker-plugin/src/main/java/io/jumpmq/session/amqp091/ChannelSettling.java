@@ -15,6 +15,7 @@ import io.jumpmq.session.AckBarrier;
 import io.jumpmq.session.Returns;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import org.jspecify.annotations.Nullable;
 
 /** Handles a channel's basic.get, acknowledgements and rejections. Belongs to its connection's loop. */
 final class ChannelSettling {
@@ -28,6 +29,7 @@ final class ChannelSettling {
     private final Returns returns = new Returns();
     private final AcknowledgementTimeouts timeouts;
     private final HeldRejects rejects;
+    private final PostponedTags postponed = new PostponedTags();
 
     ChannelSettling(
             ChannelMachine channel,
@@ -84,6 +86,16 @@ final class ChannelSettling {
     /** Marks a delivery as unacknowledged again, because the transaction that settled it was not committed. */
     void putBack(long tag, Unacked delivery) {
         unacked.putBack(tag, delivery);
+    }
+
+    /** Undoes {@link #putBack}. Returns false if the delivery has ended meanwhile. */
+    boolean takeAgain(long tag) {
+        return unacked.take(tag) != null;
+    }
+
+    /** Null unless the delivery is unacknowledged. */
+    @Nullable Unacked find(long tag) {
+        return unacked.get(tag);
     }
 
     /** Visits all unacknowledged deliveries, oldest first. */
@@ -149,16 +161,17 @@ final class ChannelSettling {
     /** Settles one delivery or, with {@code multiple}, all deliveries up to and including the tag. */
     void settle(long tag, boolean multiple, Settlement how) {
         if (multiple) {
-            if (tag != 0 && !unacked.holds(tag)) {
+            if (tag != 0 && !unacked.holds(tag) && !postponed.contains(tag)) {
                 throw unknownTag(tag);
             }
             unacked.takeUpTo(tag == 0 ? unacked.nextTag() - 1 : tag, (at, delivery) -> settle(at, delivery, how));
         } else {
             Unacked delivery = unacked.take(tag);
-            if (delivery == null) {
+            if (delivery != null) {
+                settle(tag, delivery, how);
+            } else if (!postponed.contains(tag)) {
                 throw unknownTag(tag);
             }
-            settle(tag, delivery, how);
         }
         settled();
     }
@@ -166,11 +179,7 @@ final class ChannelSettling {
     private void settle(long tag, Unacked delivery, Settlement said) {
         Settlement how = meaning(delivery, said);
         ChannelConsumer consumer = delivery.consumer();
-        if (consumer != null && delivery.queue().settings().retry().incidents().timesOutMessages()) {
-            long timeoutMillis = consumer.timeoutMillis(connection.context());
-            consumer.progress.settled(tag, loop.nowMillis(), timeoutMillis);
-            consumer.progressInTime.settled(delivery.deliveredMillis(), loop.nowMillis(), timeoutMillis);
-        }
+        timeouts.reached(tag, delivery);
         if (channel.mode() instanceof TransactionMode transaction) {
             transaction.settle(tag, delivery, how);
         } else if (consumer != null
@@ -198,9 +207,23 @@ final class ChannelSettling {
     /** Returns one delivery that has timed out to its queue. Its tag stays valid, and settling it has no effect. */
     void takeBack(long tag, Unacked overdue) {
         unacked.replace(tag, overdue.takenBack());
+        timeouts.ended(tag, overdue);
         returns.settle(loop, overdue.port(), Settlement.TIMEOUT, overdue.delivery());
         prefetch.settledDelivery();
         settled();
+    }
+
+    /**
+     * Forgets a delivery that a worker's request returns to its queue. Its tag stays valid, and settling it has no effect.
+     * The caller must then call {@link #settled}.
+     */
+    void postpone(long tag, Unacked held) {
+        unacked.take(tag);
+        postponed.add(tag);
+        timeouts.reached(tag, held);
+        release(tag, held);
+        connection.ackBarrier().forget(held.queue());
+        freePrefetch(tag, held);
     }
 
     private static AmqpException unknownTag(long tag) {
@@ -209,8 +232,7 @@ final class ChannelSettling {
 
     /** Settles one delivery of a batch. The caller must call {@link #settled} after the last one. */
     void settleNow(long tag, Unacked held, Settlement said) {
-        held.hold().release();
-        connection.deliveryMix().ended(held.queue(), held.delivery());
+        release(tag, held);
         if (held.isTakenBack()) {
             connection.ackBarrier().forget(held.queue());
             return;
@@ -221,6 +243,16 @@ final class ChannelSettling {
         }
         AckBarrier barrier = connection.ackBarrier();
         barrier.settle(held.queue(), held.port(), how, held.delivery(), held.hold(), returns, barrier.parkedSoFar());
+        freePrefetch(tag, held);
+    }
+
+    private void release(long tag, Unacked held) {
+        held.hold().release();
+        connection.deliveryMix().ended(held.queue(), held.delivery());
+        timeouts.ended(tag, held);
+    }
+
+    private void freePrefetch(long tag, Unacked held) {
         if (held.consumer() != null) {
             prefetch.settledDelivery();
         } else {

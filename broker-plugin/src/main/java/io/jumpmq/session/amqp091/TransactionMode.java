@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Transactions on a channel: publishes and acknowledgements take effect at tx.commit. */
+/** Transactions on a channel: publishes, acknowledgements and workers' requests take effect at tx.commit. */
 final class TransactionMode implements ChannelMode {
     /**
      * How long a commit may continue after its channel has closed. The commit keeps the deliveries that it will settle,
@@ -28,8 +28,10 @@ final class TransactionMode implements ChannelMode {
     private final OpenConnection connection;
     private final ChannelPublishing publishing;
     private final ChannelSettling settling;
+    private final ChannelRequests requesting;
     private List<Publish> publications = new ArrayList<>();
     private List<Settle> settlements = new ArrayList<>();
+    private List<Requested> requests = new ArrayList<>(0);
     private long uncommittedBytes;
     private @Nullable Commit pending;
 
@@ -43,12 +45,19 @@ final class TransactionMode implements ChannelMode {
 
     private record Settle(long tag, Unacked unacked, Settlement how) {}
 
+    private record Requested(ChannelRequests.Request request, boolean wasHeld) {}
+
     TransactionMode(
-            ChannelMachine channel, OpenConnection connection, ChannelPublishing publishing, ChannelSettling settling) {
+            ChannelMachine channel,
+            OpenConnection connection,
+            ChannelPublishing publishing,
+            ChannelSettling settling,
+            ChannelRequests requesting) {
         this.channel = channel;
         this.connection = connection;
         this.publishing = publishing;
         this.settling = settling;
+        this.requesting = requesting;
     }
 
     /**
@@ -57,9 +66,19 @@ final class TransactionMode implements ChannelMode {
      */
     void publish(
             ExchangeRecord exchange, Message message, boolean mandatory, List<String> queues, long routingVersion) {
+        hold(message);
+        publications.add(new Publish(exchange, message, mandatory, queues, routingVersion));
+    }
+
+    /** See {@link ChannelRequests#apply}. */
+    void request(ChannelRequests.Request request, boolean wasHeld) {
+        hold(request.message());
+        requests.add(new Requested(request, wasHeld));
+    }
+
+    private void hold(Message message) {
         connection.memory().hold(message.footprint());
         uncommittedBytes += message.footprint();
-        publications.add(new Publish(exchange, message, mandatory, queues, routingVersion));
     }
 
     void settle(long tag, Unacked unacked, Settlement how) {
@@ -81,7 +100,7 @@ final class TransactionMode implements ChannelMode {
                 .map(one -> publishing.routeAtCommit(one.exchange, one.message, one.queues, one.routingVersion))
                 .toList();
         List<Publish> published = publications;
-        Commit commit = new Commit(settlements);
+        Commit commit = new Commit(settlements, requests);
         pending = commit;
         forgetPublications();
         settlements = new ArrayList<>();
@@ -101,6 +120,7 @@ final class TransactionMode implements ChannelMode {
     }
 
     private void forgetPublications() {
+        requests = new ArrayList<>(0);
         publications = new ArrayList<>();
         connection.memory().hold(-uncommittedBytes);
         uncommittedBytes = 0;
@@ -133,6 +153,7 @@ final class TransactionMode implements ChannelMode {
         private int open = 1;
 
         private final List<Settle> settled;
+        private final List<Requested> requested;
 
         /** Whether a message or settlement may not have reached its queue, or the queue has refused the message. */
         private boolean hasFailed;
@@ -140,7 +161,8 @@ final class TransactionMode implements ChannelMode {
         /** The time limit of this commit, which starts when the channel closes. */
         private Timer timeout = Timer.NONE;
 
-        private Commit(List<Settle> settled) {
+        private Commit(List<Settle> settled, List<Requested> requested) {
+            this.requested = requested;
             this.settled = settled;
         }
 
@@ -166,7 +188,21 @@ final class TransactionMode implements ChannelMode {
             settleAll();
         }
 
+        /** A delivery's settlement comes after its request, and so is ignored if the request has ended the delivery. */
+        private void applyRequests() {
+            settled.forEach(one -> settling.putBack(one.tag, one.unacked));
+            for (Requested one : requested) {
+                open++;
+                requesting.apply(one.request, one.wasHeld, this::onSafe);
+            }
+            requested.clear();
+            settled.removeIf(one -> !settling.takeAgain(one.tag));
+        }
+
         private void settleAll() {
+            if (!hasFailed && !requested.isEmpty()) {
+                applyRequests();
+            }
             settled.forEach(this::settle);
             settled.clear();
             settling.settled();

@@ -8,6 +8,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -18,6 +19,7 @@ import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.session.CurrentDelivery;
+import io.jumpmq.session.DeliveryRequests;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.HandBack;
@@ -232,22 +234,33 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         if (!about.isSettled() && (settled || isOutcome(said))) {
             Unsettled unsettled = (Unsettled) about.getContext();
             Delivery delivery = unsettled.delivery;
+            DeliveryRequest backOff = null;
             if (said instanceof Modified modified && modified.getMessageAnnotations() != null) {
+                backOff = meaning(said) == Settlement.REJECT ? null : Notes.backOff(modified.getMessageAnnotations());
+                if (backOff != null) {
+                    DeliveryRequests.requireSupported(
+                            backOff, record, session.connection().context());
+                }
                 annotate(delivery, modified.getMessageAnnotations());
             }
             about.disposition(said);
             about.settle();
             if (!closed) { // If the link has closed, the delivery is already requeued.
-                onSettled(unsettled, meaning(said));
+                onSettled(unsettled, meaning(said), backOff);
             }
         }
     }
 
-    private void onSettled(Unsettled unsettled, Settlement how) {
+    private void onSettled(Unsettled unsettled, Settlement how, @Nullable DeliveryRequest backOff) {
         if (record.settings().retry().incidents().timesOutMessages()) {
             progress.settled(unsettled.tag, loop.nowMillis(), timeoutMillis());
         }
-        if (how != Settlement.RETURN || !record.settings().isolatesFailures()) {
+        if (backOff != null) {
+            release(unsettled);
+            session.connection().ackBarrier().forget(record);
+            queue.request(loop, unsettled.delivery, backOff, unused -> {});
+            return;
+        } else if (how != Settlement.RETURN || !record.settings().isolatesFailures()) {
             returnReleased(isStopping);
             settle(unsettled, how);
             return;
@@ -270,9 +283,13 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         return session.connection().deliveryMix().departure(record, one.delivery, one.sinceMillis, loop.nowMillis());
     }
 
-    private void settle(Unsettled unsettled, Settlement how) {
+    private void release(Unsettled unsettled) {
         session.connection().deliveryMix().ended(record, unsettled.delivery);
         unsettled.hold.release();
+    }
+
+    private void settle(Unsettled unsettled, Settlement how) {
+        release(unsettled);
         session.settle(record, queue, unsettled.delivery, how, unsettled.hold, unsettled.parkedBefore);
     }
 

@@ -1,8 +1,10 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.session.DeliveryRequests;
 import io.jumpmq.session.amqp10.message.Amqp10Header;
 import io.jumpmq.session.amqp10.types.FieldTableWriter;
 import io.jumpmq.value.AmqpException;
@@ -10,13 +12,14 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
-import java.time.Duration;
+import java.math.BigDecimal;
 import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.UnsignedLong;
 import org.jspecify.annotations.Nullable;
 
@@ -25,43 +28,44 @@ final class Notes {
     /** The size limit of an annotated message header, which could otherwise grow with every requeue. */
     private static final int MAX_HEADER_BYTES = 64 << 10;
 
-    /** A retry may be at most ten years away, as under {@code x-delayed-retry-min}. */
-    private static final long MAX_DELAY_MILLIS = Duration.ofDays(3_650).toMillis();
+    /** The annotation with which a consumer backs off, for this many milliseconds. */
+    private static final String BACK_OFF = "x-opt-back-off";
 
     private Notes() {}
 
     /**
      * Returns the annotations that a queue keeps. The time of the retry becomes a number, because a timestamp would lose
-     * its milliseconds in an AMQP 0-9-1 header.
-     *
-     * @throws AmqpException PRECONDITION_FAILED if that time is invalid
+     * its milliseconds in an AMQP 0-9-1 header. An invalid time is ignored, as in RabbitMQ 4.3.
      */
     static Map<Object, Object> keptBy(QueueSettings queue, Map<?, ?> annotations, long nowMillis) {
         Map<Object, Object> kept = new LinkedHashMap<>();
         annotations.forEach((name, value) -> {
-            if (RetrySettings.DELIVERY_TIME.equals(name.toString()) && (queue.quorum() || queue.isolatesFailures())) {
-                kept.put(name, deliveryTime(value, nowMillis));
-            } else if (queue.quorum()) {
+            if (RetrySettings.DELIVERY_TIME.equals(name.toString())) {
+                long millis = deliveryTime(value);
+                if (millis >= 0
+                        && millis <= nowMillis + DeliveryRequest.MAX_MILLIS
+                        && (queue.quorum() || queue.isolatesFailures())) {
+                    kept.put(name, millis);
+                }
+            } else if (queue.quorum() && !BACK_OFF.equals(name.toString())) {
                 kept.put(name, value);
             }
         });
         return kept;
     }
 
-    private static long deliveryTime(@Nullable Object value, long nowMillis) {
-        long millis = -1;
+    /** Negative if the value is no time. */
+    private static long deliveryTime(@Nullable Object value) {
         if (value instanceof Date time) {
-            millis = time.toInstant().toEpochMilli();
-        } else if (value instanceof Long || value instanceof UnsignedLong) {
-            millis = ((Number) value).longValue();
+            return time.toInstant().toEpochMilli();
         }
-        if (millis < 0 || millis > nowMillis + MAX_DELAY_MILLIS) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "invalid annotation " + RetrySettings.DELIVERY_TIME + ": expected a timestamp, or a long with the"
-                            + " milliseconds since 1970, at most ten years ahead");
-        }
-        return millis;
+        return value instanceof Long || value instanceof UnsignedLong ? ((Number) value).longValue() : -1;
+    }
+
+    /** The back-off that annotations ask for; null if they have none with a valid time. */
+    static @Nullable DeliveryRequest backOff(Map<?, ?> annotations) {
+        BigDecimal millis = DeliveryRequests.number(annotations.get(Symbol.valueOf(BACK_OFF)));
+        return millis == null ? null : DeliveryRequests.of(DeliveryRequest.Verb.BACK_OFF, millis);
     }
 
     /**

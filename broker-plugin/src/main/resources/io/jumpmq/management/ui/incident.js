@@ -13,7 +13,7 @@ import { href } from "./routes.js";
 import { lastOutcome, WAITING_ADVICE } from "./stuck-actions.js";
 
 /** The verdicts that an operator has asked for, or that pass by themselves. */
-const MILD = ["paused", "limited", "recovering", "busy_member"];
+const MILD = ["paused", "limited", "backing_off", "recovering", "busy_member"];
 
 /** The verdicts in which many keys fail, so that the oldest of them is not the cause. */
 const WIDESPREAD = ["outage", "recovering", "frequent_failures", "failing_member"];
@@ -87,7 +87,7 @@ export class Incident {
     update({ queue, members, stuck, tenants, rings }) {
         // A queue leader that runs an earlier release sends no verdict, and a paused queue has a banner of its own.
         const verdict = members?.verdict?.kind === "paused" ? null : members?.verdict;
-        const namesKey = stuck.oldest && queue.state !== "paused" && !WIDESPREAD.includes(verdict?.kind);
+        const namesKey = stuck.oldest && queue.state !== "paused" && !WIDESPREAD.includes(verdict?.kind) && typeof verdict?.failing_tenant !== "string";
         const ofTenant = this.#tenantButtons(verdict, tenants);
         const isToldByKey = namesKey && ["keeps_up", "stuck_keys"].includes(verdict?.kind) && ofTenant.length === 0;
         patch(
@@ -95,6 +95,8 @@ export class Incident {
             verdict && !isToldByKey && this.#verdict(verdict, [...this.#remedies(queue, members, rings), ...ofTenant], members.connection),
             !verdict && queue.state === "running" && lacksConsumers(queue) && this.#abandoned(queue, rings),
             namesKey && this.#stuckKey(stuck),
+            !verdict && queue.back_off_milliseconds !== undefined && warning("back-off", "The queue backs off at a consumer’s request.", buttons(button("Resume the queue", () => this.#resume(queue))), "Deliveries resume by themselves."),
+            queue.postponed_keys > 0 && h("p", { class: "banner", "data-key": "postponed" }, `Consumers have postponed ${counted(queue.postponed_keys, "key")}, whose messages count as ready.`),
         );
         this.element.hidden = !this.#banners.hasChildNodes() && !this.#result.hasChildNodes();
     }
@@ -152,6 +154,8 @@ export class Incident {
                 return [pause];
             case "no_consumers":
                 return this.#backlogButtons(queue, rings);
+            case "backing_off":
+                return [button("Resume the queue", () => this.#resume(queue))];
             case "limited":
                 return [this.#view.has("administrator", "policymaker") && link("Change its policy", "policies")];
             default:
@@ -176,15 +180,17 @@ export class Incident {
     }
 
     #tenantButtons(verdict, listed) {
-        const [flooding, limited] = [verdict?.flooding_tenant, verdict?.limited_tenant].map(name => listed.find(row => row.tenant === name));
+        const [failing, flooding, limited] = [verdict?.failing_tenant, verdict?.flooding_tenant, verdict?.limited_tenant].map(name => listed.find(row => row.tenant === name));
         const tenants = this.#tenants;
-        if (flooding) {
+        if (failing) {
+            return [button("Limit the tenant…", () => tenants.manage(failing.tenant, "rate"))];
+        } else if (flooding) {
             return [
                 button("Limit the tenant…", () => tenants.manage(flooding.tenant, "max_unacked")),
                 button("Pause the tenant…", () => tenants.pauseAfterAsking(flooding.tenant)),
                 button("Purge its messages…", () => tenants.purge(flooding.tenant, this.#result)),
             ];
-        } else if (limited?.held_by === "pause") {
+        } else if (["pause", "back_off"].includes(limited?.held_by)) {
             return [button("Resume the tenant", () => tenants.resume(limited.tenant))];
         }
         return limited ? [button("Manage the tenant…", () => tenants.manage(limited.tenant))] : [];
@@ -196,6 +202,12 @@ export class Incident {
             button("Move the messages…", () => reveal(this.#forms.move)),
             button("Discard the messages…", () => reveal(this.#forms.purge)),
         ];
+    }
+
+    async #resume(queue) {
+        await this.#view.send("PUT", ["queues", queue.vhost, queue.name, "resume"], {});
+        notice("The queue is resumed.");
+        await this.#view.refresh();
     }
 
     async #close(connection) {

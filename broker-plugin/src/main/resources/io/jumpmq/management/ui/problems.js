@@ -19,14 +19,20 @@ async function send(view, method, path, body, done) {
     await view.refresh();
 }
 
-async function limitTenant(view, row) {
-    const limit = textInput({ value: String(row.max_unacked), inputmode: "numeric" });
+/** The field for each rule by which a row proposes to limit a tenant. */
+const LIMITS = {
+    max_unacked: ["Most unacknowledged messages", "The proposal is half of what it has now. A number below that of your handlers keeps some free for other tenants."],
+    rate: ["Rate", "The proposal is the rate at which its deliveries succeed now."],
+};
+
+async function limitTenant(view, row, rule) {
+    const limit = textInput({ value: String(row[rule]) });
     const told = [
         h("p", null, "Its messages wait, and none is lost. The limit stays until you remove it on the queue's page."),
-        field("Most unacknowledged messages", limit, "The proposal is half of what it has now. A number below that of your handlers keeps some free for other tenants."),
+        field(LIMITS[rule][0], limit, LIMITS[rule][1]),
     ];
     if (await confirm({ title: `Limit the tenant “${row.tenant}”?`, told, button: "Limit" })) {
-        const overrides = { [row.tenant]: { max_unacked: limit.value.trim() } };
+        const overrides = { [row.tenant]: { [rule]: limit.value.trim() } };
         await send(view, "PUT", [...queuePath(row), "tenants", "overrides"], { overrides }, "The tenant is limited.");
     }
 }
@@ -40,12 +46,16 @@ function remedy(view, row) {
         case "stranded":
             return actionButton("Drain the queue…", async () => moveLateMessages(view, await ringOf(view, row), row.name));
         case "flood":
-            return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row));
+            return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row, "max_unacked"));
+        case "tenant_failing":
+            return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row, "rate"));
         case "dropping":
         case "dead_lettering":
             return actionButton("Pause the queue…", () => pauseAfterAsking(view, row.vhost, row.name));
+        case "backing_off":
         case "paused":
             return actionButton("Resume the queue", () => send(view, "PUT", [...queuePath(row), "resume"], undefined, "The queue is resumed."));
+        case "tenant_backing_off":
         case "tenant_paused": {
             const path = [...queuePath(row), "tenants", "resume"];
             return hasTenant && actionButton("Resume the tenant", () => send(view, "POST", path, { tenant: row.tenant }, "The tenant is resumed."));

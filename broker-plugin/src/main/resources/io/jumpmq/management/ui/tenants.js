@@ -10,6 +10,7 @@ import { askForPause, durationField } from "./pause.js";
 const MOST_ROWS = 100;
 const HOLDS = {
     pause: ["paused", "change"],
+    back_off: ["back-off", "change"],
     outage: ["outage", "bad"],
     trial: ["trial", "bad"],
     rate: ["rate", "plain"],
@@ -29,9 +30,10 @@ const rules = values => Object.entries(values).map(([name, value]) => `${name.re
 
 function hold(row) {
     const [text, kind] = HOLDS[row.held_by] ?? [];
+    const left = row.resumes_in_milliseconds ?? (row.back_off_milliseconds || null);
     return [
         text ? badge(text, kind) : !row.full && "–",
-        row.resumes_in_milliseconds !== null && h("div", { class: "muted" }, h("small", null, `resumes in ${duration(row.resumes_in_milliseconds)}`)),
+        left !== null && h("div", { class: "muted" }, h("small", null, `resumes in ${duration(left)}`)),
         row.full && [" ", badge("full", "bad")],
     ];
 }
@@ -73,7 +75,7 @@ export class Tenants {
 
     #table({ total, held_back, defaults, tenants }) {
         const actions = ({ tenant, held_by }) => [
-            held_by === "pause" && button("Resume", () => this.resume(tenant)),
+            ["pause", "back_off"].includes(held_by) && button("Resume", () => this.resume(tenant)),
             button("Manage…", () => this.manage(tenant)),
         ];
         const columns = [
@@ -82,6 +84,7 @@ export class Tenants {
             { title: "Unacked", numeric: true, minor: true, cell: row => count(row.messages_unacknowledged) },
             { title: "Oldest", numeric: true, cell: row => duration(row.oldest_milliseconds) },
             { title: "Deliveries", numeric: true, cell: row => rate(row.deliveries_per_second) },
+            { title: "Failures", numeric: true, cell: row => rate(row.failures_per_second) },
             { title: "Held by", cell: hold },
             { title: "Overrides", cell: row => rules(row.overrides) || "–" },
             { title: "Actions", cell: row => h("div", { class: "actions" }, actions(row)) },

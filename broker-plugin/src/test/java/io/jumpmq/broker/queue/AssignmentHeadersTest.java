@@ -113,7 +113,7 @@ class AssignmentHeadersTest {
         assertThat(window - consumer.windowBytes()).isEqualTo(delivery.message().footprint());
         assertThat(delivery.message().header("x-bucket")).isEqualTo(ElasticHash.bucket("k".getBytes(UTF_8), 16));
 
-        test.queue.annotate(delivery, delivery.message().header().with("x-note", 1));
+        test.queue.annotate(delivery, delivery.message().header().with("x-note", 1), test.now);
         test.queue.remove(List.of(consumer), List.of(delivery), test.now);
         assertThat(test.queue.get(true, test.now).message().headers()).containsOnlyKeys("x-note");
     }

@@ -67,7 +67,7 @@ class DeliveryMemoryTest {
     void anAnnotationReachesTheNextConsumerEvenIfTheMessageIsLoadedBeforeTheLogIsUpdated() {
         Delivery delivery = deliver(Rules.plain().quorum(), BODY);
 
-        test.queue.annotate(delivery, delivery.message().header().with("reason", "busy"));
+        test.queue.annotate(delivery, delivery.message().header().with("reason", "busy"), test.now);
         test.queue.settle(Settlement.RETURN, List.of(delivery), test.now);
         answerLoads();
 
@@ -80,7 +80,7 @@ class DeliveryMemoryTest {
     void anAnnotationIsStoredWithTheBodyEvenIfTheMessageIsNotRedelivered() {
         Delivery delivery = deliver(Rules.plain().quorum(), BODY);
 
-        test.queue.annotate(delivery, delivery.message().header().with("reason", "busy"));
+        test.queue.annotate(delivery, delivery.message().header().with("reason", "busy"), test.now);
         test.queue.remove(List.of(consumer), List.of(delivery), test.now);
         answerLoads();
 

@@ -40,7 +40,7 @@ class RetryRulesTest {
 
     private void chooseTime(String name, long millis) {
         Delivery delivery = test.delivery(name);
-        test.queue.annotate(delivery, delivery.message().header().with(RetrySettings.DELIVERY_TIME, millis));
+        test.queue.annotate(delivery, delivery.message().header().with(RetrySettings.DELIVERY_TIME, millis), test.now);
     }
 
     /** Ends the only consumer three times, the last time during the trial of the message that it has. */

@@ -7,6 +7,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -17,6 +18,7 @@ import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.stats.Failures;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
+import io.jumpmq.broker.queue.stats.Verdict;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -200,6 +202,17 @@ final class ScriptedQueue implements ConsumerEndpoint {
         pass(0);
     }
 
+    DeliveryRequest.Outcome request(DeliveryRequest.Verb verb, String name, long millis) {
+        Delivery delivery = delivery(name);
+        DeliveryRequest request = new DeliveryRequest(verb, millis);
+        if (request.endsDelivery()) {
+            held.remove(held().indexOf(name));
+        }
+        DeliveryRequest.Outcome outcome = queue.requests().apply(delivery, request, now);
+        pass(0);
+        return outcome;
+    }
+
     void ack(String... names) {
         settle(Settlement.ACK, names);
     }
@@ -293,6 +306,15 @@ final class ScriptedQueue implements ConsumerEndpoint {
                 .backlogs()
                 .get(0)
                 .hold();
+    }
+
+    /** Lets time pass with a review every second, and returns the verdict. */
+    Verdict review(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            pass(1_000);
+            queue.reviewConsumers(now);
+        }
+        return Objects.requireNonNull(queue.statistics().elasticFigures()).verdict();
     }
 
     /** The statistics of an elastic queue. */

@@ -157,7 +157,8 @@ class UnsettledDeliveriesTest {
         test.join("m", 0);
         test.publish("a");
         Delivery delivery = test.delivery("a");
-        test.queue.annotate(delivery, delivery.message().header().with(RetrySettings.DELIVERY_TIME, test.now() + 700));
+        test.queue.annotate(
+                delivery, delivery.message().header().with(RetrySettings.DELIVERY_TIME, test.now() + 700), test.now());
         test.settle(Settlement.REQUEUE, "a");
         test.received();
 

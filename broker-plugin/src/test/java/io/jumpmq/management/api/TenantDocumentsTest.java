@@ -14,8 +14,9 @@ class TenantDocumentsTest {
     private static final TenantFigures TENANTS = new TenantFigures(
             9,
             1,
-            new Backlog("slow", 1, 0, 0, 0, TenantFigures.Hold.RATE),
-            new Backlog("big\n\u202e", 30_000, 0, 0, 0, null));
+            new Backlog("slow", 1, 0, 0, 0, 0, 0, TenantFigures.Hold.RATE),
+            null,
+            new Backlog("big\n\u202e", 30_000, 0, 0, 0, 0, 0, null));
 
     private static Map<String, Object> verdict(Verdict.Kind kind, boolean showsNames) {
         return verdict(kind, TENANTS, showsNames);
@@ -53,8 +54,8 @@ class TenantDocumentsTest {
 
     @Test
     void anOutageOfTheWholeQueueIsNotBlamedOnOneTenant() {
-        TenantFigures tenants =
-                new TenantFigures(9, 1, new Backlog("big", 2_000, 0, 0, 0, TenantFigures.Hold.OUTAGE), null);
+        TenantFigures tenants = new TenantFigures(
+                9, 1, new Backlog("big", 2_000, 0, 0, 0, 0, 0, TenantFigures.Hold.OUTAGE), null, null);
 
         assertThat(verdict(Verdict.Kind.OUTAGE, tenants, true))
                 .containsEntry("summary", "Summary.")
@@ -64,8 +65,8 @@ class TenantDocumentsTest {
 
     @Test
     void anOutageOfTheOnlyTenantWithMessagesNamesIt() {
-        TenantFigures tenants =
-                new TenantFigures(1, 1, new Backlog("big", 2_000, 0, 0, 0, TenantFigures.Hold.OUTAGE), null);
+        TenantFigures tenants = new TenantFigures(
+                1, 1, new Backlog("big", 2_000, 0, 0, 0, 0, 0, TenantFigures.Hold.OUTAGE), null, null);
 
         assertThat(verdict(Verdict.Kind.OUTAGE, tenants, true)).containsEntry("limited_tenant", "big");
     }

@@ -178,12 +178,31 @@ class ReturnedDeliveriesTest {
     }
 
     @Test
-    void anInvalidTimeForARetryEndsTheLinkAndLosesNothing() {
+    void anInvalidTimeForARetryIsIgnored() {
         Conversation worker = worker(Map.of());
         worker.settle(0, 0, retryAt("soon"));
+        talk.node.advance(590_000);
+        worker.pause();
+        assertThat(worker.received()).hasSize(2);
 
-        assertThat(worker.last(Detach.class).getError().getDescription()).contains("x-opt-delivery-time");
-        assertThat(worker(Map.of()).received()).hasSize(2);
+        talk.node.advance(10_000);
+        worker.pause();
+        assertThat(worker.received()).hasSize(3);
+    }
+
+    @Test
+    void aConsumerBacksOff() {
+        Conversation worker = worker(Map.of());
+        Modified modified = new Modified();
+        modified.setMessageAnnotations(Map.of(Symbol.valueOf("x-opt-back-off"), 30_000));
+        worker.settle(0, 0, modified);
+        talk.node.advance(29_000);
+        worker.pause();
+        assertThat(worker.received()).hasSize(2);
+
+        talk.node.advance(1_000);
+        worker.pause();
+        assertThat(worker.received()).hasSize(3);
     }
 
     @Test

@@ -14,9 +14,7 @@ import io.jumpmq.broker.catalog.SettingRule;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
-import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
-import io.jumpmq.value.ReplyCode;
 import java.util.EnumSet;
 import java.util.stream.Stream;
 
@@ -49,7 +47,7 @@ public final class OptionUpgrade {
                     .findFirst()
                     .orElse(null);
             if (argument != null && vhost != null && vhost.queue(declare.name()) == null) {
-                throw unsupported("the argument " + argument);
+                throw ClusterRecord.unsupported("the argument " + argument);
             }
         }
         if (command instanceof Command.SetPolicy set) {
@@ -57,11 +55,11 @@ public final class OptionUpgrade {
                     .filter(option -> !cluster.allKnow(option.rule().version()))
                     .findFirst()
                     .ifPresent(option -> {
-                        throw unsupported("the policy key " + option.key());
+                        throw ClusterRecord.unsupported("the policy key " + option.key());
                     });
         }
         if (command instanceof Command.SetPolicy set && isAuto(set.policy()) && !cluster.allKnow(AUTO_BALANCE)) {
-            throw unsupported("the balance auto");
+            throw ClusterRecord.unsupported("the balance auto");
         }
     }
 
@@ -73,10 +71,10 @@ public final class OptionUpgrade {
         if (cluster.allKnow(QueueSetting.OPTIONS_VERSION)) {
 
             if (isAuto(declared.arguments()) && !cluster.allKnow(AUTO_BALANCE)) {
-                throw unsupported("x-balance=auto");
+                throw ClusterRecord.unsupported("x-balance=auto");
             }
         } else if (limitsClassicQueue(declared.arguments())) {
-            throw unsupported(QueueSetting.DELIVERY_LIMIT.argument() + " on a classic queue");
+            throw ClusterRecord.unsupported(QueueSetting.DELIVERY_LIMIT.argument() + " on a classic queue");
         }
     }
 
@@ -149,11 +147,5 @@ public final class OptionUpgrade {
 
     private static boolean limitsClassicQueue(FieldTable arguments) {
         return arguments.has(QueueSetting.DELIVERY_LIMIT.argument()) && !QueueArguments.isQuorum(arguments);
-    }
-
-    private static AmqpException unsupported(String what) {
-        return new AmqpException(
-                ReplyCode.PRECONDITION_FAILED,
-                what + " is not supported by all nodes of the cluster: finish the upgrade first");
     }
 }

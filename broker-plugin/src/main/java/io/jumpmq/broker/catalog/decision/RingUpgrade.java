@@ -11,8 +11,6 @@ import io.jumpmq.broker.catalog.Inequivalence;
 import io.jumpmq.broker.catalog.RingSettings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
-import io.jumpmq.value.AmqpException;
-import io.jumpmq.value.ReplyCode;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -26,13 +24,13 @@ public final class RingUpgrade {
     /** Refuses a pin, or a new ring with a seed (406), before it enters the log of a cluster with an older member. */
     public static void requireProposable(Command command, Catalog catalog) {
         if (command instanceof Command.OfPins && !catalog.cluster().allKnow(ClusterRecord.OPERATOR_WEIGHTS)) {
-            throw unsupported("pinning a weight");
+            throw ClusterRecord.unsupported("pinning a weight");
         } else if (command instanceof Command.DeclareExchange declare
                 && asksForSeed(declare)
                 && !catalog.cluster().allKnow(ClusterRecord.HASH_SEEDS)) {
             VirtualHost vhost = catalog.vhost(declare.vhost());
             if (vhost != null && vhost.exchange(declare.name()) == null) {
-                throw unsupported("the argument " + SEED);
+                throw ClusterRecord.unsupported("the argument " + SEED);
             }
         }
     }
@@ -74,11 +72,5 @@ public final class RingUpgrade {
     private static boolean asksForSeed(Command.DeclareExchange declare) {
         return DelayedExchange.routingType(declare.type(), declare.arguments()).equals(ConsistentHashExchange.NAME)
                 && RingSettings.asksForSeed(declare.arguments());
-    }
-
-    private static AmqpException unsupported(String what) {
-        return new AmqpException(
-                ReplyCode.PRECONDITION_FAILED,
-                what + " is not supported by all nodes of the cluster: finish the upgrade first");
     }
 }

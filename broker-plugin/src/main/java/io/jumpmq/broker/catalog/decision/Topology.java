@@ -171,7 +171,7 @@ final class Topology {
     List<Change> bind(VirtualHost vhost, Command.Bind bind) {
         Destination destination = destination(vhost, bind.kind(), bind.destination(), bind.connection());
         ExchangeRecord source = vhost.requireExchange(bind.source());
-        VirtualHost.requireNotDefault(bind.source());
+        VirtualHost.requireBindable(bind.source());
         source.requireType();
         requireShort("routing key", bind.key());
         accept(() -> source.router().validate(new BindingRecord(destination, bind.key(), bind.arguments())));

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.backlog;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.limit.BackOff;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Stamp;
@@ -57,6 +58,9 @@ public interface Backlog {
     default @Nullable Tenant tenantOf(QueueEntry entry) {
         return null;
     }
+
+    /** Gives a tenant a back-off, or takes it away. It has no effect unless the queue has tenants. */
+    default void setBackOff(String tenant, @Nullable BackOff backOff) {}
 
     /** Whether the queue is known to have ready or unsettled messages of other tenants than this one. */
     default boolean hasMessagesBeside(Tenant tenant) {

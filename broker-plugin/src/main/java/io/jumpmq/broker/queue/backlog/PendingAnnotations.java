@@ -32,6 +32,11 @@ public final class PendingAnnotations {
     /** The positions that the log has yet to rewrite. The first is being loaded. */
     private final ArrayDeque<Long> unwritten = new ArrayDeque<>(0);
 
+    /** An action that waits until this many positions have left {@link #unwritten}. */
+    private record Waiting(long count, Runnable action) {}
+
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
+    private long added;
     private long footprint;
 
     PendingAnnotations(MessageLog log) {
@@ -43,8 +48,21 @@ public final class PendingAnnotations {
         byPosition.put(entry.position(), new Pending(entry, entry.footprint()));
         footprint += entry.footprint();
         unwritten.add(entry.position());
+        added++;
         if (unwritten.size() == 1) {
             loadNext();
+        }
+    }
+
+    /** Runs an action once the log has been given all headers that have changed so far. */
+    public void whenWritten(Runnable action) {
+        waiting.add(new Waiting(added, action));
+        runWaiting();
+    }
+
+    private void runWaiting() {
+        while (!waiting.isEmpty() && waiting.element().count <= added - unwritten.size()) {
+            waiting.remove().action.run();
         }
     }
 
@@ -67,6 +85,7 @@ public final class PendingAnnotations {
             entry.releaseBody();
         }
         loadNext();
+        runWaiting();
     }
 
     /** Forgets a message, and returns its new header if it had one. */

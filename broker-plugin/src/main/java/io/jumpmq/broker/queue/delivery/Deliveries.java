@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.retry.ChosenTimes;
 import io.jumpmq.broker.queue.retry.Recipient;
 import io.jumpmq.broker.queue.retry.Requeue;
 import io.jumpmq.broker.queue.retry.Retries;
@@ -85,7 +86,7 @@ public final class Deliveries implements Claimable {
         consumer.countDelivery();
         consumers.control().delivered(nowMillis);
         counters.countDelivery(consumer.noAck());
-        Delivery delivery = handOut(entry, consumer, consumer.noAck());
+        Delivery delivery = handOut(entry, consumer, consumer.noAck(), nowMillis);
         consumer.sent(delivery.message().footprint());
         memory.delivered(consumer);
         consumers.served(consumer);
@@ -95,16 +96,23 @@ public final class Deliveries implements Claimable {
 
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
         QueueEntry entry = consumers.control().mayFetch(nowMillis) ? feed.fetch(nowMillis) : null;
+        while (entry != null && retries.keepsPostponed(entry, nowMillis)) {
+            ready.restoreParked(entry);
+            entry = feed.fetch(nowMillis);
+        }
         if (entry == null) {
             counters.countEmptyGet();
             return null;
         }
         counters.countGet(noAck);
         consumers.control().delivered(nowMillis);
-        return handOut(entry, null, noAck);
+        return handOut(entry, null, noAck, nowMillis);
     }
 
-    private Delivery handOut(QueueEntry entry, @Nullable QueueConsumer consumer, boolean noAck) {
+    private Delivery handOut(QueueEntry entry, @Nullable QueueConsumer consumer, boolean noAck, long nowMillis) {
+        if (ChosenTimes.isAhead(entry, nowMillis)) { // An operator has ended the wait.
+            storage.annotate(entry, ChosenTimes.without(entry.message().header()));
+        }
         if (entry.redelivered()) {
             counters.countRedelivery();
             retries.recall(entry);
@@ -327,11 +335,33 @@ public final class Deliveries implements Claimable {
         return consumers.control().isPaused(DeliveryControl.Pause.RETIREMENT) ? Recipient.RELAY : Recipient.GET;
     }
 
-    public void annotate(Delivery delivery, MessageHeader header) {
+    /** Puts a message back without a failure. Its key waits until the given time. */
+    public void postpone(Delivery delivery, long dueMillis, long nowMillis) {
+        QueueEntry held = unacked.get(delivery.position(), delivery.attempt());
+        if (held != null) {
+            feed.finished(held, nowMillis);
+            if (dueMillis > nowMillis) {
+                annotate(held, ChosenTimes.with(held.message().header(), dueMillis));
+            }
+        }
+        QueueEntry entry = take(delivery);
+        if (entry != null && !passesBack(entry, Settlement.RETURN)) {
+            retries.postpone(entry, nowMillis);
+        }
+        feed.dropOverflow();
+        deliverReady(nowMillis);
+    }
+
+    public void annotate(Delivery delivery, MessageHeader header, long nowMillis) {
         QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
-        if (entry != null && !entry.relayed()) {
-            retries.annotating(entry, header);
-            unacked.update(entry, annotated -> storage.annotate(annotated, feed.unlabelled(header)));
+        if (entry != null) {
+            annotate(entry, retries.withChosenTime(entry, feed.unlabelled(header), nowMillis));
+        }
+    }
+
+    private void annotate(QueueEntry held, MessageHeader header) {
+        if (!held.relayed()) {
+            unacked.update(held, entry -> storage.annotate(entry, header));
         }
     }
 

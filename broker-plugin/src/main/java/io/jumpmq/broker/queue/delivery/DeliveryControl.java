@@ -1,12 +1,14 @@
 package io.jumpmq.broker.queue.delivery;
 
+import io.jumpmq.broker.queue.limit.BackOff;
 import io.jumpmq.broker.queue.limit.Limiter;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a queue may deliver a message now, whatever the message and the consumer. Pauses, outages and the
+ * Decides whether a queue may deliver a message now, whatever the message and the consumer. Pauses, outages, a back-off and the
  * queue's {@link DeliveryLimits} share this one test. They change no consumer's state, so each consumer keeps its turn
  * while the queue waits.
  */
@@ -39,9 +41,15 @@ public final class DeliveryControl {
     /** Null if the queue has no limits. */
     private @Nullable Limiter limiter;
 
+    /** Null unless workers have lately asked the whole queue to back off. */
+    private volatile @Nullable BackOff backOff;
+
+    /** Until when the back-off has held back a message. */
+    private long backedOffMillis;
+
     private boolean limitsUnsettled;
 
-    /** Whether the rate has held back a message, so that the queue must try again at {@link #nextDeadline}. */
+    /** Whether the rate or the back-off has held back a message, so that the queue must try again at {@link #nextDeadline}. */
     private boolean isWaiting;
 
     private long deliveredMillis;
@@ -63,6 +71,24 @@ public final class DeliveryControl {
         }
     }
 
+    /** Must also be called whenever the end of the wait changes. The caller must then deliver. */
+    public void setBackOff(@Nullable BackOff next) {
+        backOff = next;
+        backedOffMillis = 0;
+        isWaiting = false;
+    }
+
+    /**
+     * The time for which a back-off still stops all deliveries. It is 0 while the back-off only slows them, and empty if
+     * it does neither. Any thread may call it, and the value may be slightly stale.
+     */
+    public OptionalLong backOffMillis(long nowMillis) {
+        BackOff current = backOff;
+        return current != null && (nowMillis < current.untilMillis() || nowMillis < backedOffMillis + LONG_WAIT_MILLIS)
+                ? OptionalLong.of(Math.max(0, current.untilMillis() - nowMillis))
+                : OptionalLong.empty();
+    }
+
     /** Adds or removes a reason to stop all deliveries to consumers. After the last, the caller must deliver. */
     public void setPaused(Pause reason, boolean on) {
         pauses = on ? pauses | reason.bit() : pauses & ~reason.bit();
@@ -72,16 +98,30 @@ public final class DeliveryControl {
         return (pauses & reason.bit()) != 0;
     }
 
-    /** Whether a consumer may get a waiting message now. If only the rate forbids it, this sets {@link #nextDeadline}. */
+    /** Whether a consumer may get a waiting message now. If only time must pass, this sets {@link #nextDeadline}. */
     public boolean mayDeliver(long nowMillis) {
-        if (pauses != 0 || limiter == null) {
-            return pauses == 0;
-        } else if (limiter.isFull(unacked.count())) {
+        if (pauses != 0 || isFull()) {
             return false;
+        } else if (nowMillis >= nextMillis()) {
+            return true;
         }
-        boolean isEarly = nowMillis < limiter.nextMillis();
-        isWaiting |= isEarly;
-        return !isEarly;
+        isWaiting = true;
+        backedOffMillis = nowMillis < backOffNextMillis() ? backOffNextMillis() : backedOffMillis;
+        return false;
+    }
+
+    private boolean isFull() {
+        return limiter != null && limiter.isFull(unacked.count());
+    }
+
+    /** The time from which the rate and the back-off allow the next delivery. */
+    private long nextMillis() {
+        return Math.max(limiter == null ? Long.MIN_VALUE : limiter.nextMillis(), backOffNextMillis());
+    }
+
+    private long backOffNextMillis() {
+        BackOff current = backOff;
+        return current == null ? Long.MIN_VALUE : current.nextMillis();
     }
 
     /** As {@link #mayDeliver}, for a message that has just arrived. It must not overtake those that wait for the rate. */
@@ -91,9 +131,7 @@ public final class DeliveryControl {
 
     /** Whether the limits allow a get. They do not apply to a retirement, which passes the messages to other queues. */
     public boolean mayFetch(long nowMillis) {
-        return limiter == null
-                || isPaused(Pause.RETIREMENT)
-                || (!limiter.isFull(unacked.count()) && nowMillis >= limiter.nextMillis());
+        return isPaused(Pause.RETIREMENT) || (!isFull() && nowMillis >= nextMillis());
     }
 
     /** Counts a delivery or a get against the rate. */
@@ -102,16 +140,20 @@ public final class DeliveryControl {
             limiter.delivered(nowMillis);
             deliveredMillis = nowMillis;
         }
+        BackOff current = backOff;
+        if (current != null && !isPaused(Pause.RETIREMENT)) {
+            current.delivered(nowMillis);
+        }
     }
 
     /** Whether a pause or a limit is in effect. Consumers then take turns after each delivery. */
     public boolean isRestricted() {
-        return pauses != 0 || limiter != null;
+        return pauses != 0 || limiter != null || backOff != null;
     }
 
     /** Whether a pause or a limit holds back the ready messages now. */
     boolean holdsBack() {
-        return pauses != 0 || isWaiting || (limiter != null && limiter.isFull(unacked.count()));
+        return pauses != 0 || isWaiting || isFull();
     }
 
     /**
@@ -130,12 +172,12 @@ public final class DeliveryControl {
                         || (isWaiting && nowMillis - deliveredMillis >= LONG_WAIT_MILLIS));
     }
 
-    /** When the rate allows a waiting message to leave; {@link QueueEntry#NEVER} if none waits for it. */
+    /** When a waiting message may leave; {@link QueueEntry#NEVER} if none waits for the rate or a back-off. */
     public long nextDeadline() {
-        return isWaiting && limiter != null ? limiter.nextMillis() : QueueEntry.NEVER;
+        return isWaiting ? nextMillis() : QueueEntry.NEVER;
     }
 
-    /** Ends the wait for the rate if its time has come. The caller must then deliver. */
+    /** Ends that wait if its time has come. The caller must then deliver. */
     public void tick(long nowMillis) {
         isWaiting &= nowMillis < nextDeadline();
     }

@@ -1,14 +1,17 @@
 package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryHolder;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -42,6 +45,9 @@ public final class UnackedMessages {
     private long headerBytes;
     private long unwrittenBytes;
     private int lastAttempt;
+
+    /** The positions of the deliveries for which workers have asked for more time. */
+    private final Set<Long> extended = new HashSet<>(0);
 
     public int count() {
         return count;
@@ -106,6 +112,28 @@ public final class UnackedMessages {
         return attempts[at] == attempt ? entries[at] : null;
     }
 
+    /** Notes that a worker has asked for more time. Returns false if the delivery is not outstanding. */
+    public boolean extend(Delivery delivery) {
+        boolean isHeld = get(delivery.position(), delivery.attempt()) != null;
+        if (isHeld) {
+            extended.add(delivery.position());
+        }
+        return isHeld;
+    }
+
+    /** Whether a worker has asked for more time. The delivery ends when that has passed, so no time is kept here. */
+    public boolean isExtended(QueueEntry entry) {
+        return !extended.isEmpty() && extended.contains(entry.position());
+    }
+
+    /** The consumers that hold such a delivery, and so do not count as hanging. */
+    public Set<QueueConsumer> extendedConsumers() {
+        return extended.stream()
+                .flatMap(position -> Stream.ofNullable(
+                        Objects.requireNonNull(entries[find(position)]).consumer()))
+                .collect(Collectors.toSet());
+    }
+
     /** The attempt number of the unsettled delivery at a position; 0 if there is none. */
     public int attemptAt(long position) {
         int at = find(position);
@@ -121,6 +149,9 @@ public final class UnackedMessages {
         }
         free(at);
         account(-1, entry);
+        if (!extended.isEmpty()) {
+            extended.remove(position);
+        }
         if (--count == 0 && entries.length > MAX_SPARE_PLACES) {
             clear();
         }
@@ -179,6 +210,7 @@ public final class UnackedMessages {
     }
 
     public void clear() {
+        extended.clear();
         entries = new QueueEntry[MIN_PLACES];
         attempts = new int[MIN_PLACES];
         holders = new DeliveryHolder[MIN_PLACES];

@@ -70,6 +70,7 @@ public final class ElasticFeed implements Feed {
         this.members = ready.members();
         this.loads = ready.parts().loads();
         this.lag = ready.parts().lag();
+        lag.adopt(settings.limits());
         this.rule = new DeliveryRule(buckets, consumers.control());
         this.claimed = new ClaimedBuckets(buckets, consumers.control());
         this.earlier = ready.parts().earlier();
@@ -81,6 +82,7 @@ public final class ElasticFeed implements Feed {
     @Override
     public void adopt(QueueSettings settings, long nowMillis) {
         limits = new QueueLimits(settings);
+        lag.adopt(settings.limits());
         ready.adopt(Objects.requireNonNull(settings.elastic()), nowMillis);
     }
 
@@ -401,6 +403,7 @@ public final class ElasticFeed implements Feed {
     public void failed(QueueEntry entry, long nowMillis) {
         members.windows().failed((BucketEntry) entry, nowMillis);
         lag.meter().failed((BucketEntry) entry, nowMillis);
+        ((BucketEntry) entry).tenant().failed(nowMillis);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.elastic.balancing.LagMeter;
 import io.jumpmq.broker.queue.elastic.balancing.MemberLag;
 import io.jumpmq.broker.queue.elastic.balancing.OvertakenMembers;
 import io.jumpmq.broker.queue.elastic.diagnosis.Diagnosis;
+import io.jumpmq.broker.queue.elastic.diagnosis.UsefulConsumers;
 import io.jumpmq.broker.queue.elastic.diagnosis.VerdictEvents;
 import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
@@ -16,6 +17,7 @@ import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
@@ -49,6 +51,7 @@ public final class LagControl {
     private final ElasticMembers members;
     private final ArrivalTimes arrivals;
     private final VerdictEvents events;
+    private final UsefulConsumers useful;
 
     /** The verdict of the last round. */
     private Verdict measured = Verdict.IDLE;
@@ -75,13 +78,19 @@ public final class LagControl {
             ElasticMembers members,
             ArrivalTimes arrivals,
             Interruptions interruptions,
+            UsefulConsumers useful,
             Consumer<QueueEvent> events) {
+        this.useful = useful;
         this.meter = new LagMeter(buckets, members, arrivals, interruptions);
         this.interruptions = interruptions;
         this.buckets = buckets;
         this.members = members;
         this.arrivals = arrivals;
         this.events = new VerdictEvents(events);
+    }
+
+    void adopt(DeliveryLimits limits) {
+        useful.adopt(limits);
     }
 
     LagMeter meter() {
@@ -179,9 +188,13 @@ public final class LagControl {
             case NONE -> null;
             case PAUSE -> Kind.PAUSED;
             case OUTAGE -> Kind.OUTAGE;
-            case LIMIT -> measured.kind() == Kind.KEEPS_UP ? Kind.LIMITED : null;
+            case LIMIT -> measured.kind() == Kind.KEEPS_UP ? limit() : null;
             case RECOVERY -> measured.kind() == Kind.KEEPS_UP ? Kind.RECOVERING : null;
         };
+    }
+
+    private Kind limit() {
+        return interruptions.isBackingOff() ? Kind.BACKING_OFF : Kind.LIMITED;
     }
 
     private int activeMembers() {
@@ -238,7 +251,7 @@ public final class LagControl {
         LagMeter.Round round = meter.endRound(unacked, nowMillis);
         OvertakenMembers overtaken = OvertakenMembers.find(buckets, members, interruptions.phase(), nowMillis);
         overtakenMoves = overtaken.moves();
-        measured = Diagnosis.of(round, members.roster().balance(), meter.failures(), overtaken);
+        measured = useful.applyTo(Diagnosis.of(round, members.roster().balance(), meter.failures(), overtaken), round);
         Stream<ElasticMember> stalled = round.members().stream()
                 .filter(lag -> lag.isStalled() && members.roster().balance() == Balance.AUTO)
                 .map(MemberLag::member);

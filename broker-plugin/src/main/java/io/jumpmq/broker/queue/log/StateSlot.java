@@ -27,7 +27,9 @@ public enum StateSlot {
     /** The position of an ordered ring's gate, and when it released which messages. */
     GATE(8),
     /** From which position on the messages were stored under the current key and tenant. */
-    KEY_CHANGE(10);
+    KEY_CHANGE(10),
+    /** One record for each back-off of a tenant or of the whole queue. */
+    BACK_OFFS(11);
 
     /** The slot's number in stored records. It must not change. */
     final byte number;

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.stats.TenantListing;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
 import java.util.Collection;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,8 +59,14 @@ public interface QueueLeader extends LeaderPort, LogListener {
      */
     void pauseDeliveries(Loop from, long durationMillis, Receiver<QueueReply<QueueReply.Done>> answer);
 
-    /** Ends an operator's pause, and answers once that is safe. Any loop may call it. */
+    /** Ends an operator's pause and all back-offs, and answers once that is safe. Any loop may call it. */
     void resumeDeliveries(Loop from, Receiver<QueueReply<QueueReply.Done>> answer);
+
+    /** Ends a tenant's back-off, and answers once that is safe. Any loop may call it. */
+    void endBackOff(Loop from, String tenant, Receiver<QueueReply<QueueReply.Done>> answer);
+
+    /** See {@code DeliveryControl.backOffMillis}. Any thread may call it. */
+    OptionalLong backOffMillis(long nowMillis);
 
     /** Null unless an operator has paused the queue. Any thread may call it. */
     @Nullable PausePeriod pausePeriod();

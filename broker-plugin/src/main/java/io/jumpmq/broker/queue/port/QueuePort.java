@@ -92,6 +92,13 @@ public interface QueuePort extends CreditSource {
     /** Replaces the header of a message that is about to be requeued. */
     void annotate(Loop from, Delivery delivery, MessageHeader header);
 
+    /** Applies a worker's request. If that ends the delivery, the answer comes once its effect is safe. */
+    void request(
+            Loop from,
+            Delivery delivery,
+            DeliveryRequest request,
+            Receiver<QueueReply<DeliveryRequest.Outcome>> answer);
+
     /** Settles a delivery. It is ignored if it is no longer outstanding. */
     void settle(Loop from, Settlement how, Delivery delivery);
 

@@ -76,8 +76,9 @@ final class Admissions {
 
     private KeyState setAside(QueueEntry entry, long dueMillis, long nowMillis) {
         KeyState state = keys.stateOf(entry, nowMillis);
-        if (state.position != entry.position()) {
+        if (state.position != entry.position() || state.isPostponed) {
             state.follow(entry.position());
+            state.isPostponed = false;
             state.lastOutcome = Settlement.DEPARTURE;
             state.exemption = Exemption.SUSPECT;
         }

@@ -4,23 +4,26 @@ import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.value.FieldTable;
-import java.util.HashMap;
-import java.util.Map;
 
 /**
- * The times that consumers have chosen for retries, from a delivery's annotation until its requeue. The annotation stays
- * on the message, so only a new value is a choice.
+ * Keeps the time that a consumer has chosen for a message's next delivery in a header of the message. So the log stores
+ * and replicates it, and it costs no memory while the message is paged out.
  */
-final class ChosenTimes {
+public final class ChosenTimes {
     static final long NONE = -1;
 
-    private final Map<Long, Long> byPosition = new HashMap<>(0);
+    /** In milliseconds since the epoch. It counts only if this queue has changed the message's headers. */
+    private static final String HEADER = "x-postponed-until";
 
-    void note(QueueEntry entry, MessageHeader annotated) {
+    private ChosenTimes() {}
+
+    /**
+     * The time that an AMQP 1.0 consumer chooses by its annotations; {@link #NONE} if there is none. The annotation stays
+     * on the message, so only a new value is a choice.
+     */
+    static long annotated(QueueEntry entry, MessageHeader annotated) {
         long millis = timeIn(annotated);
-        if (millis != NONE && millis != timeIn(entry.message().header())) {
-            byPosition.put(entry.position(), millis);
-        }
+        return millis == timeIn(entry.message().header()) ? NONE : millis;
     }
 
     private static long timeIn(MessageHeader header) {
@@ -28,18 +31,27 @@ final class ChosenTimes {
         return headers != null && headers.get(RetrySettings.DELIVERY_TIME) instanceof Long millis ? millis : NONE;
     }
 
-    /**
-     * Removes and returns the time that was chosen for a message; {@link #NONE} if there is none. As in RabbitMQ, a time
-     * that has passed is no choice: retries without a delay would use up the delivery limit at once.
-     */
-    long take(QueueEntry entry, long nowMillis) {
-        Long millis = byPosition.isEmpty() ? null : byPosition.remove(entry.position());
-        return millis == null || millis <= nowMillis ? NONE : millis;
+    public static MessageHeader with(MessageHeader header, long millis) {
+        return header.with(HEADER, millis);
     }
 
-    void forget(QueueEntry entry) {
-        if (!byPosition.isEmpty()) {
-            byPosition.remove(entry.position());
-        }
+    public static MessageHeader without(MessageHeader header) {
+        return header.without(HEADER);
+    }
+
+    public static boolean isAhead(QueueEntry entry, long nowMillis) {
+        return of(entry, nowMillis) != NONE;
+    }
+
+    /**
+     * The time that was chosen for a message; {@link #NONE} if there is none. As in RabbitMQ, a time that has passed is
+     * no choice: retries without a delay would use up the delivery limit at once.
+     */
+    static long of(QueueEntry entry, long nowMillis) {
+        return entry.annotated()
+                        && entry.message().header().brokerHeader(HEADER) instanceof Number millis
+                        && millis.longValue() > nowMillis
+                ? millis.longValue()
+                : NONE;
     }
 }

@@ -17,7 +17,7 @@ public final class KeyActions {
     }
 
     public Outcome retry(long id) {
-        KeyState state = keys.all().get(id);
+        KeyState state = keys.find(id);
         if (state == null) {
             return Outcome.NOT_PARKED;
         } else if (state.isPausedByOperator) {
@@ -40,7 +40,7 @@ public final class KeyActions {
     }
 
     public Outcome pause(long id, byte[] key, long untilMillis, long nowMillis) {
-        KeyState known = keys.all().get(id);
+        KeyState known = keys.find(id);
         if ((known == null || !known.isParked()) && keys.figures().parkedKeys() >= maxParkedKeys) {
             return Outcome.TOO_MANY_KEYS;
         }
@@ -49,7 +49,7 @@ public final class KeyActions {
     }
 
     public Outcome resume(long id) {
-        KeyState state = keys.all().get(id);
+        KeyState state = keys.find(id);
         if (state == null || !state.isPaused()) {
             return Outcome.NOT_PARKED;
         }

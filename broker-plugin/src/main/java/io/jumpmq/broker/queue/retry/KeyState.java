@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A key that an operator has paused, or that has a failing message, or both. */
+/** A key that an operator has paused, or that has a failing or postponed message, or both. */
 public final class KeyState {
     public static final long NO_MESSAGE = -1;
 
@@ -19,7 +19,7 @@ public final class KeyState {
 
     final long id;
     final byte[] key;
-    final long sinceMillis;
+    long sinceMillis;
     boolean isPausedByOperator;
 
     /** When the operator's pause ends by itself; {@link QueueEntry#NEVER} if it does not, or if there is none. */
@@ -50,6 +50,9 @@ public final class KeyState {
 
     /** Whether a consumer has chosen {@link #dueMillis}, so that only an operator can bring it forward. */
     boolean isDueByChoice;
+
+    /** Whether a worker has postponed the message since its last failure, so that it does not make the key stuck. */
+    boolean isPostponed;
 
     /** The {@link Outage} that has counted the message's failures, with tenants the tenant's; null if none has. */
     @Nullable Outage outage;
@@ -100,6 +103,7 @@ public final class KeyState {
     void follow(long newPosition) {
         if (position != newPosition) {
             position = newPosition;
+            isPostponed = false;
             acquiredCount = 0;
             deliveryCount = 0;
             delays = 0;
@@ -118,6 +122,7 @@ public final class KeyState {
         acquiredCount = entry.acquiredCount();
         deliveryCount = entry.deliveryCount();
         exemption = uncounted;
+        isPostponed = false;
         lastOutcome = how;
         yields = 0;
         endedConsumerAtMillis = QueueEntry.NEVER;

@@ -3,7 +3,9 @@ package io.jumpmq.broker.queue.retry;
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.Collections;
 import java.util.Comparator;
@@ -18,7 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a queue that fail or are paused, and what each waits for. A key is parked in the {@link Backlog} exactly
+ * The keys of a queue that fail, are postponed or are paused, and what each waits for. A key is parked in the {@link Backlog} exactly
  * while it is delayed or paused. A pause at the delivery limit is implemented as an endless delay.
  */
 final class KeyTable implements Suspects.Turns {
@@ -33,6 +35,9 @@ final class KeyTable implements Suspects.Turns {
     private final int keyBytes;
     private final Map<Long, KeyState> stuck = new LinkedHashMap<>();
     private final Map<Long, KeyState> view = Collections.unmodifiableMap(stuck);
+    /** The keys that are not in {@link #stuck}, because they only have a postponed message. */
+    private final Map<Long, KeyState> postponed = new LinkedHashMap<>(0);
+
     private final TreeSet<KeyState> scheduled = new TreeSet<>(BY_DUE_TIME);
 
     /** The keys that an operator has paused for a duration. */
@@ -56,18 +61,30 @@ final class KeyTable implements Suspects.Turns {
         this.pauses = pauses;
     }
 
-    /** The keys by id, the oldest first. */
-    Map<Long, KeyState> all() {
+    /** The stuck keys by id, the oldest first. */
+    Map<Long, KeyState> stuck() {
         return view;
+    }
+
+    Stream<KeyState> all() {
+        return Stream.concat(stuck.values().stream(), postponed.values().stream());
+    }
+
+    @Nullable KeyState find(long id) {
+        KeyState state = stuck.get(id);
+        return state == null ? postponed.get(id) : state;
     }
 
     /** Finds or adds a key. It stays until a change leaves it neither parked nor with a failing message. */
     KeyState stateOf(long id, byte[] key, long nowMillis) {
-        KeyState state = stuck.get(id);
+        KeyState state = find(id);
         if (state == null) {
             state = new KeyState(id, key, nowMillis);
-            stuck.put(id, state);
             footprint += keyBytes + state.key.length;
+        }
+        if (stuck.putIfAbsent(id, state) == null) {
+            postponed.remove(id);
+            state.sinceMillis = nowMillis;
             oldestSinceMillis = Math.min(oldestSinceMillis, nowMillis);
         }
         return state;
@@ -88,7 +105,7 @@ final class KeyTable implements Suspects.Turns {
 
     /** The key whose failing message this is; null if there is none. */
     @Nullable KeyState failureOf(QueueEntry entry) {
-        KeyState state = stuck.isEmpty() ? null : stuck.get(idOf(entry));
+        KeyState state = stuck.isEmpty() && postponed.isEmpty() ? null : find(idOf(entry));
         return state != null && state.position == entry.position() ? state : null;
     }
 
@@ -122,6 +139,16 @@ final class KeyTable implements Suspects.Turns {
     /** Delays a key for its message. No delay lasts beyond the message's expiry. */
     void delay(KeyState state, QueueEntry entry, long dueMillis) {
         setDue(state, Math.min(dueMillis, entry.expiresAtMillis()));
+    }
+
+    /** Lets a key wait for a time that a worker has chosen. Its message keeps its counts, but is no longer failing. */
+    void postpone(KeyState state, QueueEntry entry, long dueMillis) {
+        state.requeued(entry, Settlement.RETURN, StuckKey.Exemption.OUTCOME);
+        state.isPostponed = true;
+        crashing.remove(state);
+        state.setOutage(null);
+        delay(state, entry, dueMillis);
+        state.isDueByChoice = true;
     }
 
     /** Ends the delays that are due. A key's outage may withhold it instead. */
@@ -254,16 +281,20 @@ final class KeyTable implements Suspects.Turns {
         }
     }
 
-    /** Stores a key's pauses in the log, and forgets the key if it is no longer stuck. */
+    /** Stores a key's pauses in the log, and takes the key off the stuck ones if it is no longer stuck. */
     private void save(KeyState state) {
         pauses.update(state);
         if (!state.isParked() && state.position == KeyState.NO_MESSAGE) {
-            stuck.remove(state.id);
+            postponed.remove(state.id);
             footprint -= keyBytes + state.key.length;
-            oldestSinceMillis = stuck.isEmpty()
-                    ? QueueEntry.NEVER
-                    : stuck.values().iterator().next().sinceMillis;
+        } else if (state.isPostponed && !state.isPaused()) {
+            postponed.put(state.id, state);
+        } else {
+            return;
         }
+        stuck.remove(state.id);
+        oldestSinceMillis =
+                stuck.isEmpty() ? QueueEntry.NEVER : stuck.values().iterator().next().sinceMillis;
     }
 
     // The log.
@@ -290,6 +321,7 @@ final class KeyTable implements Suspects.Turns {
 
     void clear() {
         stuck.clear();
+        postponed.clear();
         scheduled.clear();
         timedPauses.clear();
         awaitingTurn.clear();
@@ -313,6 +345,7 @@ final class KeyTable implements Suspects.Turns {
                 crashing.size(),
                 parked.keys(),
                 pausedKeys,
+                postponed.size(),
                 parked.messages(),
                 parked.heldBuckets(),
                 oldestSinceMillis);

@@ -7,7 +7,8 @@ package io.jumpmq.broker.queue.stats;
  * @param overdueKeys those of them that are unacknowledged for too long
  * @param hasStartedKey whether one of the overdue keys has a message that is to blame for the hang
  * @param crashingKeys those of them whose last attempt was a trial in which the consumer went away
- * @param parkedKeys the keys that wait for a retry or an operator while other keys pass them
+ * @param parkedKeys the keys that wait for a retry, a postponed message or an operator while other keys pass them
+ * @param postponedKeys the keys whose message a worker has postponed. They are not stuck
  * @param parkedMessages the ready messages that are known to belong to parked keys
  * @param heldBuckets buckets that wait as a whole, because too many keys are parked
  * @param oldestSinceMillis since when the oldest key is stuck, by the queue's clock; {@link Long#MAX_VALUE} if no key
@@ -20,6 +21,7 @@ public record StuckFigures(
         int crashingKeys,
         int parkedKeys,
         int pausedKeys,
+        int postponedKeys,
         long parkedMessages,
         int heldBuckets,
         long oldestSinceMillis) {

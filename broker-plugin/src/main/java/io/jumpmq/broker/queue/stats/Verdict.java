@@ -67,6 +67,8 @@ public record Verdict(
         PAUSED,
         /** Messages wait because the queue has reached its delivery rate or its limit on unsettled deliveries. */
         LIMITED,
+        /** Workers have asked the whole queue to back off, and it delivers nothing or starts gradually. */
+        BACKING_OFF,
         /** All keys fail. */
         OUTAGE,
         /** An outage has ended, and the consumers are clearing its backlog. */

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.tenant;
 
+import io.jumpmq.broker.queue.limit.BackOff;
 import io.jumpmq.broker.queue.limit.Limiter;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.TenantRules;
@@ -22,11 +23,14 @@ public abstract class Tenant {
     private long trialAtMillis = Long.MIN_VALUE;
     private long yieldsUntilMillis = Long.MIN_VALUE;
     private int unsettled;
+    private @Nullable BackOff backOff;
 
-    // Its deliveries in the period of the latest one, and in the period before that.
+    // Its deliveries and failures in the period of the latest one, and in the period before that.
     private long period;
     private int deliveredInPeriod;
     private int deliveredBefore;
+    private int failedInPeriod;
+    private int failedBefore;
 
     protected Tenant(String name) {
         this.name = name;
@@ -68,7 +72,21 @@ public abstract class Tenant {
     /** Its rate of deliveries in the current period and the one before. */
     public final double deliveriesPerSecond(long nowMillis) {
         advancePeriod(nowMillis);
-        return (deliveredBefore + deliveredInPeriod) * 1000.0 / (PERIOD_MILLIS + nowMillis % PERIOD_MILLIS);
+        return perSecond(deliveredBefore + deliveredInPeriod, nowMillis);
+    }
+
+    /** The number of its failed attempts in those periods. */
+    public final int recentFailures(long nowMillis) {
+        advancePeriod(nowMillis);
+        return failedBefore + failedInPeriod;
+    }
+
+    public final double failuresPerSecond(long nowMillis) {
+        return perSecond(recentFailures(nowMillis), nowMillis);
+    }
+
+    private static double perSecond(int count, long nowMillis) {
+        return count * 1000.0 / (PERIOD_MILLIS + nowMillis % PERIOD_MILLIS);
     }
 
     private void advancePeriod(long nowMillis) {
@@ -76,6 +94,8 @@ public abstract class Tenant {
         if (current > period) {
             deliveredBefore = current == period + 1 ? deliveredInPeriod : 0;
             deliveredInPeriod = 0;
+            failedBefore = current == period + 1 ? failedInPeriod : 0;
+            failedInPeriod = 0;
             period = current;
         }
     }
@@ -85,12 +105,18 @@ public abstract class Tenant {
         return unsettled == 0 && ready() == 0;
     }
 
+    final boolean mayBeForgotten() {
+        return isIdle() && backOff == null;
+    }
+
     // Whether a message may leave.
 
     /** What holds it back now, as it is shown to operators; null if nothing does. */
     public final @Nullable Hold restraint(long nowMillis) {
         if (rules.pausedUntilMillis() > nowMillis) {
             return Hold.PAUSE;
+        } else if (backOffOpensAtMillis() > nowMillis) {
+            return Hold.BACK_OFF;
         } else if (isStoppedForOutage() || trialAtMillis > nowMillis) {
             return isStoppedForOutage() || hasOutage ? Hold.OUTAGE : Hold.TRIAL;
         } else if (limiter.isFull(unsettled)) {
@@ -112,7 +138,24 @@ public abstract class Tenant {
      */
     public final long fetchableAtMillis(boolean isRetirement) {
         long limitMillis = limiter.isFull(unsettled) ? QueueEntry.NEVER : limiter.nextMillis();
-        return Math.max(rules.pausedUntilMillis(), isRetirement ? Long.MIN_VALUE : limitMillis);
+        return Math.max(
+                rules.pausedUntilMillis(),
+                isRetirement ? Long.MIN_VALUE : Math.max(limitMillis, backOffOpensAtMillis()));
+    }
+
+    private long backOffOpensAtMillis() {
+        return backOff == null ? Long.MIN_VALUE : backOff.nextMillis();
+    }
+
+    /** The time for which a back-off still stops all its deliveries. */
+    public final long backOffMillis(long nowMillis) {
+        return backOff == null ? 0 : Math.max(0, backOff.untilMillis() - nowMillis);
+    }
+
+    /** Must also be called whenever the end of the wait changes. */
+    public final void setBackOff(@Nullable BackOff next) {
+        backOff = next;
+        restraintChanged();
     }
 
     /** Called when {@link #opensAtMillis} may have become earlier. */
@@ -168,6 +211,15 @@ public abstract class Tenant {
         advancePeriod(nowMillis);
         deliveredInPeriod++;
         limiter.delivered(nowMillis);
+        if (backOff != null) {
+            backOff.delivered(nowMillis);
+        }
+    }
+
+    /** Counts an attempt that a consumer has failed. */
+    public final void failed(long nowMillis) {
+        advancePeriod(nowMillis);
+        failedInPeriod++;
     }
 
     /** Counts an unsettled delivery. */

@@ -82,7 +82,7 @@ public final class Tenants<T extends Tenant> {
     public T of(String name) {
         T tenant = byName.get(name);
         if (tenant == null) {
-            forgetDownTo(Math.max(remembered, byName.size() + 1 - EXAMINED) - 1, Tenant::isIdle);
+            forgetDownTo(Math.max(remembered, byName.size() + 1 - EXAMINED) - 1, Tenant::mayBeForgotten);
             tenant = add(name);
         }
         return tenant;
@@ -111,10 +111,10 @@ public final class Tenants<T extends Tenant> {
      */
     public void forgetIdle(long keepBytes, long nowMillis) {
         if (keepBytes == 0) {
-            forget(byName.values().stream().filter(Tenant::isIdle).toList());
+            forget(byName.values().stream().filter(Tenant::mayBeForgotten).toList());
         } else if (footprint > keepBytes) {
             int most = (int) (byName.size() * (keepBytes / 2.0) / footprint);
-            forgetDownTo(most, tenant -> tenant.isIdle() && tenant.restraint(nowMillis) != Hold.RATE);
+            forgetDownTo(most, tenant -> tenant.mayBeForgotten() && tenant.restraint(nowMillis) != Hold.RATE);
         }
     }
 

@@ -38,7 +38,7 @@ public final class FailingMembers {
      * This many failures say something without further evidence. They give a meaningful share for the whole queue. In as many
      * buckets, they prove a member to be failing under {@link Balance#KEYS}, where no other member retries a message.
      */
-    private static final int MANY_FAILURES = 20;
+    public static final int MANY_FAILURES = 20;
 
     /** The period over which shares of failures are averaged, as a multiple of the tolerated lag. */
     private static final int SHARE_WINDOW = 10;

@@ -1,16 +1,16 @@
 package io.jumpmq.broker.queue.elastic.balancing;
 
+import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stats.Failures;
 import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
-import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the periods in which an elastic queue's backlog says nothing about its consumers: an operator's pause, an
- * outage, the recovery from it, and the time at a limit on deliveries. The time that a message waits in such a period is not lag.
+ * outage, the recovery from it, and the time at a limit on deliveries or in a back-off. The time that a message waits in such a period is not lag.
  */
 public final class Interruptions {
     /** A backlog that remains this long after an outage is lag again, because more consumers would shorten it. */
@@ -33,13 +33,14 @@ public final class Interruptions {
 
     private final Supplier<@Nullable PausePeriod> pauseSource;
     private final Supplier<Failures> failureSource;
-    private final LongPredicate isAtLimit;
+    private final DeliveryControl control;
 
     // The state at the last update.
     private @Nullable PausePeriod pause;
     private @Nullable OutageFigures outage;
     private Failures failures = Failures.NONE;
     private Phase phase = Phase.NONE;
+    private boolean isBackingOff;
     private long updatedMillis;
     private long failedMillis;
 
@@ -51,14 +52,11 @@ public final class Interruptions {
     /** The last time at which the queue was found interrupted. */
     private long lastMillis = Long.MIN_VALUE;
 
-    /**
-     * @param failures any thread must be able to call it
-     * @param isAtLimit whether a limit on deliveries determines the queue's speed at the given time
-     */
-    public Interruptions(Supplier<@Nullable PausePeriod> pause, Supplier<Failures> failures, LongPredicate isAtLimit) {
+    /** @param failures any thread must be able to call it */
+    public Interruptions(Supplier<@Nullable PausePeriod> pause, Supplier<Failures> failures, DeliveryControl control) {
         this.pauseSource = pause;
         this.failureSource = failures;
-        this.isAtLimit = isAtLimit;
+        this.control = control;
     }
 
     /** Reads the queue's current state. */
@@ -76,12 +74,13 @@ public final class Interruptions {
             recoveryEndMillis = nowMillis + MAX_RECOVERY_MILLIS;
         }
         outage = isOutage ? describeOutage(nowMillis) : null;
+        isBackingOff = control.backOffMillis(nowMillis).isPresent();
         Phase ended = phase;
         if (pause != null) {
             phase = Phase.PAUSE;
         } else if (isOutage) {
             phase = Phase.OUTAGE;
-        } else if (hasReady && isAtLimit.test(nowMillis)) {
+        } else if (isBackingOff || (hasReady && control.isAtLimit(nowMillis))) {
             phase = Phase.LIMIT;
         } else {
             phase = nowMillis < recoveryEndMillis ? Phase.RECOVERY : Phase.NONE;
@@ -105,6 +104,11 @@ public final class Interruptions {
             recoveryEndMillis = Long.MIN_VALUE;
             phase = Phase.NONE;
         }
+    }
+
+    /** Whether a back-off of the whole queue is the cause of {@link Phase#LIMIT}. */
+    public boolean isBackingOff() {
+        return isBackingOff;
     }
 
     public Phase phase() {

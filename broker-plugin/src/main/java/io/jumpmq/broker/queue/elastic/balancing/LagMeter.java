@@ -186,7 +186,7 @@ public final class LagMeter {
         MemberLag unowned = new MemberLag(null, false);
         buckets.forEach(line -> line.demand().setStuck(isStuck(line)));
         unacked.entries().forEach(entry -> countBuffered(entry, lags));
-        unacked.entries().forEach(entry -> examine(entry, lags, nowMillis));
+        unacked.entries().forEach(entry -> examine(entry, unacked.isExtended(entry), lags, nowMillis));
         // The messages that the first round finds may have been recovered from the log, so they do not count as
         // arrivals. Nor do those of the keys that return after an outage.
         boolean countsArrivals = !isFirst && uninterruptedMillis >= millis;
@@ -226,6 +226,7 @@ public final class LagMeter {
     private boolean isBlocked(UnackedMessages unacked, long nowMillis) {
         long overdueMillis = STALL * toleranceMillis;
         return capacity > 0
+                && unacked.extendedConsumers().isEmpty()
                 && completedMillis <= nowMillis - overdueMillis
                 && interruptions.uninterruptedMillis(nowMillis) >= overdueMillis
                 && unacked.entries()
@@ -262,11 +263,14 @@ public final class LagMeter {
         }
     }
 
-    private void examine(QueueEntry entry, Map<ElasticMember, MemberLag> lags, long nowMillis) {
+    private void examine(QueueEntry entry, boolean isExtended, Map<ElasticMember, MemberLag> lags, long nowMillis) {
         BucketLine line = buckets.line(entry.bucket());
         MemberLag holder = lags.get(ElasticMember.of(entry.consumer()));
         long heldMillis = entry.unsettledMillis(nowMillis);
-        if (holder == null || ElasticMember.isPassed(entry)) {
+        if (isExtended && holder != null) {
+            holder.markExtended();
+            line.demand().setStuck(true);
+        } else if (holder == null || ElasticMember.isPassed(entry)) {
             line.demand().setStuck(line.demand().isStuck() || heldMillis > STALL * toleranceMillis);
         } else if (hasFailed(entry) || (heldMillis > toleranceMillis && delaysOnlyItsBucket(holder, line, nowMillis))) {
             line.demand().setStuck(true);

@@ -18,6 +18,7 @@ public final class MemberLag {
     private final boolean isFull;
     private boolean isAwaited;
     private boolean hasPassedDelivery;
+    private boolean isExtended;
     private int buffered;
     private int bufferedForOthers;
     private double load;
@@ -52,6 +53,10 @@ public final class MemberLag {
         hasPassedDelivery |= isPassed;
         buffered += isPassed ? 0 : 1;
         bufferedForOthers += isPassed || ownsBucket ? 0 : 1;
+    }
+
+    void markExtended() {
+        isExtended = true;
     }
 
     void markAwaited() {
@@ -146,6 +151,16 @@ public final class MemberLag {
     /** Whether it has acknowledged nothing for a long time, although it had messages. */
     public boolean isStalled() {
         return isStalled;
+    }
+
+    /** Whether it is stalled, and has not asked for the time. */
+    public boolean hangs() {
+        return isStalled && !isExtended;
+    }
+
+    /** Whether it is clearly slower than the typical member, and has not asked for the time. */
+    public boolean isSlow() {
+        return member().isSlow() && !isExtended;
     }
 
     /** Whether it holds a delivery and has acknowledged a later one, which suggests that one of its threads hangs. */

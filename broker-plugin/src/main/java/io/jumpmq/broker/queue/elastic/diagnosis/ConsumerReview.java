@@ -111,6 +111,7 @@ public final class ConsumerReview {
         deliveredBefore = delivered;
         // In an outage no consumer acknowledges, and in a pause or at a limit the queue itself withholds the batch.
         if (!batching.isEmpty() && (interruptions.phase() == Phase.NONE || interruptions.phase() == Phase.RECOVERY)) {
+            batching.keySet().removeAll(unacked.extendedConsumers());
             unacked.entries().filter(this::rulesOutBatches).forEach(entry -> batching.remove(entry.consumer()));
             buckets.forEach(line -> {
                 String member = line.count() > 0 ? batching.remove(line.holder()) : null;

@@ -102,13 +102,13 @@ public final class Diagnosis {
             return verdict(round.isBlocked() ? Kind.STUCK_KEYS : Kind.KEEPS_UP, Math.min(needed, members), null, -1);
         }
         MemberLag worst = lagging.stream()
-                .max(Comparator.comparing(MemberLag::isStalled).thenComparingLong(MemberLag::millis))
+                .max(Comparator.comparing(MemberLag::hangs).thenComparingLong(MemberLag::millis))
                 .orElse(null);
         int prefetched = worst == null ? 0 : prefetchedWithoutLimit(worst);
         if (worst != null && prefetched > 0) {
-            Kind kind = worst.member().isSlow() && !worst.isStalled() ? Kind.SLOW_MEMBER : Kind.NO_PREFETCH_LIMIT;
+            Kind kind = worst.isSlow() && !worst.hangs() ? Kind.SLOW_MEMBER : Kind.NO_PREFETCH_LIMIT;
             return prefetchVerdict(kind, needed, worst, prefetched);
-        } else if (worst != null && worst.isStalled()) {
+        } else if (worst != null && worst.hangs()) {
             return verdict(Kind.SLOW_MEMBER, Math.min(needed, members + 1), worst, -1);
         } else if (worst == null
                 || (needed > members && lagsWidely())
@@ -121,7 +121,7 @@ public final class Diagnosis {
         BucketLine line = hot.get(worst);
         return line != null
                 ? verdict(Kind.HOT_KEY, atMost, worst, line.number())
-                : verdict(worst.member().isSlow() ? Kind.SLOW_MEMBER : Kind.BUSY_MEMBER, atMost, worst, -1);
+                : verdict(worst.isSlow() ? Kind.SLOW_MEMBER : Kind.BUSY_MEMBER, atMost, worst, -1);
     }
 
     /**
@@ -151,8 +151,7 @@ public final class Diagnosis {
         if (round.capacity() == 0
                 || round.members().stream()
                         .noneMatch(lag -> !lag.isAwaited() && lag.oldestLine() == null && lag.buffered() == 0)
-                || lagging.stream()
-                        .anyMatch(lag -> lag.isStalled() || lag.member().isSlow())) {
+                || lagging.stream().anyMatch(lag -> lag.hangs() || lag.isSlow())) {
             return null;
         }
         return round.members().stream()
@@ -175,7 +174,7 @@ public final class Diagnosis {
 
     private boolean lags(MemberLag lag) {
         boolean isOverloaded = lag.capacity() > 0 && lag.load() > LagMeter.FAR_MORE * lag.capacity();
-        return lag.isStalled() || lag.millis() > (isOverloaded ? 1 : LASTING) * round.toleranceMillis();
+        return lag.hangs() || lag.millis() > (isOverloaded ? 1 : LASTING) * round.toleranceMillis();
     }
 
     /**
@@ -295,6 +294,6 @@ public final class Diagnosis {
     }
 
     private int stalledMembers() {
-        return (int) lagging.stream().filter(MemberLag::isStalled).count();
+        return (int) lagging.stream().filter(MemberLag::hangs).count();
     }
 }

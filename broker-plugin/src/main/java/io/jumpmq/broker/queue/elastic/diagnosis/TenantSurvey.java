@@ -1,7 +1,9 @@
 package io.jumpmq.broker.queue.elastic.diagnosis;
 
 import io.jumpmq.broker.queue.elastic.balancing.ArrivalTimes;
+import io.jumpmq.broker.queue.elastic.balancing.FailingMembers;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
+import io.jumpmq.broker.queue.elastic.members.FailureShare;
 import io.jumpmq.broker.queue.elastic.turns.TenantRestraints;
 import io.jumpmq.broker.queue.stats.TenantFigures;
 import io.jumpmq.broker.queue.stats.TenantFigures.Backlog;
@@ -48,8 +50,14 @@ public final class TenantSurvey {
         long allReady = 0;
         TenantBacklog limited = null;
         TenantBacklog largest = null;
+        TenantBacklog failing = null;
+        long allFailures = 0;
         for (TenantBacklog tenant : tenants.all()) {
             total += tenant.isIdle() ? 0 : 1;
+            allFailures += tenant.recentFailures(nowMillis);
+            failing = failing == null || tenant.recentFailures(nowMillis) > failing.recentFailures(nowMillis)
+                    ? tenant
+                    : failing;
             if (holdOf(tenant, nowMillis) == null) {
                 allReady += tenant.ready();
                 largest = larger(largest, tenant);
@@ -62,7 +70,17 @@ public final class TenantSurvey {
                 total,
                 heldBack,
                 limited == null ? null : describe(limited, nowMillis),
+                failing != null && failsMost(failing, allFailures, nowMillis) ? describe(failing, nowMillis) : null,
                 largest != null && floods(largest.ready(), allReady) ? describe(largest, nowMillis) : null);
+    }
+
+    /** A few bad messages do not count, because a limit would not help them. A tenant's outage has its own report. */
+    private static boolean failsMost(TenantBacklog tenant, long allFailures, long nowMillis) {
+        int failures = tenant.recentFailures(nowMillis);
+        return failures >= FailingMembers.MANY_FAILURES
+                && 2L * failures > allFailures
+                && tenant.failuresPerSecond(nowMillis) >= FailureShare.HIGH * tenant.deliveriesPerSecond(nowMillis)
+                && !tenant.hasOutage();
     }
 
     private static TenantBacklog larger(@Nullable TenantBacklog best, TenantBacklog other) {
@@ -104,6 +122,8 @@ public final class TenantSurvey {
                 tenant.unsettled(),
                 arrivals.ageMillis(tenant.oldestPosition(), nowMillis),
                 tenant.deliveriesPerSecond(nowMillis),
+                tenant.failuresPerSecond(nowMillis),
+                tenant.backOffMillis(nowMillis),
                 holdOf(tenant, nowMillis));
     }
 

@@ -6,7 +6,7 @@ package io.jumpmq.broker.queue.elastic.members;
  */
 public final class FailureShare {
     /** A higher share is not explained by the usual bad messages. */
-    private static final double HIGH = 0.25;
+    public static final double HIGH = 0.25;
 
     // Sums that decay.
     private double attempts;

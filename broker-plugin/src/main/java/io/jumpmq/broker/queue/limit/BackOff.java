@@ -1,0 +1,82 @@
+package io.jumpmq.broker.queue.limit;
+
+/**
+ * The time for which workers have asked a tenant or a queue to wait, and the gradual start after it. Deliveries begin at
+ * a low rate that doubles quickly, as after an outage. If a further back-off interrupts that rise, the service has
+ * shown how much it takes. The next rise then begins just below that rate, and stays near it at first.
+ */
+public final class BackOff {
+    /** No rise lasts longer. */
+    public static final long MAX_RISE_MILLIS = 60_000;
+
+    // The quick rise, which is that after an outage.
+    private static final double FIRST_PER_SECOND = 16;
+    private static final double DOUBLING_MILLIS = 250;
+    private static final int DOUBLINGS = 14;
+
+    /** The share of the measured rate at which a slow rise begins. */
+    private static final double MEASURED_SHARE = 0.9;
+
+    /** Services seldom count calls over less than this time, so a shorter burst does not show a higher rate. */
+    private static final long MIN_MEASURED_MILLIS = 1_000;
+
+    private long untilMillis;
+    private double nextMillis;
+
+    /** The deliveries since the end of the wait. */
+    private int delivered;
+
+    // The deliveries of the interrupted rise that have not been backed off, and the duration of that rise.
+    private int accepted;
+    private long measuredMillis;
+
+    public BackOff(long untilMillis) {
+        this.untilMillis = untilMillis;
+        this.nextMillis = (double) untilMillis;
+    }
+
+    /** The end of the wait. Any thread may call it, and the value may be slightly stale. */
+    public long untilMillis() {
+        return untilMillis;
+    }
+
+    /** The time from which the next delivery may leave. */
+    public long nextMillis() {
+        return (long) nextMillis;
+    }
+
+    /** Applies a further request. It never shortens the wait. */
+    public void extend(long endMillis, long nowMillis) {
+        if (nowMillis >= untilMillis) {
+            accepted = doublings(nowMillis) < DOUBLINGS ? delivered : 0;
+            measuredMillis = Math.max(MIN_MEASURED_MILLIS, nowMillis - untilMillis);
+            delivered = 0;
+        }
+        accepted--;
+        untilMillis = Math.max(untilMillis, endMillis);
+        nextMillis = (double) untilMillis;
+    }
+
+    /** Ends the wait for an operator. A quick rise follows. */
+    public void end(long nowMillis) {
+        untilMillis = nowMillis;
+        nextMillis = (double) nowMillis;
+        accepted = 0;
+        delivered = 0;
+    }
+
+    public void delivered(long nowMillis) {
+        double doublings = doublings(nowMillis);
+        if (nowMillis >= untilMillis && doublings < DOUBLINGS) {
+            double firstMillis = accepted > 0 ? measuredMillis / (MEASURED_SHARE * accepted) : 1_000 / FIRST_PER_SECOND;
+            nextMillis = Math.max(nextMillis, (double) nowMillis) + firstMillis / Math.pow(2, doublings);
+            delivered++;
+        }
+    }
+
+    /** How often the rate has doubled. In a slow rise, that grows with the square of the time. */
+    private double doublings(long nowMillis) {
+        double millis = (double) (nowMillis - untilMillis);
+        return accepted > 0 ? DOUBLINGS * Math.pow(millis / MAX_RISE_MILLIS, 2) : millis / DOUBLING_MILLIS;
+    }
+}

@@ -1,0 +1,197 @@
+package io.jumpmq.docs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.jumpmq.app.Installed;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.management.Api;
+import io.jumpmq.testing.Timeouts;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the workers that the manual prints against a service that refuses one job, and takes long for others. */
+class WorkersPageTest {
+    private static final Path DOCS = Path.of("..", "docs");
+    private static final Pattern PROGRAM = Pattern.compile("(?s)```\\w+\\n((?://|#) (\\S+)\\n.*?)```");
+    private static final String TIMEOUT_MILLIS = "6000";
+    private static final String NODE_HANDLER = """
+            module.exports = async (message, signal) => {
+              const response = await fetch(process.env.SERVICE_URL, {method: 'POST', body: message.content, signal});
+              if (response.status === 429) throw Object.assign(new Error('429'), {retryAfterMs: 1000 * response.headers.get('Retry-After')});
+              if (!response.ok) throw new Error(`HTTP ${response.status}`);
+            };
+            """;
+
+    @TempDir
+    Path folder = Path.of("");
+
+    private final JumpMq broker =
+            JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+    private final Api api = Api.of(broker);
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final List<String> calls = new CopyOnWriteArrayList<>();
+    private final CompletableFuture<Boolean> longJobMayEnd = new CompletableFuture<>();
+    private final List<AutoCloseable> opened = new ArrayList<>();
+
+    @AfterEach
+    void stop() throws Exception {
+        longJobMayEnd.complete(true);
+        for (AutoCloseable one : opened) {
+            one.close();
+        }
+        threads.shutdown();
+        broker.close();
+    }
+
+    private static Map<String, String> programs(String page) throws IOException {
+        return PROGRAM.matcher(Files.readString(DOCS.resolve(page)))
+                .results()
+                .collect(Collectors.toMap(found -> found.group(2), found -> found.group(1)));
+    }
+
+    private static Map<String, String> workers() throws IOException {
+        Map<String, String> all = new HashMap<>();
+        for (String page : List.of("worker-python.md", "worker-java.md", "worker-spring.md")) {
+            all.putAll(programs(page));
+        }
+        return all;
+    }
+
+    @Test
+    void thePagesShowTheFilesOfTheExamples() throws IOException {
+        assertThat(workers())
+                .containsOnlyKeys("worker.py", "Worker.java", "SpringWorker.java")
+                .allSatisfy((name, text) ->
+                        assertThat(DOCS.resolve("examples/workers/" + name)).hasContent(text));
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @ValueSource(strings = {"worker.py", "Worker.java", "SpringWorker.java", "work.js"})
+    void aWorkerBacksOffExtendsALongJobAndFinishesItOnSigterm(String program) throws Exception {
+        api.put(
+                        "policies/%2F/short",
+                        "{\"pattern\": \".\", \"definition\": {\"consumer-timeout\": " + TIMEOUT_MILLIS + "}}")
+                .expect(201);
+        Process worker = start(program);
+        await().until(() -> !api.get("consumers").json().isEmpty());
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        Connection connection = factory.newConnection();
+        opened.add(connection::abort);
+        Channel channel = connection.createChannel();
+        String exchange = program.endsWith(".js") ? "jobs" : "amq.topic";
+
+        channel.basicPublish(exchange, "a.1", null, "refused".getBytes(UTF_8));
+        await().until(() -> calls.contains("refused"));
+        await().until(() -> api.get("problems").json().toString().contains("backing_off"));
+        api.put("queues/%2F/jobs/resume", "{}").expect(204);
+        channel.basicPublish(exchange, "a.1", null, "long".getBytes(UTF_8));
+        await().until(() -> calls.contains("long"));
+
+        // A delivery without an extension shows when the timeout has passed.
+        channel.queueDeclare("control", true, false, false, null);
+        channel.basicPublish("", "control", null, new byte[0]);
+        channel.basicConsume("control", false, (tag, delivery) -> {}, tag -> {});
+        await().until(() -> !channel.isOpen());
+
+        worker.destroy();
+        await().until(() -> api.get("consumers").json().size() <= (program.startsWith("Spring") ? 1 : 0));
+        longJobMayEnd.complete(true);
+        assertThat(worker.waitFor(Timeouts.SECONDS, SECONDS))
+                .as(Files.readString(folder.resolve("output")))
+                .isTrue();
+        await().until(() -> api.get("queues/%2F/jobs").json().get("messages").asInt() == 0);
+        assertThat(calls).containsExactly("refused", "refused", "long");
+    }
+
+    private void answer(HttpExchange call) throws IOException {
+        String job = new String(call.getRequestBody().readAllBytes(), UTF_8);
+        boolean isRefused = job.equals("refused") && !calls.contains(job);
+        calls.add(job);
+        if (job.equals("long")) {
+            longJobMayEnd.join();
+        }
+        call.getResponseHeaders().add("Retry-After", "300");
+        call.sendResponseHeaders(isRefused ? 429 : 200, -1);
+        call.close();
+    }
+
+    private Process start(String program) throws Exception {
+        HttpServer service = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        service.createContext("/", this::answer);
+        service.setExecutor(threads);
+        service.start();
+        opened.add(() -> service.stop(0));
+        Map<String, String> files = workers();
+        files.putAll(programs("amqplib.md"));
+        files.put("handle.js", NODE_HANDLER);
+        for (Map.Entry<String, String> file : files.entrySet()) {
+            Files.writeString(folder.resolve(file.getKey()), file.getValue());
+        }
+        ProcessBuilder builder = new ProcessBuilder(command(program))
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(Redirect.to(folder.resolve("output").toFile()));
+        builder.environment()
+                .putAll(Map.of(
+                        "NODE_PATH",
+                        Installed.nodeModules().toString(),
+                        "AMQP_URI",
+                        broker.uri(),
+                        "SERVICE_URL",
+                        "http://127.0.0.1:" + service.getAddress().getPort() + "/",
+                        "HANDLER_TIMEOUT_MS",
+                        "600000",
+                        "LEASE_MS",
+                        TIMEOUT_MILLIS));
+        Process process = builder.start();
+        opened.add(0, () -> process.destroyForcibly().onExit().join());
+        return process;
+    }
+
+    private static List<String> command(String program) throws InterruptedException {
+        if (program.endsWith(".py")) {
+            assumeTrue(Installed.has("pika", Installed.python(), "-c", "import pika"));
+            return List.of(Installed.python(), program);
+        } else if (program.endsWith(".js")) {
+            assumeTrue(Installed.has(
+                    "amqplib",
+                    "node",
+                    "-e",
+                    "require('" + Installed.nodeModules().resolve("amqplib") + "')"));
+            return List.of("node", program);
+        }
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        return List.of(java, "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"), program);
+    }
+}
