@@ -24,9 +24,10 @@ final class RequestIncidents {
     private final WorkClients clients;
     private final StandardQueue standard;
 
-    // The consumer that has made the current request, its tag, and the time of the request once that is confirmed.
+    // The consumer that has made the current request, its job and tag, and the time of the request once that is confirmed.
     private @Nullable WorkClient worker;
-    private long tag;
+    private @Nullable Job requested;
+ private long tag;
     private long confirmedMillis;
 
     RequestIncidents(WorkContext context, WorkClients clients, StandardQueue standard) {
@@ -47,8 +48,7 @@ final class RequestIncidents {
         String key = "r-" + jobs.created();
         clients.requestWith((consumer, job) -> job.key.equals(key) && request(verb, consumer, job));
         List<Job> own = standard.publish(node, List.of(key, key));
-        standard.await(
-                "the request is confirmed",
+        clients.await("the request is confirmed",
                 () -> confirmedMillis >= 0
                         || standard.areProcessed(own)
                         || (worker != null && !worker.awaitsRequest()));
@@ -57,7 +57,10 @@ final class RequestIncidents {
         }
         if (verb == Verb.EXTEND && worker != null) {
             jobs.watch(job -> {});
-            counts.add("long jobs", worker.finishLongJob(tag) ? 1 : 0);
+            if (worker.finishLongJob(tag)) {
+                jobs.processed(WorkQueue.STANDARD, Objects.requireNonNull(requested));
+                counts.add("long jobs");
+            }
         }
         clients.requestWith((consumer, job) -> false);
         jobs.watch(job -> {});
@@ -73,10 +76,11 @@ final class RequestIncidents {
             return false;
         }
         worker = consumer;
+ requested = job;
         long now = cluster.nowMillis();
         Runnable confirmed = () -> {
             confirmedMillis = now;
-            jobs.watch(delivered -> check(verb, job, delivered));
+            jobs.watch(delivered -> check(verb, delivered));
         };
         if (verb == Verb.EXTEND) {
             tag = consumer.beginLongJob(3 * LONG_MILLIS, confirmed);
@@ -87,8 +91,8 @@ final class RequestIncidents {
     }
 
     /** The queue's maximum retry delay limits a back-off. An extended job returns only if its consumer's node fails. */
-    private void check(Verb verb, Job requested, Job delivered) {
-        if (delivered.key.equals(requested.key)
+    private void check(Verb verb, Job delivered) {
+        if (delivered.key.equals(Objects.requireNonNull(requested).key)
                 && (verb != Verb.EXTEND || Objects.requireNonNull(worker).isOpen())) {
             assertThat(cluster.nowMillis() - confirmedMillis)
                     .as("the time from %s of %s to the delivery of %s", verb, requested, delivered)
@@ -97,6 +101,8 @@ final class RequestIncidents {
     }
 
     private void hold(Verb verb, ClusteredNode node) throws IOException {
+        // The later waits let an operator resume the queue, which ends a back-off.
+        clients.await("a back-off has passed", () -> cluster.nowMillis() >= confirmedMillis + WorkQueue.STANDARD_DELAY_MILLIS);
         standard.awaitProcessed(standard.publishToEachKey(node), "keys served beside " + verb);
         standard.replaceLeader(verb);
         if (verb != Verb.BACK_OFF) {

@@ -110,12 +110,18 @@ record LocalKeys(MessageQueue core, Predicate<byte[]> selection, Loop loop, Queu
                 return;
             }
             switch (action) {
-                case RETRY -> done.receive(keys().retry(key, loop.nowMillis()));
+                case RETRY -> find(from, key, ANY_POSITION, answer, found -> done.receive(retry(key, found)));
                 case PAUSE -> done.receive(keys().pause(key, loop.nowMillis()));
                 case RESUME -> done.receive(keys().resume(key, loop.nowMillis()));
                 case SKIP -> find(from, key, ifPosition, answer, found -> skip(from, found, answer));
             }
         });
+    }
+
+    private Outcome retry(byte[] key, KeyControl.Found first) {
+        boolean wasPostponed = keys().endPostponement(first, loop.nowMillis());
+        Outcome outcome = keys().retry(key, loop.nowMillis());
+        return wasPostponed && outcome == Outcome.NOT_PARKED ? Outcome.DONE : outcome;
     }
 
     /** Skips a message, and answers once its dead letter is confirmed or dropped, or the wait for that has ended. */

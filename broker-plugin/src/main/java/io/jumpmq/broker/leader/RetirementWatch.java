@@ -221,6 +221,8 @@ final class RetirementWatch {
             return "an earlier change of the ordered ring has not finished";
         } else if (hasParkedMessages()) {
             return "keys are paused or postponed, or wait for a retry";
+        } else if (core.requests().hasBackOff(now)) {
+            return "a consumer has asked to back off; wait for that, or resume the queue";
         } else if (hasPausedTenant()) {
             return "an operator has paused a tenant; resume or purge it";
         }

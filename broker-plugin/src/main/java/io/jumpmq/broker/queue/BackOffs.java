@@ -123,6 +123,11 @@ final class BackOffs {
         byEnd.forEach(saved -> apply(saved.key, saved.backOff));
     }
 
+    /** Whether the queue or a tenant still gets no deliveries at all. */
+    boolean isAnyWaiting(long nowMillis) {
+        return !byEnd.isEmpty() && byEnd.last().backOff.untilMillis() > nowMillis;
+    }
+
     long nextDeadline() {
         return byEnd.isEmpty() ? QueueEntry.NEVER : byEnd.first().endMillis;
     }

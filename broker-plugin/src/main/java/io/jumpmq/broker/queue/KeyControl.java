@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Action;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.KeyRange;
+import io.jumpmq.broker.queue.retry.ChosenTimes;
 import io.jumpmq.broker.queue.retry.KeyState;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stats.StuckFigures;
@@ -106,6 +107,21 @@ public final class KeyControl {
         }
         deliveries.deliverReady(nowMillis);
         return outcome;
+    }
+
+    /**
+     * Removes the time to which a key's first message is postponed from the log, so that a restart cannot undo an operator's
+     * retry. A leader that has not offered the message yet knows of the postponement in no other way. Returns whether
+     * there was one.
+     */
+    public boolean endPostponement(Found found, long nowMillis) {
+        LogListener.Stored stored = found.message;
+        QueueEntry entry = stored != null && ChosenTimes.isAhead(stored, nowMillis) ? ready.remove(stored) : null;
+        if (entry != null) {
+            storage.annotate(entry, ChosenTimes.without(entry.message().header()));
+            ready.restore(entry);
+        }
+        return entry != null;
     }
 
     public Outcome pause(byte[] key, long nowMillis) {

@@ -130,13 +130,13 @@ public final class QueueStatistics {
 
     /** Null unless the queue is elastic. */
     public @Nullable ElasticFigures elasticFigures() {
-        return ready instanceof BucketBacklog buckets ? ElasticStatistics.figures(buckets, hasStuckKeys()) : null;
+        return ready instanceof BucketBacklog buckets ? ElasticStatistics.figures(buckets, stuck()) : null;
     }
 
     /** Null unless the queue is elastic. On the queue's loop. */
     public @Nullable ElasticSnapshot snapshot(long nowMillis) {
         return ready instanceof BucketBacklog buckets
-                ? ElasticStatistics.snapshot(buckets, unacked, hasStuckKeys(), nowMillis)
+                ? ElasticStatistics.snapshot(buckets, unacked, stuck(), nowMillis)
                 : null;
     }
 
@@ -147,10 +147,9 @@ public final class QueueStatistics {
                 : null;
     }
 
-    private boolean hasStuckKeys() {
-        StuckFigures stuck = overdue.addTo(retries.figures());
-        return stuck.stuckKeys() > 0 || stuck.heldBuckets() > 0;
-    }
+    private StuckFigures stuck() {
+ return overdue.addTo(retries.figures());
+}
 
     /**
      * Updates an elastic queue's verdict on whether it keeps up, and its warnings about consumers. Call it on the

@@ -47,6 +47,11 @@ public final class WorkerRequests {
         parts.deliveries().deliverReady(nowMillis);
     }
 
+    /** Whether a back-off stops all deliveries of the queue or of a tenant. */
+    public boolean hasBackOff(long nowMillis) {
+        return parts.backOffs().isAnyWaiting(nowMillis);
+    }
+
     /** See {@link DeliveryControl#backOffMillis}. Any thread may call it. */
     public OptionalLong backOffMillis(long nowMillis) {
         return parts.control().backOffMillis(nowMillis);

@@ -35,7 +35,9 @@ final class VerdictDocument {
             + KeyOperations.OVERDUE_MILLIS / 1000
             + " s, and skip the message. A consumer with one handler then needs another restart.";
 
-    static final String BACKS_OFF = "The queue backs off at a consumer's request.";
+    static final String HELD_BUCKETS_ADVICE = "Let fewer keys wait: back off instead of postponing, and schedule jobs with a delayed exchange.";
+
+static final String BACKS_OFF = "The queue backs off at a consumer's request.";
     static final String BACK_OFF_ADVICE =
             "Deliveries resume by themselves, and start gradually; more consumers would not help.";
 
@@ -85,7 +87,7 @@ final class VerdictDocument {
                         ? unnamedKey(verdict) + " waits because member " + member
                                 + " is busy, and the other members take all deliveries that a limit allows."
                         : "Member " + member + " has a backlog, but is not slow.";
-            case STUCK_KEYS -> "Some keys are stuck.";
+            case STUCK_KEYS -> figures.heldBuckets() == 0 ? "Some keys are stuck." : heldBuckets(figures.heldBuckets());
             case NEEDS_CONSUMERS ->
                 "The queue needs about " + verdict.neededConsumers()
                         + (verdict.neededConsumers() == 1 ? " consumer." : " consumers.");
@@ -103,6 +105,10 @@ final class VerdictDocument {
             case BACKING_OFF -> BACKS_OFF;
             case RECOVERING -> "The queue is recovering from an outage.";
         };
+    }
+
+    static String heldBuckets(int count) {
+        return "More than " + Problem.counted(KeyOperations.MAX_PARKED_KEYS, "key") + " are postponed or stuck, so the other keys of " + Problem.counted(count, "bucket") + " wait too.";
     }
 
     static String paused(PausePeriod pause) {
@@ -182,7 +188,7 @@ final class VerdictDocument {
                 "Check its consumer" + useAuto + "." + (verdict.isStall() ? " " + HANG_ADVICE : "")
                         + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));
             case BUSY_MEMBER -> (verdict.missesTurns() ? "Raise the limit" : "Wait for it to catch up") + useAuto + ".";
-            case STUCK_KEYS -> "No other key is behind.";
+            case STUCK_KEYS -> figures.heldBuckets() == 0 ? "No other key is behind." : HELD_BUCKETS_ADVICE;
             case NEEDS_CONSUMERS ->
                 "Add consumers, or make them faster." + (figures.tenants() == null ? TENANTS_ADVICE : "");
             case NO_CONSUMERS -> "Start a consumer.";

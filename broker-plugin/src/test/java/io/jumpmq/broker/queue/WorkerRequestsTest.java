@@ -19,6 +19,7 @@ import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -60,8 +61,8 @@ class WorkerRequestsTest {
 
         assertThat(test.awaitDelivery()).isEqualTo(480_000);
         assertThat(test.delivery("a#1").deliveryCount()).isZero();
-        test.ack("a#1", "a#2");
         assertThat(test.queue.keys().figures().postponedKeys()).isZero();
+ test.ack("a#1", "a#2");
         assertThat(test.queue.statistics().footprint()).isZero();
     }
 
@@ -124,6 +125,39 @@ class WorkerRequestsTest {
         test.failOver();
         test.consume("c", 1);
         assertThat(test.held()).containsExactly("a");
+    }
+
+    @Test
+    void aRetryOutlastsAFailoverBeforeTheDelivery() {
+        deliver(elastic(), 1, "a");
+        test.request(POSTPONE, "a", 600_000);
+        test.failOver();
+        test.queue.keys().find(key("a"), KeyOperations.ANY_POSITION, found -> assertThat(test.queue.keys().endPostponement(found, test.now)).isTrue());
+        test.pass(0);
+        test.failOver();
+        test.consume("c", 1);
+        assertThat(test.held()).containsExactly("a");
+    }
+
+    @Test
+    void postponedMessagesAloneNeedNoConsumer() {
+        deliver(elastic(), 1, "a");
+        test.request(POSTPONE, "a", 600_000);
+        test.crash("c");
+        assertThat(test.review(10)).isEqualTo(Verdict.IDLE);
+        test.publish("b");
+        assertThat(test.review(10).kind()).isEqualTo(Kind.NO_CONSUMERS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "elastic", "tenants"})
+    void aRetirementWaitsForABackOffButNotForItsGradualStart(String type) {
+        deliver(rules(type), 1, "t/a", "t/b");
+        test.request(BACK_OFF, "t/a", 60_000);
+        test.queue.pauseConsumers(true, test.now);
+        assertThat(test.get()).isNull();
+        test.pass(60_000);
+        assertThat(Arrays.asList(test.get(), test.get())).containsExactlyInAnyOrder("t/a", "t/b");
     }
 
     @Test

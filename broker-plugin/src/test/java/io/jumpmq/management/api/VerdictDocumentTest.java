@@ -35,7 +35,7 @@ class VerdictDocumentTest {
                 new Member("worker", true, State.ACTIVE, 1, 1, List.of("first"), 8, 0, 0, 0),
                 new Member("amq.member-1", false, State.ACTIVE, 1, 1, List.of("second"), 8, 0, 0, 0));
         ElasticFigures figures = new ElasticFigures(
-                2, 0, 0, 0, 0, 0, -1, List.of(), verdict, 0, 0, Failures.NONE, pause, outage, null, null);
+                2, 0, 0, 0, 0, 0, -1, 0, List.of(), verdict, 0, 0, Failures.NONE, pause, outage, null, null);
         ElasticLoad load = new ElasticLoad(Balance.AUTO, Traffic.none(16), Map.of(), List.of());
         Map<Integer, byte[]> lineKeys = Map.of(3, "acme".getBytes(StandardCharsets.UTF_8));
         return VerdictDocument.of(

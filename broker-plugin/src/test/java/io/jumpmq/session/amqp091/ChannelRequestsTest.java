@@ -207,6 +207,14 @@ class ChannelRequestsTest {
         assertThat(after(500)).containsExactly("a");
     }
 
+    @Test
+    void anExtensionWithoutACommitHasNoEffect() {
+        consume(ELASTIC, "a");
+        send(new Method.TxSelect());
+        request("extend", 1, 600_000);
+        assertThat(after(12_000)).singleElement().asString().contains("timed out");
+    }
+
     // Refusals.
 
     @ParameterizedTest

@@ -11,7 +11,9 @@ import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticLoad;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot.State;
+import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.TenantListing;
+import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.Traffic;
 import java.util.ArrayList;
@@ -29,7 +31,7 @@ public final class ElasticStatistics {
     private ElasticStatistics() {}
 
     /** Returns the queue's statistics. Any thread may call it, and the values may be slightly stale. */
-    public static ElasticFigures figures(BucketBacklog backlog, boolean hasStuckKeys) {
+    public static ElasticFigures figures(BucketBacklog backlog, StuckFigures stuck) {
         ElasticParts parts = backlog.parts();
         TenantSurvey survey = parts.survey();
         LongSummaryStatistics waiting = new LongSummaryStatistics();
@@ -48,9 +50,9 @@ public final class ElasticStatistics {
                 waiting.getMin(),
                 present.stream().mapToInt(ElasticMember::ready).max().orElse(0),
                 parts.spread().withoutKey(),
-                parts.spread().crowdedBucket(),
+                parts.spread().crowdedBucket(), stuck.heldBuckets(),
                 parts.review().warnings(),
-                hasStuckKeys ? status.verdict().withStuckKeys() : status.verdict(),
+                withKeys(status.verdict(), stuck, backlog.count()),
                 parts.lag().troubleSinceMillis(),
                 parts.lag().oldestMillis(),
                 parts.lag().interruptions().failures(),
@@ -60,8 +62,16 @@ public final class ElasticStatistics {
                 parts.earlier().figures());
     }
 
+    /** Adds what the keys' states say to a verdict. A queue whose messages are all postponed needs no consumer yet. */
+    private static Verdict withKeys(Verdict verdict, StuckFigures stuck, int ready) {
+        if (stuck.stuckKeys() > 0 || stuck.heldBuckets() > 0) {
+            return verdict.withStuckKeys();
+        }
+        return verdict.kind() == Verdict.Kind.NO_CONSUMERS && stuck.parkedMessages() == ready ? Verdict.IDLE : verdict;
+    }
+
     public static ElasticSnapshot snapshot(
-            BucketBacklog backlog, UnackedMessages unacked, boolean hasStuckKeys, long nowMillis) {
+            BucketBacklog backlog, UnackedMessages unacked, StuckFigures stuck, long nowMillis) {
         ElasticParts parts = backlog.parts();
         parts.lag().refresh(unacked, nowMillis);
         refreshTenants(parts, nowMillis);
@@ -108,7 +118,7 @@ public final class ElasticStatistics {
                 parts.members().roster().weightScale(),
                 members,
                 buckets,
-                figures(backlog, hasStuckKeys),
+                figures(backlog, stuck),
                 load(parts),
                 BucketKeys.ofLongestLines(parts.buckets(), parts.messageKeys(), unacked, buckets),
                 BucketKeys.ofHandOvers(parts.messageKeys(), unacked, buckets));

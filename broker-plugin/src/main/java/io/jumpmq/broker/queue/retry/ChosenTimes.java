@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.retry;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.value.FieldTable;
 
 /**
@@ -39,6 +40,10 @@ public final class ChosenTimes {
         return header.without(HEADER);
     }
 
+    public static boolean isAhead(LogListener.Stored stored, long nowMillis) {
+        return stored.annotated() && of(stored.message().header(), nowMillis) != NONE;
+    }
+
     public static boolean isAhead(QueueEntry entry, long nowMillis) {
         return of(entry, nowMillis) != NONE;
     }
@@ -48,10 +53,10 @@ public final class ChosenTimes {
      * no choice: retries without a delay would use up the delivery limit at once.
      */
     static long of(QueueEntry entry, long nowMillis) {
-        return entry.annotated()
-                        && entry.message().header().brokerHeader(HEADER) instanceof Number millis
-                        && millis.longValue() > nowMillis
-                ? millis.longValue()
-                : NONE;
+        return entry.annotated() ? of(entry.message().header(), nowMillis) : NONE;
+    }
+
+    private static long of(MessageHeader header, long nowMillis) {
+        return header.brokerHeader(HEADER) instanceof Number millis && millis.longValue() > nowMillis ? millis.longValue() : NONE;
     }
 }

@@ -134,16 +134,20 @@ public abstract class Tenant {
     /**
      * The same for a get. An outage and trials limit only the deliveries to consumers.
      *
-     * @param isRetirement whether the get passes the message to another queue, which only a pause prevents
+     * @param isRetirement whether the get passes the message to another queue, which only a pause or the wait of a back-off prevents
      */
     public final long fetchableAtMillis(boolean isRetirement) {
         long limitMillis = limiter.isFull(unsettled) ? QueueEntry.NEVER : limiter.nextMillis();
         return Math.max(
                 rules.pausedUntilMillis(),
-                isRetirement ? Long.MIN_VALUE : Math.max(limitMillis, backOffOpensAtMillis()));
+                isRetirement ? backOffEndMillis() : Math.max(limitMillis, backOffOpensAtMillis()));
     }
 
-    private long backOffOpensAtMillis() {
+    private long backOffEndMillis() {
+ return backOff == null ? Long.MIN_VALUE : backOff.untilMillis();
+}
+
+private long backOffOpensAtMillis() {
         return backOff == null ? Long.MIN_VALUE : backOff.nextMillis();
     }
 
