@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind the type in which tools send a value
  * @param expected describes the values
- * @param choices all values as text, if there are only a few
  * @param parser gives a {@link String}, {@link Long}, {@link Double} or {@link Boolean}, or null for an invalid value
  * @param argumentFault says why a value is invalid as an argument, or gives null. It may refuse more than the parser
  * @param policyFault says, given the key, why a policy cannot have a value that the parser refuses
@@ -29,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 public record SettingValues(
         Kind kind,
         String expected,
-        List<String> choices,
         Function<@Nullable Object, @Nullable Object> parser,
         Function<@Nullable Object, @Nullable String> argumentFault,
         BiFunction<String, @Nullable Object, String> policyFault) {
@@ -48,12 +46,10 @@ public record SettingValues(
     private static final Pattern INTEGER = Pattern.compile("[0-9]{1,18}");
     private static final Pattern DECIMAL = Pattern.compile("[0-9]{1,18}(\\.[0-9]{1,18})?");
     private static final String NAME = "name of 1 to " + ShortString.MAX_BYTES + " bytes";
-    private static final List<String> TRUTHS = List.of("true", "false");
 
     static final SettingValues TRUTH = new SettingValues(
             Kind.BOOLEAN,
             "true or false",
-            TRUTHS,
             given -> given instanceof Boolean ? given : null,
             given -> given instanceof Boolean ? null : wrongType(given),
             notValid("truth value"));
@@ -61,7 +57,6 @@ public record SettingValues(
     static final SettingValues DELIVERY_LIMITS = new SettingValues(
             Kind.NUMBER,
             "an integer; a negative one means no limit",
-            List.of(),
             given -> given == null ? null : integer(TextValues.parse(given)),
             given -> integer(given) == null ? whyNoInteger(given) : null,
             notValid("delivery limit"));
@@ -74,11 +69,10 @@ public record SettingValues(
             number -> number < 0 ? "{value_negative," + number + "}" : "{max_value_exceeded," + number + "}");
 
     static final SettingValues HEADER_NAMES =
-            texts("a header " + NAME, List.of(), "header", SettingValues::isName, text -> "expected a header " + NAME);
+            texts("a header " + NAME, "header", SettingValues::isName, text -> "expected a header " + NAME);
 
     static final SettingValues ROUTING_KEYS = texts(
                     "a routing key of up to " + ShortString.MAX_BYTES + " bytes",
-                    List.of(),
                     "",
                     ShortString::fits,
                     text -> "{max_bytes_exceeded," + ShortString.MAX_BYTES + "}")
@@ -90,28 +84,26 @@ public record SettingValues(
     static final SettingValues GROUP_SIZES = new SettingValues(
             Kind.NUMBER,
             "an integer of at least 1",
-            List.of(),
             SettingValues::storable,
             given -> null,
             (key, given) -> given + " is not a valid value for " + key);
 
     // The options accept numbers and booleans as text, and numbers as names.
     static final SettingValues OPTION_TRUTH =
-            option(Kind.BOOLEAN, "true or false", TRUTHS, Map.<String, Object>of("true", true, "false", false)::get);
+            option(Kind.BOOLEAN, "true or false", Map.<String, Object>of("true", true, "false", false)::get);
     static final SettingValues OPTION_NAMES =
-            option(Kind.TEXT, "a " + NAME, List.of(), text -> isName(text) ? text : null);
+            option(Kind.TEXT, "a " + NAME, text -> isName(text) ? text : null);
     static final SettingValues OPTION_RATES =
-            option(Kind.TEXT, Rate.EXPECTED, List.of(), text -> Objects.toString(Rate.parse(text), null));
+            option(Kind.TEXT, Rate.EXPECTED, text -> Objects.toString(Rate.parse(text), null));
 
     static SettingValues optionWords(List<String> words) {
-        return option(Kind.TEXT, oneOf(words), words, text -> words.contains(text) ? text : null);
+        return option(Kind.TEXT, oneOf(words), text -> words.contains(text) ? text : null);
     }
 
     static SettingValues optionIntegers(long min, long max) {
         return option(
                 Kind.NUMBER,
                 range("an integer", min, max),
-                List.of(),
                 text -> isWithin(INTEGER, text, min, max) ? Long.valueOf(text) : null);
     }
 
@@ -119,12 +111,11 @@ public record SettingValues(
         return option(
                 Kind.NUMBER,
                 range("a number", min, max),
-                List.of(),
                 text -> isWithin(DECIMAL, text, min, max) ? Double.valueOf(text) : null);
     }
 
     private static SettingValues option(
-            Kind kind, String expected, List<String> choices, Function<String, @Nullable Object> ofText) {
+            Kind kind, String expected, Function<String, @Nullable Object> ofText) {
         Function<@Nullable Object, @Nullable Object> parser = given -> {
             boolean isTextOrNumber = text(given) != null || given instanceof Number;
             Object value = isTextOrNumber || given instanceof Boolean ? ofText.apply(String.valueOf(given)) : null;
@@ -135,7 +126,6 @@ public record SettingValues(
         return new SettingValues(
                 kind,
                 expected,
-                choices,
                 parser,
                 given -> parser.apply(given) == null ? why.apply(given) : null,
                 (key, given) -> "invalid " + key + ": " + why.apply(given));
@@ -162,7 +152,6 @@ public record SettingValues(
         return new SettingValues(
                 Kind.NUMBER,
                 max == Long.MAX_VALUE ? "an integer of at least " + min : range("an integer", min, max),
-                List.of(),
                 given -> {
                     Long number = integer(given);
                     return number != null && number >= min && number <= maxOfPolicy ? number : null;
@@ -177,23 +166,21 @@ public record SettingValues(
     }
 
     static SettingValues texts(String expected, String called) {
-        return texts(expected, List.of(), called, text -> true, text -> "");
+        return texts(expected, called, text -> true, text -> "");
     }
 
     static SettingValues words(List<String> words, String called, UnaryOperator<String> refusal) {
-        return texts(oneOf(words), words, called, words::contains, refusal);
+        return texts(oneOf(words), called, words::contains, refusal);
     }
 
     private static SettingValues texts(
             String expected,
-            List<String> choices,
             String called,
             Predicate<String> isValid,
             UnaryOperator<String> refusal) {
         return new SettingValues(
                 Kind.TEXT,
                 expected,
-                choices,
                 given -> Optional.ofNullable(text(given)).filter(isValid).orElse(null),
                 given -> {
                     String text = text(given);
@@ -204,16 +191,16 @@ public record SettingValues(
 
     /** The same values, but a policy may have any text. */
     SettingValues withAnyTextInPolicies() {
-        return new SettingValues(kind, expected, choices, SettingValues::text, argumentFault, policyFault);
+        return new SettingValues(kind, expected, SettingValues::text, argumentFault, policyFault);
     }
 
     /** The same values, but an argument may have any. */
     SettingValues withAnyArgument() {
-        return new SettingValues(kind, expected, choices, parser, given -> null, policyFault);
+        return new SettingValues(kind, expected, parser, given -> null, policyFault);
     }
 
     private SettingValues withPolicyFault(BiFunction<String, @Nullable Object, String> fault) {
-        return new SettingValues(kind, expected, choices, parser, argumentFault, fault);
+        return new SettingValues(kind, expected, parser, argumentFault, fault);
     }
 
     /** A value as a policy keeps it; null if a policy cannot have its type. */
