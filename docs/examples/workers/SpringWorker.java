@@ -22,7 +22,7 @@ public class SpringWorker {
     static final long LEASE_MS = Long.parseLong(System.getenv().getOrDefault("LEASE_MS", "30000"));
     static final Duration LONGEST_JOB = Duration.ofMinutes(10);
     static final HttpClient HTTP = HttpClient.newHttpClient();
-    static final ScheduledExecutorService TIMER = Executors.newScheduledThreadPool(1);
+    static final ScheduledThreadPoolExecutor TIMER = new ScheduledThreadPoolExecutor(1);
 
     /** The container acknowledges when this returns, and requeues if it throws. After a back-off, the broker ignores both. */
     @RabbitListener(concurrency = "20", bindings = @QueueBinding(
@@ -35,6 +35,7 @@ public class SpringWorker {
         long tag = message.getMessageProperties().getDeliveryTag();
         Future<?> lease = TIMER.scheduleAtFixedRate(
                 () -> request(channel, "extend", tag, LEASE_MS), LEASE_MS / 3, LEASE_MS / 3, MILLISECONDS);
+        Future<?> limit = TIMER.schedule(() -> lease.cancel(false), LONGEST_JOB.toMillis(), MILLISECONDS); // A hang must time out.
         try {
             HttpRequest call = HttpRequest.newBuilder(URI.create(System.getenv("SERVICE_URL")))
                     .timeout(LONGEST_JOB).POST(HttpRequest.BodyPublishers.ofByteArray(message.getBody())).build();
@@ -47,6 +48,7 @@ public class SpringWorker {
             }
         } finally {
             lease.cancel(false);
+            limit.cancel(false);
         }
     }
 
@@ -89,6 +91,7 @@ public class SpringWorker {
     }
 
     public static void main(String[] args) {
+        TIMER.setRemoveOnCancelPolicy(true);
         new AnnotationConfigApplicationContext(SpringWorker.class).registerShutdownHook();
     }
 }

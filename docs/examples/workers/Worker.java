@@ -12,14 +12,15 @@ import java.util.concurrent.*;
 public class Worker {
     static final int HANDLERS = 20;
     static final long LEASE_MS = Long.parseLong(System.getenv().getOrDefault("LEASE_MS", "30000"));
+    static final Duration LONGEST_JOB = Duration.ofMinutes(10);
     static final HttpClient HTTP = HttpClient.newHttpClient();
-    static final ScheduledExecutorService TIMER = Executors.newScheduledThreadPool(1);
+    static final ScheduledThreadPoolExecutor TIMER = new ScheduledThreadPoolExecutor(1);
     static final CompletableFuture<Void> STOPPING = new CompletableFuture<>();
 
     /** Your code. Returns the milliseconds for which the service asks to wait, or null if the job is done. */
     static Long handle(byte[] body) throws Exception {
         HttpRequest call = HttpRequest.newBuilder(URI.create(System.getenv("SERVICE_URL")))
-                .timeout(Duration.ofMinutes(10)).POST(HttpRequest.BodyPublishers.ofByteArray(body)).build();
+                .timeout(LONGEST_JOB).POST(HttpRequest.BodyPublishers.ofByteArray(body)).build();
         HttpResponse<Void> response = HTTP.send(call, HttpResponse.BodyHandlers.discarding());
         if (response.statusCode() == 429) {
             String seconds = response.headers().firstValue("Retry-After").filter(s -> s.matches("\\d{1,9}")).orElse("1");
@@ -42,6 +43,7 @@ public class Worker {
     static Void process(Channel channel, long tag, byte[] body) throws IOException {
         Future<?> lease = TIMER.scheduleAtFixedRate(
                 () -> request(channel, "extend", tag, LEASE_MS), LEASE_MS / 3, LEASE_MS / 3, MILLISECONDS);
+        Future<?> limit = TIMER.schedule(() -> lease.cancel(false), LONGEST_JOB.toMillis(), MILLISECONDS); // A hang must time out.
         try {
             Long waitMs = handle(body);
             if (waitMs == null) {
@@ -54,6 +56,7 @@ public class Worker {
             channel.basicNack(tag, false, true); // The queue retries it after a delay.
         } finally {
             lease.cancel(false);
+            limit.cancel(false);
         }
         return null;
     }
@@ -85,6 +88,7 @@ public class Worker {
     }
 
     public static void main(String[] args) throws Exception {
+        TIMER.setRemoveOnCancelPolicy(true);
         CompletableFuture<Void> stopped = new CompletableFuture<>();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             STOPPING.complete(null);
@@ -104,7 +108,7 @@ public class Worker {
                 }
             }
         } finally {
-            TIMER.shutdown();
+            TIMER.shutdownNow();
             stopped.complete(null);
         }
     }

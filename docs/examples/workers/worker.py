@@ -4,6 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pika
 
 HANDLERS = 20
+LONGEST_JOB_SECONDS = 600
 LEASE_MS = int(os.environ.get('LEASE_MS', 30_000))
 stopping = []
 signal.signal(signal.SIGTERM, lambda *_: stopping.append(True))
@@ -12,7 +13,7 @@ signal.signal(signal.SIGTERM, lambda *_: stopping.append(True))
 def handle(body):
     """Your code. Returns the milliseconds for which the service asks to wait, or None if the job is done."""
     try:
-        urllib.request.urlopen(os.environ['SERVICE_URL'], body, timeout=600).close()
+        urllib.request.urlopen(os.environ['SERVICE_URL'], body, timeout=LONGEST_JOB_SECONDS).close()
     except urllib.error.HTTPError as error:
         if error.code != 429:
             raise
@@ -25,7 +26,7 @@ def work(connection, pool):
     channel.queue_declare('jobs', durable=True, arguments={'x-queue-type': 'elastic', 'x-tenant-word': 1})
     channel.queue_bind('jobs', 'amq.topic', '#')
     channel.basic_qos(prefetch_count=HANDLERS)
-    running = {}  # For each delivery tag, the time of its next extension.
+    running = {}  # For each delivery tag, the times of its start and of its next extension.
 
     def request(verb, tag, ms):
         channel.basic_publish('amq.delivery', verb, b'', pika.BasicProperties(headers={'tag': tag, 'ms': ms}))
@@ -42,7 +43,7 @@ def work(connection, pool):
 
     def start(_channel, method, _properties, body):
         tag = method.delivery_tag
-        running[tag] = time.monotonic() + LEASE_MS / 3000
+        running[tag] = time.monotonic(), time.monotonic() + LEASE_MS / 3000
         job = pool.submit(handle, body)
         # Only the connection's thread may use the channel.
         job.add_done_callback(lambda _: connection.add_callback_threadsafe(lambda: finish(tag, job)))
@@ -52,9 +53,9 @@ def work(connection, pool):
         connection.process_data_events(time_limit=0.2)
         if stopping and channel.consumer_tags:
             channel.basic_cancel(consumer)
-        for tag, due in running.items():
-            if due <= time.monotonic():
-                running[tag] = time.monotonic() + LEASE_MS / 3000
+        for tag, (started, due) in running.items():
+            if due <= time.monotonic() < started + LONGEST_JOB_SECONDS:  # A handler that hangs must time out.
+                running[tag] = started, time.monotonic() + LEASE_MS / 3000
                 request('extend', tag, LEASE_MS)
 
 

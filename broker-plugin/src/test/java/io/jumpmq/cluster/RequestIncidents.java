@@ -24,10 +24,11 @@ final class RequestIncidents {
     private final WorkClients clients;
     private final StandardQueue standard;
 
-    // The consumer that has made the current request, its job and tag, and the time of the request once that is confirmed.
+    // The consumer that has made the current request, its job and tag, and the time of the request once that is
+    // confirmed.
     private @Nullable WorkClient worker;
     private @Nullable Job requested;
- private long tag;
+    private long tag;
     private long confirmedMillis;
 
     RequestIncidents(WorkContext context, WorkClients clients, StandardQueue standard) {
@@ -48,7 +49,8 @@ final class RequestIncidents {
         String key = "r-" + jobs.created();
         clients.requestWith((consumer, job) -> job.key.equals(key) && request(verb, consumer, job));
         List<Job> own = standard.publish(node, List.of(key, key));
-        clients.await("the request is confirmed",
+        clients.await(
+                "the request is confirmed",
                 () -> confirmedMillis >= 0
                         || standard.areProcessed(own)
                         || (worker != null && !worker.awaitsRequest()));
@@ -76,7 +78,7 @@ final class RequestIncidents {
             return false;
         }
         worker = consumer;
- requested = job;
+        requested = job;
         long now = cluster.nowMillis();
         Runnable confirmed = () -> {
             confirmedMillis = now;
@@ -102,7 +104,9 @@ final class RequestIncidents {
 
     private void hold(Verb verb, ClusteredNode node) throws IOException {
         // The later waits let an operator resume the queue, which ends a back-off.
-        clients.await("a back-off has passed", () -> cluster.nowMillis() >= confirmedMillis + WorkQueue.STANDARD_DELAY_MILLIS);
+        clients.await(
+                "a back-off has passed",
+                () -> cluster.nowMillis() >= confirmedMillis + WorkQueue.STANDARD_DELAY_MILLIS);
         standard.awaitProcessed(standard.publishToEachKey(node), "keys served beside " + verb);
         standard.replaceLeader(verb);
         if (verb != Verb.BACK_OFF) {

@@ -87,7 +87,8 @@ final class WorkNodes {
                 QueueLeader leader =
                         broker(node).queues().localQueue(queue.site().id());
                 if (leader != null) {
-                    problems.addAll(ListedProblem.of(vhost, queue, leader, node.broker().nowMillis()));
+                    problems.addAll(
+                            ListedProblem.of(vhost, queue, leader, node.broker().nowMillis()));
                 }
             });
         });

@@ -91,8 +91,7 @@ public record SettingValues(
     // The options accept numbers and booleans as text, and numbers as names.
     static final SettingValues OPTION_TRUTH =
             option(Kind.BOOLEAN, "true or false", Map.<String, Object>of("true", true, "false", false)::get);
-    static final SettingValues OPTION_NAMES =
-            option(Kind.TEXT, "a " + NAME, text -> isName(text) ? text : null);
+    static final SettingValues OPTION_NAMES = option(Kind.TEXT, "a " + NAME, text -> isName(text) ? text : null);
     static final SettingValues OPTION_RATES =
             option(Kind.TEXT, Rate.EXPECTED, text -> Objects.toString(Rate.parse(text), null));
 
@@ -114,8 +113,7 @@ public record SettingValues(
                 text -> isWithin(DECIMAL, text, min, max) ? Double.valueOf(text) : null);
     }
 
-    private static SettingValues option(
-            Kind kind, String expected, Function<String, @Nullable Object> ofText) {
+    private static SettingValues option(Kind kind, String expected, Function<String, @Nullable Object> ofText) {
         Function<@Nullable Object, @Nullable Object> parser = given -> {
             boolean isTextOrNumber = text(given) != null || given instanceof Number;
             Object value = isTextOrNumber || given instanceof Boolean ? ofText.apply(String.valueOf(given)) : null;
@@ -174,10 +172,7 @@ public record SettingValues(
     }
 
     private static SettingValues texts(
-            String expected,
-            String called,
-            Predicate<String> isValid,
-            UnaryOperator<String> refusal) {
+            String expected, String called, Predicate<String> isValid, UnaryOperator<String> refusal) {
         return new SettingValues(
                 Kind.TEXT,
                 expected,

@@ -148,8 +148,8 @@ public final class QueueStatistics {
     }
 
     private StuckFigures stuck() {
- return overdue.addTo(retries.figures());
-}
+        return overdue.addTo(retries.figures());
+    }
 
     /**
      * Updates an elastic queue's verdict on whether it keeps up, and its warnings about consumers. Call it on the

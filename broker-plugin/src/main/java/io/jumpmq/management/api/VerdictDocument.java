@@ -35,9 +35,10 @@ final class VerdictDocument {
             + KeyOperations.OVERDUE_MILLIS / 1000
             + " s, and skip the message. A consumer with one handler then needs another restart.";
 
-    static final String HELD_BUCKETS_ADVICE = "Let fewer keys wait: back off instead of postponing, and schedule jobs with a delayed exchange.";
+    static final String HELD_BUCKETS_ADVICE =
+            "Let fewer keys wait: back off instead of postponing, and schedule jobs with a delayed exchange.";
 
-static final String BACKS_OFF = "The queue backs off at a consumer's request.";
+    static final String BACKS_OFF = "The queue backs off at a consumer's request.";
     static final String BACK_OFF_ADVICE =
             "Deliveries resume by themselves, and start gradually; more consumers would not help.";
 
@@ -108,7 +109,8 @@ static final String BACKS_OFF = "The queue backs off at a consumer's request.";
     }
 
     static String heldBuckets(int count) {
-        return "More than " + Problem.counted(KeyOperations.MAX_PARKED_KEYS, "key") + " are postponed or stuck, so the other keys of " + Problem.counted(count, "bucket") + " wait too.";
+        return "More than " + Problem.counted(KeyOperations.MAX_PARKED_KEYS, "key")
+                + " are postponed or stuck, so the other keys of " + Problem.counted(count, "bucket") + " wait too.";
     }
 
     static String paused(PausePeriod pause) {

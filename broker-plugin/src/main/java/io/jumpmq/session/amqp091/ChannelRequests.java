@@ -80,8 +80,9 @@ final class ChannelRequests {
         if (tag == null || tag.signum() == 0 || tag.stripTrailingZeros().scale() > 0) {
             throw invalid("the header 'tag' must be a delivery tag");
         } else if (tag.compareTo(BigDecimal.valueOf(settling.nextTag())) >= 0) {
-            throw invalid("unknown delivery tag " + tag.toPlainString()
-                    + "; publish on the channel that received the delivery");
+            throw invalid(
+                    "unknown delivery tag " + tag.toPlainString()
+                            + "; publish on the channel that received the delivery, and turn off a client's automatic recovery that changes tags");
         } else if (millis == null || (verb == Verb.EXTEND && millis.signum() == 0)) {
             throw invalid("the header 'ms' must be a number of milliseconds, "
                     + (verb == Verb.EXTEND ? "above 0" : "0 or more"));

@@ -62,7 +62,7 @@ class WorkerRequestsTest {
         assertThat(test.awaitDelivery()).isEqualTo(480_000);
         assertThat(test.delivery("a#1").deliveryCount()).isZero();
         assertThat(test.queue.keys().figures().postponedKeys()).isZero();
- test.ack("a#1", "a#2");
+        test.ack("a#1", "a#2");
         assertThat(test.queue.statistics().footprint()).isZero();
     }
 
@@ -132,7 +132,13 @@ class WorkerRequestsTest {
         deliver(elastic(), 1, "a");
         test.request(POSTPONE, "a", 600_000);
         test.failOver();
-        test.queue.keys().find(key("a"), KeyOperations.ANY_POSITION, found -> assertThat(test.queue.keys().endPostponement(found, test.now)).isTrue());
+        test.queue
+                .keys()
+                .find(
+                        key("a"),
+                        KeyOperations.ANY_POSITION,
+                        found -> assertThat(test.queue.keys().endPostponement(found, test.now))
+                                .isTrue());
         test.pass(0);
         test.failOver();
         test.consume("c", 1);
@@ -265,6 +271,33 @@ class WorkerRequestsTest {
         test.consume("c", 5);
         test.pass(1_000);
         assertThat(test.held()).containsExactlyInAnyOrder("a", "b");
+    }
+
+    @Test
+    void aMessageThatHasBackedOffGoesBeforeItsTenantsBacklog() {
+        deliver(withTenants(Map.of()), 1, "t/refused");
+        test.publish(names("t/k", 100));
+        test.request(BACK_OFF, "t/refused", 1_000);
+        assertThat(test.queue.keys().figures().postponedKeys()).isZero();
+        test.awaitDelivery();
+        assertThat(test.held()).containsExactly("t/refused");
+    }
+
+    @Test
+    void twoBackOffsInARowSlowATenantOnlyForSeconds() {
+        deliver(withTenants(Map.of()), 1, names("t/k", 1_000));
+        test.request(BACK_OFF, test.held().get(0), 1_000);
+        for (int i = 0; i < 2; i++) {
+            test.awaitDelivery();
+            test.ack(test.held().get(0));
+        }
+        test.awaitDelivery();
+        test.request(BACK_OFF, test.held().get(0), 1_000);
+        for (int millis = 0; millis < 10_000; millis += 5) {
+            test.ack(test.held().toArray(String[]::new));
+            test.pass(5);
+        }
+        assertThat(test.queue.ready()).isLessThan(200);
     }
 
     @Test

@@ -131,7 +131,9 @@ public final class DeliveryControl {
 
     /** Whether the limits allow a get. A retirement passes the messages to other queues, so it only waits for a back-off. */
     public boolean mayFetch(long nowMillis) {
-        return isPaused(Pause.RETIREMENT) ? backOffMillis(nowMillis).orElse(0) == 0 : !isFull() && nowMillis >= nextMillis();
+        return isPaused(Pause.RETIREMENT)
+                ? backOffMillis(nowMillis).orElse(0) == 0
+                : !isFull() && nowMillis >= nextMillis();
     }
 
     /** Counts a delivery or a get against the rate. */

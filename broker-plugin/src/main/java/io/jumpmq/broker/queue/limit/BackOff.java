@@ -3,7 +3,8 @@ package io.jumpmq.broker.queue.limit;
 /**
  * The time for which workers have asked a tenant or a queue to wait, and the gradual start after it. Deliveries begin at
  * a low rate that doubles quickly, as after an outage. If a further back-off interrupts that rise, the service has
- * shown how much it takes. The next rise then begins just below that rate, and stays near it at first.
+ * shown how much it takes. The next rise then begins just below that rate, and stays near it at first: the
+ * longer, the more often that has happened in a row.
  */
 public final class BackOff {
     /** No rise lasts longer. */
@@ -13,6 +14,8 @@ public final class BackOff {
     private static final double FIRST_PER_SECOND = 16;
     private static final double DOUBLING_MILLIS = 250;
     private static final int DOUBLINGS = 14;
+
+    private static final long FIRST_SLOW_RISE_MILLIS = MAX_RISE_MILLIS / 8;
 
     /** The share of the measured rate at which a slow rise begins. */
     private static final double MEASURED_SHARE = 0.9;
@@ -29,6 +32,8 @@ public final class BackOff {
     // The deliveries of the interrupted rise that have not been backed off, and the duration of that rise.
     private int accepted;
     private long measuredMillis;
+
+    private long slowRiseMillis;
 
     public BackOff(long untilMillis) {
         this.untilMillis = untilMillis;
@@ -48,7 +53,10 @@ public final class BackOff {
     /** Applies a further request. It never shortens the wait. */
     public void extend(long endMillis, long nowMillis) {
         if (nowMillis >= untilMillis) {
-            accepted = doublings(nowMillis) < DOUBLINGS ? delivered : 0;
+            boolean isRising = doublings(nowMillis) < DOUBLINGS;
+            slowRiseMillis =
+                    isRising && accepted > 0 ? Math.min(MAX_RISE_MILLIS, 2 * slowRiseMillis) : FIRST_SLOW_RISE_MILLIS;
+            accepted = isRising ? delivered : 0;
             measuredMillis = Math.max(MIN_MEASURED_MILLIS, nowMillis - untilMillis);
             delivered = 0;
         }
@@ -77,6 +85,6 @@ public final class BackOff {
     /** How often the rate has doubled. In a slow rise, that grows with the square of the time. */
     private double doublings(long nowMillis) {
         double millis = (double) (nowMillis - untilMillis);
-        return accepted > 0 ? DOUBLINGS * Math.pow(millis / MAX_RISE_MILLIS, 2) : millis / DOUBLING_MILLIS;
+        return accepted > 0 ? DOUBLINGS * Math.pow(millis / slowRiseMillis, 2) : millis / DOUBLING_MILLIS;
     }
 }

@@ -57,6 +57,8 @@ public final class ChosenTimes {
     }
 
     private static long of(MessageHeader header, long nowMillis) {
-        return header.brokerHeader(HEADER) instanceof Number millis && millis.longValue() > nowMillis ? millis.longValue() : NONE;
+        return header.brokerHeader(HEADER) instanceof Number millis && millis.longValue() > nowMillis
+                ? millis.longValue()
+                : NONE;
     }
 }

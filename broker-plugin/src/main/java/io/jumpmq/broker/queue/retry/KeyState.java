@@ -148,6 +148,11 @@ public final class KeyState {
         outage = next;
     }
 
+    /** Whether its message has never failed, so that nothing is left to remember once it is due. */
+    boolean isOnlyPostponed() {
+        return isPostponed && deliveryCount == 0 && timeouts == 0;
+    }
+
     boolean isDelayed() {
         return dueMillis != NOT_DELAYED;
     }

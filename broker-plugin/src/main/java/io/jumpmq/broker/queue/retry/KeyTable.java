@@ -155,7 +155,9 @@ final class KeyTable implements Suspects.Turns {
     void endDelays(long nowMillis) {
         while (!scheduled.isEmpty() && nextDueMillis <= nowMillis) {
             KeyState state = scheduled.first();
-            if (state.outage == null) {
+            if (state.isOnlyPostponed()) {
+                forgetMessage(state);
+            } else if (state.outage == null) {
                 release(state);
             } else {
                 state.outage.retryWhenServed(state);

@@ -144,10 +144,10 @@ public abstract class Tenant {
     }
 
     private long backOffEndMillis() {
- return backOff == null ? Long.MIN_VALUE : backOff.untilMillis();
-}
+        return backOff == null ? Long.MIN_VALUE : backOff.untilMillis();
+    }
 
-private long backOffOpensAtMillis() {
+    private long backOffOpensAtMillis() {
         return backOff == null ? Long.MIN_VALUE : backOff.nextMillis();
     }
 
