@@ -31,7 +31,11 @@ public final class DeliveryRequests {
                 verb, limited.setScale(0, RoundingMode.CEILING).longValue());
     }
 
-    /** @throws AmqpException PRECONDITION_FAILED if the queue cannot carry out the request */
+    /**
+     * Checks that a queue can carry out a request.
+     *
+     * @throws AmqpException PRECONDITION_FAILED if it cannot
+     */
     public static void requireSupported(DeliveryRequest request, QueueRecord queue, ConnectionContext context) {
         if (!request.endsDelivery()) {
             return;
