@@ -8,6 +8,7 @@
 #     single, tls   one node beside RabbitMQ
 #     quorum        three nodes beside RabbitMQ
 #     backlog       the queue type elastic beside a plain quorum queue, on three nodes
+#     cold          a backlog that is larger than the page cache, beside RabbitMQ; TMPDIR must be on a disk
 #     scale         JumpMQ with ten times the queues, connections and backlog
 #     queues        thousands of queues on three nodes, beside RabbitMQ
 #     connections   thousands of connections, beside RabbitMQ
@@ -112,7 +113,7 @@ measured=()
 scripted=()
 for part; do
     case $part in
-        job | single | tls | quorum | backlog | scale | queues | connections) measured+=("$part") ;;
+        job | single | tls | quorum | backlog | cold | scale | queues | connections) measured+=("$part") ;;
         elastic | replica | routers | ordered | delayed | deduplication | shovel | tenants | ring | soak) scripted+=("$part") ;;
         render) ;;
         *) usage ;;

@@ -21,7 +21,7 @@ ENV PATH=/usr/local/bin:/opt/jumpmq/bin:$PATH \
     RABBITMQ_DATA_DIR=/var/lib/rabbitmq \
     XDG_CACHE_HOME=/var/cache \
     LANG=C.UTF-8
-# The first command makes the class archives.
+# This command makes the class archives.
 RUN jumpmq --version && install -d -o 999 -g 999 -m 1777 /var/lib/rabbitmq /var/log/rabbitmq
 USER 999:999
 WORKDIR /var/lib/rabbitmq

@@ -62,7 +62,10 @@ class RequestDuringFailoverTest extends ReplicationScenario {
     @ValueSource(ints = {0, 1, 2, 3, 5, 8, 13, 21, 34, 55})
     void aRequestDuringALeaderTransferTakesEffect(int ticks) throws IOException {
         holdMessage();
-        leader.owes(leader.broker().broker().commands().administer(List.of(new Command.TransferLead(SimulatedNode.VHOST, queue.name, follower.id()))));
+        leader.owes(leader.broker()
+                .broker()
+                .commands()
+                .administer(List.of(new Command.TransferLead(SimulatedNode.VHOST, queue.name, follower.id()))));
         for (int i = 0; i < ticks; i++) {
             cluster.tick(1);
         }

@@ -54,7 +54,11 @@ class InstalledLauncherTest {
     }
 
     private List<String> run(int exitCode, Path program) throws Exception {
-        ProcessBuilder builder = new ProcessBuilder(program.toString(), "a b").redirectErrorStream(true);
+        return run(exitCode, program, "a b");
+    }
+
+    private List<String> run(int exitCode, Path program, String argument) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder(program.toString(), argument).redirectErrorStream(true);
         builder.environment().keySet().retainAll(List.of("PATH"));
         builder.environment().put("JAVA_HOME", folder.resolve("java").toString());
         builder.environment().put("HOME", folder.toString());
@@ -65,7 +69,7 @@ class InstalledLauncherTest {
     }
 
     private Path archive() throws Exception {
-        return run(0, launcher).stream()
+        return run(0, launcher, "--version").stream()
                 .filter(option -> option.startsWith(ARCHIVE))
                 .map(option -> Path.of(option.substring(ARCHIVE.length())))
                 .findFirst()
@@ -108,6 +112,13 @@ class InstalledLauncherTest {
         Files.setLastModifiedTime(jar, FileTime.from(Instant.now().plusSeconds(86_400)));
         Files.writeString(archive(), "marked");
         assertThat(archive()).hasContent("marked");
+    }
+
+    @Test
+    void aCommandInAScriptUsesAClassArchiveButMakesNone() throws Exception {
+        assertThat(run(0, launcher, "uniformity")).noneMatch(option -> option.startsWith(ARCHIVE));
+        assertThat(run(0, launcher, "server")).anyMatch(option -> option.startsWith(ARCHIVE));
+        assertThat(run(0, launcher, "uniformity")).anyMatch(option -> option.startsWith(ARCHIVE));
     }
 
     @Test

@@ -22,7 +22,10 @@ public final class MemoryBudget {
     private static final long SOME_BYTES = 256 << 10;
 
     /** The most that one queue keeps in memory. More makes it no faster, and the collector has to copy it. */
-    private static final long QUEUE_BYTES = 32 << 20;
+    private static final long QUEUE_BYTES = 8 << 20;
+
+    /** The paging threshold leaves room for four such queues on each event loop. */
+    private static final long LOOP_BYTES = 4 * QUEUE_BYTES;
 
     /** The paging threshold is at least the limit divided by this, however few event loops there are. */
     private static final int RESIDENT_DIVISOR = 32;
@@ -244,7 +247,7 @@ public final class MemoryBudget {
     /** The threshold above which queues page out. Deduplication ids do not count towards it. */
     private long atHandBytes() {
         long available = Math.max(0, limitBytes - ids.heldBytes());
-        long wanted = Math.max(Math.max(2, loops) * QUEUE_BYTES, available / RESIDENT_DIVISOR);
+        long wanted = Math.max(Math.max(2, loops) * LOOP_BYTES, available / RESIDENT_DIVISOR);
         return Math.min(available / 2, wanted);
     }
 

@@ -150,11 +150,21 @@ public final class Node {
         return micros;
     }
 
+    /** The bytes that it has read from storage devices, as opposed to the page cache. */
+    long deviceBytes() throws IOException {
+        return sumOf("io", "read_bytes:");
+    }
+
     public long residentKilobytes() throws IOException {
+        return sumOf("status", "VmRSS:");
+    }
+
+    /** Adds up one field of a file in /proc over its processes. */
+    private long sumOf(String file, String field) throws IOException {
         long sum = 0;
         for (ProcessHandle each : living()) {
-            sum += Files.readAllLines(Path.of("/proc/" + each.pid() + "/status")).stream()
-                    .filter(line -> line.startsWith("VmRSS:"))
+            sum += Files.readAllLines(Path.of("/proc/" + each.pid(), file)).stream()
+                    .filter(line -> line.startsWith(field))
                     .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
                     .sum();
         }

@@ -14,6 +14,7 @@ enum Part {
     TLS(RabbitMq.NAME, JumpMq.NAME),
     QUORUM(RabbitMq.NAME, JumpMq.NAME),
     BACKLOG(ElasticBacklog.QUORUM, ElasticBacklog.ELASTIC),
+    COLD(RabbitMq.NAME, JumpMq.NAME),
     SCALE(Growth.SMALL, Growth.LARGE),
     QUEUES(RabbitMq.NAME, JumpMq.NAME),
     CONNECTIONS(RabbitMq.NAME, JumpMq.NAME);
@@ -33,6 +34,7 @@ enum Part {
             case TLS -> SingleNode.tls(recorder);
             case QUORUM -> Quorum.measure(recorder);
             case BACKLOG -> ElasticBacklog.measure(recorder);
+            case COLD -> ColdBacklog.measure(recorder);
             case SCALE -> Growth.measure(recorder);
             case QUEUES -> ManyQueues.measure(recorder);
             case CONNECTIONS -> ManyConnections.measure(recorder);
@@ -56,6 +58,7 @@ enum Part {
                         this == QUEUES ? Settings.idle().toSeconds() : Settings.seconds(),
                         Settings.stepLimit().toSeconds());
             case BACKLOG -> "Half a backlog of each type as warm-up";
+            case COLD -> "A tenth of a backlog as warm-up";
             case JOB ->
                 String.format(
                         "%d s of warm-up; %d s per run; %d queues in RabbitMQ",

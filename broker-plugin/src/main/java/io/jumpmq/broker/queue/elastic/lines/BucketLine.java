@@ -17,6 +17,9 @@ public final class BucketLine {
     private final BucketDemand demand = new BucketDemand();
     private @Nullable LineOwner owner;
 
+    /** The consumer of its owner at the latest assignment. */
+    private @Nullable QueueConsumer assignedTo;
+
     /** The first of its linked shared lines. */
     private @Nullable SharedLine first;
 
@@ -55,6 +58,7 @@ public final class BucketLine {
     BucketLine(int number, @Nullable LineOwner owner) {
         this.number = number;
         this.owner = owner;
+        this.assignedTo = owner == null ? null : owner.active();
     }
 
     public int number() {
@@ -74,11 +78,18 @@ public final class BucketLine {
         owner = next;
     }
 
-    /** Notes since when its owner waits for the holder to settle, if it does. */
-    void noteHandOver(long nowMillis) {
-        QueueConsumer next = owner == null ? null : owner.active();
-        boolean waits = holder != null && next != null && next != holder;
+    /**
+     * Sets its owner, and notes since when that waits for the holder to settle, if it does. Returns whether the owner or
+     * its consumer has changed.
+     */
+    boolean assign(@Nullable LineOwner next, long nowMillis) {
+        QueueConsumer consumer = next == null ? null : next.active();
+        boolean changes = next != owner || consumer != assignedTo;
+        boolean waits = holder != null && consumer != null && consumer != holder;
+        owner = next;
+        assignedTo = consumer;
         waitingSinceMillis = waits ? Math.min(waitingSinceMillis, nowMillis) : QueueEntry.NEVER;
+        return changes;
     }
 
     /** That time; {@link QueueEntry#NEVER} if the owner does not wait. */

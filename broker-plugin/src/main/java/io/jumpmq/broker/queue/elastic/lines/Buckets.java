@@ -65,6 +65,7 @@ public final class Buckets {
             forEach(bucket -> transfer(bucket, null));
             turns.setFree(isFree);
         }
+        forEach(this::place);
     }
 
     /** See {@link Backlog#setGate}. */
@@ -376,7 +377,11 @@ public final class Buckets {
         line.setNext(next);
         if (next != null) {
             long untried = next.dueRank() == Turns.NOT_DUE ? next.headPosition() : -1; // Probes prefer those.
-            ranked.offer(next.head() != null, next.dueRank(), Math.max(line.lastPositionInMemory(), untried));
+            boolean isInMemory = next.head() != null;
+            ranked.offer(
+                    isInMemory,
+                    next.dueRank(),
+                    isInMemory ? Math.max(line.lastPositionInMemory(), untried) : next.headPosition());
         } else {
             ranked.withdraw();
             if (line.totalCount() == 0 && !tenant.isImplicit()) {
@@ -394,16 +399,16 @@ public final class Buckets {
     }
 
     /**
-     * Gives each bucket its owner. Costs O(shared lines), however many messages wait.
+     * Gives each bucket its owner. Costs O(buckets), plus the shared lines of those that get another consumer.
      *
      * @param ownerOf must give the same answers until the next call
      */
     public void reassign(IntFunction<@Nullable LineOwner> ownerOf, long nowMillis) {
         assigned = isFree() ? bucket -> turns.pool() : ownerOf;
         forEach(bucket -> {
-            bucket.setOwner(assigned.apply(bucket.number()));
-            bucket.noteHandOver(nowMillis);
-            place(bucket);
+            if (bucket.assign(assigned.apply(bucket.number()), nowMillis)) {
+                place(bucket);
+            }
         });
     }
 }

@@ -86,11 +86,11 @@ final class KeyLines {
             return first;
         }
         for (MessageLine part : turns) {
-            if (shared.mayDeliver(part, gate)) {
+            if (shared.mayDeliver(part, gate) && (part != shared || !shared.awaitsSearch())) {
                 return part;
             }
         }
-        return null;
+        return shared.mayDeliver(shared, gate) ? shared : null;
     }
 
     void endTurn(MessageLine part) {

@@ -69,11 +69,13 @@ public abstract sealed class MessageLine permits SharedLine, KeyLine, UnsortedLi
         return changes;
     }
 
-    /** Notes that the load with this number asks for its messages. Returns false if that load has already done so. */
-    public boolean joinLoad(long number) {
-        boolean isNew = number != lastLoad;
+    /** Notes that the load with this number asks for its messages. */
+    public void joinLoad(long number) {
         lastLoad = number;
-        return isNew;
+    }
+
+    public boolean isInLoad(long number) {
+        return lastLoad == number;
     }
 
     public int count() {

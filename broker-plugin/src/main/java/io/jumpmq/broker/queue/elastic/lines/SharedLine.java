@@ -33,6 +33,7 @@ public final class SharedLine extends MessageLine {
     private int counted;
 
     private boolean isDiscarded;
+    private boolean isSearched;
 
     /**
      * All its messages from this position on have {@link #lastKey}. No other key waits behind them, so they need not be
@@ -201,6 +202,18 @@ public final class SharedLine extends MessageLine {
     /** Whether its messages are not known to have all the same key. */
     public boolean mayHideOtherKey() {
         return headPosition() < oneKeyFrom;
+    }
+
+    /** Sets whether loads read on in it by themselves, to find another key. Returns whether that has changed. */
+    public boolean setSearched(boolean on) {
+        boolean changes = on != isSearched;
+        isSearched = on;
+        return changes;
+    }
+
+    /** Whether its keys' lines need not leave it a turn, because the search has not yet found a message for that. */
+    boolean awaitsSearch() {
+        return isSearched && head() == null;
     }
 
     /**

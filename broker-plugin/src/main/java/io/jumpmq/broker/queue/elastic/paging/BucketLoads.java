@@ -7,14 +7,13 @@ import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.UnsortedLine;
 import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.LoadChoice;
+import io.jumpmq.broker.queue.elastic.turns.RankedLine;
 import io.jumpmq.broker.queue.stored.LogListener;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -30,70 +29,23 @@ public final class BucketLoads {
     /** The most that a load reads for all members. */
     private static final int MAX_LOAD_BYTES = 4 << 20;
 
-    /** The positions that one load reads from the log. Those of the same line are in ascending order. */
-    private static final class Load {
-        private final long number;
-        private final List<MessageLine> lines = new ArrayList<>();
-
-        /** The line of each element of {@link #positions}. */
-        private final List<MessageLine> lineAt = new ArrayList<>();
-
-        /** The members whose messages it reads, each with the index of its first one in {@link #positions}. */
-        private final Map<LineOwner, Integer> starts = new LinkedHashMap<>();
-
-        private long[] positions = new long[64];
-
-        Load(long number) {
-            this.number = number;
-        }
-
-        int size() {
-            return lineAt.size();
-        }
-
-        /**
-         * Adds about {@code depth} of a shared line's next messages to this load, beginning with its part {@code first}.
-         * They come in equal numbers from the line itself and from the lines of its keys that are not parked. Returns
-         * their number.
-         */
-        int addParts(MessageLine first, int depth) {
-            int before = size();
-            Collection<MessageLine> parts = first.shared().unparkedParts();
-            int part = Math.max(1, depth / parts.size());
-            add(first, part);
-            if (parts.size() > 1 && depth > 1) {
-                parts.stream().limit(depth).forEach(line -> add(line, part));
-            }
-            return size() - before;
-        }
-
-        /** Adds the first messages of a line, unless its head is in memory or already asked for. */
-        void add(MessageLine line, int depth) {
-            if (line.needsLoad() && line.joinLoad(number)) {
-                lines.add(line);
-                if (size() + depth > positions.length) {
-                    positions = Arrays.copyOf(positions, 2 * (size() + depth));
-                }
-                for (int end = line.pagedOut().copy(positions, size(), size() + depth); size() < end; ) {
-                    lineAt.add(line);
-                }
-            }
-        }
-    }
+    /**
+     * A load for members reads up to this far beyond the middle of the previous one, in units of all members' shares. They
+     * then get less than their shares, which leaves room for those that lag.
+     */
+    private static final double READ_AHEAD = 0.75;
 
     private final Buckets buckets;
     private final BucketPaging paging;
     private final Pager pager;
     private final QueueOutput output;
+    private final KeySearch search;
 
     /** The members that wait for the next load, in the order in which they asked. */
     private final Set<LineOwner> waiting = new LinkedHashSet<>();
 
-    /**
-     * The lines whose loaded messages have all stepped aside, each with twice their number. The next load reads that many,
-     * because another key may wait behind them.
-     */
-    private final Map<SharedLine, Integer> searched = new LinkedHashMap<>(0);
+    /** The members for which the load in flight reads, each with the index of its first message there. */
+    private final Map<LineOwner, Integer> starts = new LinkedHashMap<>(0);
 
     /** The line whose first message a {@code basic.get} waits for. */
     private @Nullable MessageLine fetched;
@@ -115,11 +67,15 @@ public final class BucketLoads {
     private @Nullable Load load;
     private long loadCount;
 
+    /** The median position of the latest load for members. */
+    private long middle;
+
     public BucketLoads(Buckets buckets, BucketPaging paging, Pager pager, QueueOutput output) {
         this.buckets = buckets;
         this.paging = paging;
         this.pager = pager;
         this.output = output;
+        this.search = new KeySearch(buckets);
     }
 
     public boolean isInFlight() {
@@ -162,7 +118,7 @@ public final class BucketLoads {
         return wantsOldest
                 || fetched != null
                 || !waiting.isEmpty()
-                || !searched.isEmpty()
+                || search.isActive()
                 || buckets.unsorted().maySort();
     }
 
@@ -185,6 +141,7 @@ public final class BucketLoads {
      */
     public void start(long heldBytes) {
         Load next = new Load(loadCount++);
+        starts.clear();
         long outstandingBytes = heldBytes + pager.messageBytes();
         int share = shareMessages();
         pager.resume();
@@ -198,8 +155,8 @@ public final class BucketLoads {
             accumulates = true;
         }
         int ahead = messagesForOneOf(1);
-        if (!searched.isEmpty() && pager.reserve(ahead, outstandingBytes)) {
-            addSearched(next, next.size() + ahead);
+        if (search.isActive() && pager.reserve(ahead, outstandingBytes)) {
+            search.addTo(next, ahead);
         }
         long most = Math.min((long) share * waiting.size(), Math.max(1, MAX_LOAD_BYTES / pager.messageBytes()));
         if (most > 0 && pager.reserve(most, outstandingBytes)) {
@@ -212,14 +169,7 @@ public final class BucketLoads {
             pager.endLoad();
         } else {
             load = next;
-            pager.load(Arrays.copyOf(next.positions, next.size()));
-        }
-    }
-
-    private void addSearched(Load next, int end) {
-        for (var lines = searched.entrySet().iterator(); lines.hasNext() && next.size() < end; lines.remove()) {
-            Map.Entry<SharedLine, Integer> line = lines.next();
-            next.add(line.getKey(), Math.min(line.getValue(), end - next.size()));
+            pager.load(next.positionsFrom(0));
         }
     }
 
@@ -244,14 +194,33 @@ public final class BucketLoads {
 
     /** Adds the waiting members' messages to a load, at most about {@code share} for each member. */
     private void addMembers(Load next, int share, long end) {
+        int from = next.size();
+        long horizon = middle
+                + (long) (READ_AHEAD * share * Math.max(1, buckets.turns().busyOwners()));
+        LoadChoice choice = new LoadChoice(buckets.turns(), share, horizon, targetFor(next));
         for (Iterator<LineOwner> members = waiting.iterator(); members.hasNext() && next.size() < end; ) {
             LineOwner member = members.next();
             members.remove();
-            next.starts.put(member, next.size());
-            member.chooseLoad(
-                    share,
-                    (line, depth) -> next.addParts(buckets.table().line(line).next(), depth));
+            starts.put(member, next.size());
+            choice.addFor(member);
         }
+        long[] chosen = next.positionsFrom(from);
+        Arrays.sort(chosen);
+        middle = chosen.length == 0 ? middle : chosen[chosen.length / 2];
+    }
+
+    private LoadChoice.Target targetFor(Load next) {
+        return new LoadChoice.Target() {
+            @Override
+            public RankedLine line(int id) {
+                return buckets.table().line(id).ranked();
+            }
+
+            @Override
+            public int add(int lineId, int depth, long last) {
+                return next.addParts(buckets.table().line(lineId).next(), depth, last);
+            }
+        };
     }
 
     /** Receives loaded messages from the log, and wakes the members that waited for them. */
@@ -260,15 +229,11 @@ public final class BucketLoads {
         load = null;
         int reached = 0;
         for (Pager.Page page : pager.pages(loaded)) {
-            paging.loaded(asked.lineAt.get(reached++), page);
+            paging.loaded(asked.lineAt(reached++), page);
         }
-        asked.lines.forEach(buckets::changed);
-        for (MessageLine line : asked.lineAt.subList(0, reached)) {
-            if (line instanceof SharedLine shared && shared.needsLoad() && shared.mayHideOtherKey()) {
-                searched.merge(shared, 2, Integer::sum);
-            }
-        }
-        for (Map.Entry<LineOwner, Integer> start : asked.starts.entrySet()) {
+        asked.lines().forEach(buckets::changed);
+        search.loaded(asked, reached);
+        for (Map.Entry<LineOwner, Integer> start : starts.entrySet()) {
             buckets.turns().awake().wake(start.getKey());
             if (start.getValue() >= reached) {
                 waiting.add(start.getKey()); // The load ended before this member's messages, so it asks again.

@@ -34,8 +34,16 @@ final class Lane {
     private final Lines regular;
     private final Lines preferred;
 
-    /** All its deliverable lines whose next message is in memory, by the negated position of their newest. */
-    private final IdHeap newest;
+    /**
+     * All its deliverable lines again. Those in memory go by the negated position of their newest message, and those on disk
+     * by the position of their next.
+     */
+    private final Lines byAge;
+
+    /** The number of its lines in memory that its owner counts. */
+    private int countedInMemory;
+
+    private long turns;
 
     private final MissedTurns missed = new MissedTurns();
 
@@ -53,15 +61,15 @@ final class Lane {
     /** The longest of its lines that was ranked lately. */
     private @Nullable RankedLine longest;
 
-    /** The slots are those of its heaps by rank and by newest message; see {@link IdHeap}. */
+    /** The slots are those of its heaps by rank and by age; see {@link IdHeap}. */
     Lane(
             int id,
             LineOwner owner,
             TenantShare tenant,
             @Nullable Lane account,
             IdHeap.Slots slots,
-            IdHeap.Slots newestSlots) {
-        this.newest = new IdHeap(newestSlots);
+            IdHeap.Slots ageSlots) {
+        this.byAge = new Lines(new IdHeap(ageSlots), new IdHeap(ageSlots));
         this.id = id;
         this.owner = owner;
         this.tenant = tenant;
@@ -80,6 +88,19 @@ final class Lane {
 
     TenantShare tenant() {
         return tenant;
+    }
+
+    int lines() {
+        return lines;
+    }
+
+    /** The number of turns that it has had, with those of the lanes that share its account. */
+    long turns() {
+        return account.turns;
+    }
+
+    boolean sharesAccountWith(@Nullable Lane other) {
+        return other != null && other.account == account;
     }
 
     int ready() {
@@ -113,16 +134,16 @@ final class Lane {
         return isInMemory ? kind.inMemory : kind.pagedOut;
     }
 
-    IdHeap newest() {
-        return newest;
+    IdHeap byAge(boolean isInMemory) {
+        return isInMemory ? byAge.inMemory : byAge.pagedOut;
     }
 
     // Its turns.
 
     /** Tells its owner whether and when it competes. A lane that begins to compete passes none that wait for its tenant. */
     void update() {
-        boolean hasInMemory = !newest.isEmpty();
-        boolean hasPagedOut = !regular.pagedOut.isEmpty() || !preferred.pagedOut.isEmpty();
+        boolean hasInMemory = !byAge.inMemory.isEmpty();
+        boolean hasPagedOut = !byAge.pagedOut.isEmpty();
         if (!hasInMemory && !hasPagedOut) {
             leaveWaiting(State.IDLE);
         } else if (state == State.IDLE) {
@@ -138,7 +159,11 @@ final class Lane {
                 id,
                 hasInMemory ? key : IdHeap.NO_KEY,
                 hasPagedOut ? key : IdHeap.NO_KEY,
-                isOffered() ? newest.firstKey() : IdHeap.NO_KEY);
+                isOffered() ? byAge.inMemory.firstKey() : IdHeap.NO_KEY,
+                isOffered() ? byAge.pagedOut.firstKey() : IdHeap.NO_KEY);
+        int inMemory = isOffered() ? byAge.inMemory.size() : 0;
+        owner.addLinesInMemory(inMemory - countedInMemory);
+        countedInMemory = inMemory;
     }
 
     private boolean isUrgent() {
@@ -187,7 +212,7 @@ final class Lane {
         IdHeap ahead = earlier(preferred.inMemory, other.preferred.inMemory);
         IdHeap usual = earlier(regular.inMemory, other.regular.inMemory);
         if (prefersNewest && ahead.firstKey() > Turns.URGENT) {
-            return earlier(newest, other.newest).first();
+            return earlier(byAge.inMemory, other.byAge.inMemory).first();
         }
         boolean isUsualsTurn = ahead.isEmpty() || (account.hadPreferredTurn && ahead.firstKey() > Turns.URGENT);
         return (isUsualsTurn && !usual.isEmpty() ? usual : ahead).first();
@@ -197,7 +222,7 @@ final class Lane {
     int otherThan(int line) {
         int other = regular.inMemory.first(one -> one != line);
         other = other == IdHeap.NONE ? preferred.inMemory.first(one -> one != line) : other;
-        return other == IdHeap.NONE || !newest.contains(line) ? line : other;
+        return other == IdHeap.NONE || !byAge.inMemory.contains(line) ? line : other;
     }
 
     private static IdHeap earlier(IdHeap one, IdHeap other) {
@@ -206,6 +231,7 @@ final class Lane {
 
     /** Ends its turn, before the message is removed from this line. That will {@link #update} it. */
     void served(RankedLine line) {
+        account.turns++;
         account.hadPreferredTurn = preferred.inMemory.contains(line.id());
         start = account.owner
                 .clock()
@@ -237,35 +263,8 @@ final class Lane {
         }
     }
 
-    // Loading.
-
+    /** Whether it needs a load, if it may have {@code share} messages in memory. */
     boolean wantsLoad(int share) {
         return regular.wantLoad(share) || preferred.wantLoad(share);
-    }
-
-    /** Chooses about {@code share} messages for a load, and returns their number. */
-    int chooseLoad(int share, LineOwner.Loader loader) {
-        int ofPreferred = chooseLoad(preferred, regular.pagedOut.isEmpty() ? share : (share + 1) / 2, share, loader);
-        return ofPreferred + chooseLoad(regular, Math.max(1, share - ofPreferred), share, loader);
-    }
-
-    private int chooseLoad(Lines kind, int most, int share, LineOwner.Loader loader) {
-        int[] taken = {0};
-        kind.pagedOut.visit(line -> {
-            boolean isWanted = taken[0] + kind.inMemory.size() < most
-                    || (taken[0] < most && kind.pagedOut.firstKey() < kind.inMemory.firstKey());
-            taken[0] += isWanted ? loader.add(line, depthOf(line, kind, share)) : 0;
-            return isWanted;
-        });
-        return taken[0];
-    }
-
-    /** The lines get equal parts of a load. But while the longest is preferred, it has more turns, and gets its part of the backlog. */
-    private int depthOf(int line, Lines kind, int share) {
-        RankedLine known = account.longest;
-        if (kind.equals(preferred) && known != null && known.id() == line && known.lane() == this) {
-            return Math.max(1, (int) ((long) share * known.ready() / ready));
-        }
-        return Math.max(1, share / lines);
     }
 }

@@ -7,11 +7,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A member of an elastic queue as the owner of lines, or the {@linkplain Turns#pool pool}. It has a {@link Lane} for each tenant. */
 public class LineOwner implements QueueConsumer.Member {
-    /** Collects the messages for a load. */
-    public interface Loader {
-        /** Adds about {@code depth} of a line's next messages, and returns their number. */
-        int add(int lineId, int depth);
-    }
 
     private static final int MAX_STREAK = 16;
 
@@ -26,6 +21,12 @@ public class LineOwner implements QueueConsumer.Member {
     /** The first kind again, by the negated position of their newest message. */
     private final IdHeap newest;
 
+    /** The second kind again, by the position of their oldest message on disk. */
+    private final IdHeap oldest;
+
+    /** The number of lines in its competing lanes whose next message is in memory. */
+    private int linesInMemory;
+
     private @Nullable QueueConsumer active;
     private int ready;
     private boolean isAwake;
@@ -39,6 +40,7 @@ public class LineOwner implements QueueConsumer.Member {
         this.inMemory = new IdHeap(turns.laneSlots().inMemory());
         this.pagedOut = new IdHeap(turns.laneSlots().pagedOut());
         this.newest = new IdHeap(turns.laneSlots().newest());
+        this.oldest = new IdHeap(turns.laneSlots().oldest());
     }
 
     /** The consumer that gets its messages; null for the pool, and for a member in its grace period. */
@@ -80,17 +82,22 @@ public class LineOwner implements QueueConsumer.Member {
 
     // Its lanes.
 
-    /** Gives a lane its keys in the three heaps; see {@link IdHeap#put}. */
-    final void index(int lane, long inMemoryKey, long pagedOutKey, long newestKey) {
+    /** Gives a lane its keys in the four heaps; see {@link IdHeap#put}. */
+    final void index(int lane, long inMemoryKey, long pagedOutKey, long newestKey, long oldestKey) {
         if (!hasDeliverable()) {
             restartMissedTurns();
         }
         inMemory.put(lane, inMemoryKey);
         pagedOut.put(lane, pagedOutKey);
         newest.put(lane, newestKey);
+        oldest.put(lane, oldestKey);
         if (inMemoryKey != IdHeap.NO_KEY || pagedOutKey != IdHeap.NO_KEY) {
             turns.awake().wake(this);
         }
+    }
+
+    final void addLinesInMemory(int count) {
+        linesInMemory += count;
     }
 
     public final boolean hasInMemory() {
@@ -150,17 +157,16 @@ public class LineOwner implements QueueConsumer.Member {
                 && turns.lane(pagedOut.first()).wantsLoad(laneShare(share));
     }
 
-    /** Chooses about {@code share} messages for a load, in the order of their turns. */
-    public final void chooseLoad(int share, Loader loader) {
-        int laneShare = laneShare(share);
-        int[] left = {share};
-        pagedOut.visit(lane -> {
-            left[0] -= Math.max(1, turns.lane(lane).chooseLoad(laneShare, loader));
-            return left[0] > 0;
-        });
+    /** Its lanes that have a line on disk, in the order of their turns or of their oldest messages there. */
+    final IdHeap lanesOnDisk(boolean byOldest) {
+        return byOldest ? oldest : pagedOut;
     }
 
-    private int laneShare(int share) {
+    final int linesInMemory() {
+        return linesInMemory;
+    }
+
+    final int laneShare(int share) {
         return Math.max(1, share / Math.max(1, pagedOut.size()));
     }
 }

@@ -18,12 +18,19 @@ public final class RankedLine {
     /** The number of its ready messages, without those of parked keys. */
     private int ready;
 
-    // Its keys in that heap and in the lane's heap by newest message.
+    // Its keys in that heap and in the lane's heap by age.
     private long key;
-    private long newestKey;
+    private long ageKey;
+    private boolean wasInMemory;
 
     private long rank;
     private boolean isPreferred;
+
+    /** Whether the message that it offers has waited for a retry or a trial. */
+    private boolean isDue;
+
+    /** The number of its lane's turns when it got that rank, or joined the lane. */
+    private long waitsSince;
 
     /** The position of its oldest message when it got that rank. */
     private long rankedHead = PositionLine.NONE;
@@ -54,6 +61,9 @@ public final class RankedLine {
             before.recount(ready, 0);
             withdraw();
         }
+        if (next != null && !next.sharesAccountWith(before)) {
+            waitsSince = next.turns();
+        }
         lane = next;
         ready = count;
     }
@@ -63,6 +73,14 @@ public final class RankedLine {
         boolean hasChanged = head != rankedHead;
         rankedHead = head;
         return hasChanged;
+    }
+
+    long waitsSince() {
+        return waitsSince;
+    }
+
+    boolean isDue() {
+        return isDue;
     }
 
     long head() {
@@ -76,30 +94,35 @@ public final class RankedLine {
     void setRank(long next, boolean prefers) {
         rank = next;
         isPreferred = prefers;
+        waitsSince = lane == null ? 0 : lane.turns();
     }
 
     /**
      * Lets it compete, because one of its messages may be delivered.
      *
      * @param dueRank the {@linkplain Turns#dueRank rank} of that message's key if it is due; otherwise {@link Turns#NOT_DUE}
-     * @param newest the position of its newest message in memory that is no retry; -1 if there is none
+     * @param position if that message is on disk, its position. Otherwise that of the line's newest message in memory that is no retry, or -1
      */
-    public void offer(boolean isInMemory, long dueRank, long newest) {
+    public void offer(boolean isInMemory, long dueRank, long position) {
         Lane own = Objects.requireNonNull(lane);
-        boolean isDue = dueRank != Turns.NOT_DUE;
+        isDue = dueRank != Turns.NOT_DUE;
         IdHeap next = own.heapFor(isDue || isPreferred, isInMemory);
         long nextKey = isDue ? dueRank : rank;
-        long nextNewestKey = isInMemory ? -newest : IdHeap.NO_KEY;
-        if (heap == next && key == nextKey && newestKey == nextNewestKey) {
+        long nextAgeKey = isInMemory ? -position : position;
+        if (heap == next && key == nextKey && ageKey == nextAgeKey) {
             return;
         } else if (heap != null && heap != next) {
             heap.remove(id);
         }
+        if (heap != null && wasInMemory != isInMemory) {
+            own.byAge(wasInMemory).remove(id);
+        }
         heap = next;
         key = nextKey;
-        newestKey = nextNewestKey;
+        ageKey = nextAgeKey;
+        wasInMemory = isInMemory;
         next.put(id, key);
-        own.newest().put(id, newestKey);
+        own.byAge(isInMemory).put(id, ageKey);
         own.update();
         if (Turns.isUrgent(dueRank)) {
             own.release();
@@ -112,7 +135,7 @@ public final class RankedLine {
             Lane own = Objects.requireNonNull(lane);
             heap.remove(id);
             heap = null;
-            own.newest().remove(id);
+            own.byAge(wasInMemory).remove(id);
             own.update();
         }
     }

@@ -30,9 +30,9 @@ public final class Turns {
     public static final int AVERAGED_MESSAGES = 1_024;
 
     /** The measured memory of a lane. */
-    private static final int LANE_BYTES = 450;
+    private static final int LANE_BYTES = 550;
 
-    record LaneSlots(IdHeap.Slots inMemory, IdHeap.Slots pagedOut, IdHeap.Slots newest) {}
+    record LaneSlots(IdHeap.Slots inMemory, IdHeap.Slots pagedOut, IdHeap.Slots newest, IdHeap.Slots oldest) {}
 
     private final LineRanks ranks = new LineRanks();
     private final AwakeOwners awake = new AwakeOwners();
@@ -40,8 +40,9 @@ public final class Turns {
 
     // The places of the lines in their lanes' heaps, and of the lanes in their owners'; see IdHeap.
     private final IdHeap.Slots rankSlots = new IdHeap.Slots();
-    private final IdHeap.Slots newestSlots = new IdHeap.Slots();
-    private final LaneSlots laneSlots = new LaneSlots(new IdHeap.Slots(), new IdHeap.Slots(), new IdHeap.Slots());
+    private final IdHeap.Slots ageSlots = new IdHeap.Slots();
+    private final LaneSlots laneSlots =
+            new LaneSlots(new IdHeap.Slots(), new IdHeap.Slots(), new IdHeap.Slots(), new IdHeap.Slots());
 
     private final LineOwner pool = new LineOwner(this);
     private boolean isFree;
@@ -101,7 +102,7 @@ public final class Turns {
         Lane lane = tenant.lanes().get(owner);
         if (lane == null) {
             Lane account = isFree && owner != pool ? laneOf(tenant, pool) : null;
-            lane = new Lane(lanes.nextId(), owner, tenant, account, rankSlots, newestSlots);
+            lane = new Lane(lanes.nextId(), owner, tenant, account, rankSlots, ageSlots);
             lanes.add(lane);
             tenant.lanes().put(owner, lane);
         }
