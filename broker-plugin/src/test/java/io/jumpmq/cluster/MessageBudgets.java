@@ -22,11 +22,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.Test;
 
@@ -46,6 +50,10 @@ class MessageBudgets {
     private static final int BATCH = 100;
     private static final int WARM_UP_MESSAGES = 5_000;
     private static final int MESSAGES = 20_000;
+    private static final String BACKLOG_BODY = "x".repeat(1_000);
+    private static final int BACKLOG = 60_000;
+    private static final int BACKLOG_KEYS = 20_000;
+    private static final int BACKLOG_CONSUMERS = 4;
 
     private enum Count {
         // The smallest object takes 16 bytes, so one more object per message exceeds the margin.
@@ -53,7 +61,9 @@ class MessageBudgets {
         WRITTEN_BYTES(0.5),
         // One more call per batch adds 0.01.
         WRITES(0.005),
-        FLUSHES(0.005);
+        FLUSHES(0.005),
+        READS(0.005),
+        READ_BYTES(50);
 
         /** How far the count per message may exceed its budget. */
         final double margin;
@@ -77,9 +87,16 @@ class MessageBudgets {
         }
         List<String> lines = new ArrayList<>();
         List<String> excesses = new ArrayList<>();
+        Map<String, Map<Count, Double>> workloads = new LinkedHashMap<>();
         for (String type : List.of("classic", "quorum", "elastic")) {
-            new Workload(type).measure().forEach((count, measured) -> {
-                String name = type + "." + count.name().toLowerCase(Locale.ROOT);
+            workloads.put(type, new Workload(type).measure());
+        }
+        for (String type : List.of("quorum", "elastic")) {
+            workloads.put(type + "_backlog", new Workload(type).measureDrain());
+        }
+        for (Map.Entry<String, Map<Count, Double>> workload : workloads.entrySet()) {
+            workload.getValue().forEach((count, measured) -> {
+                String name = workload.getKey() + "." + count.name().toLowerCase(Locale.ROOT);
                 double budget = Double.parseDouble(budgets.getProperty(name, "0"));
                 lines.add(name + " = " + measured);
                 if (measured > budget + count.margin) {
@@ -132,7 +149,6 @@ class MessageBudgets {
             run(2_000);
             consumer = connect(2);
             consumer.send(1, new Method.BasicQos(0, BATCH, false));
-            consumer.send(1, new Method.BasicConsume("jobs", "c", false, false, false, false, FieldTable.EMPTY));
             run(2_000);
             if (!type.equals("classic")) {
                 assertThat(node().vhost().queue("jobs").replicas().inSync()).hasSize(3);
@@ -158,12 +174,45 @@ class MessageBudgets {
 
         /** Returns each count per message, after a warm-up that loads the classes and grows the buffers. */
         Map<Count, Double> measure() {
+            consume("c", false);
+            run(2_000);
             pass(WARM_UP_MESSAGES);
             Map<Count, Long> before = totals();
             pass(MESSAGES);
+            return perMessage(
+                    before,
+                    MESSAGES,
+                    EnumSet.of(Count.ALLOCATED_BYTES, Count.WRITTEN_BYTES, Count.WRITES, Count.FLUSHES));
+        }
+
+        /** Returns the reads per message of a backlog on disk, whose consumers need not acknowledge, and so are faster than the loads. */
+        Map<Count, Double> measureDrain() {
+            SplittableRandom random = new SplittableRandom(1);
+            while (published < BACKLOG) {
+                publishBatch(() -> random.nextInt(BACKLOG_KEYS), BACKLOG_BODY);
+            }
+            Map<Count, Long> before = totals();
+            for (int i = 0; i < BACKLOG_CONSUMERS; i++) {
+                consume("c" + i, true);
+            }
+            for (int rounds = 0; delivered < BACKLOG; rounds++) {
+                assertThat(rounds).as("rounds of the drain").isLessThan(BACKLOG);
+
+                run(1);
+                consumer.listen();
+            }
+            return perMessage(before, BACKLOG, EnumSet.of(Count.READS, Count.READ_BYTES));
+        }
+
+        private void consume(String tag, boolean noAck) {
+            consumer.send(1, new Method.BasicConsume("jobs", tag, false, noAck, false, false, FieldTable.EMPTY));
+        }
+
+        private Map<Count, Double> perMessage(Map<Count, Long> before, int messages, Set<Count> wanted) {
+            Map<Count, Long> after = totals();
             Map<Count, Double> counts = new EnumMap<>(Count.class);
-            totals().forEach((count, total) ->
-                    counts.put(count, Math.round(1e3 * (total - before.get(count)) / MESSAGES) / 1e3));
+            wanted.forEach(count ->
+                    counts.put(count, Math.round(1e3 * (after.get(count) - before.get(count)) / messages) / 1e3));
             return counts;
         }
 
@@ -173,14 +222,18 @@ class MessageBudgets {
             }
         }
 
-        private void passBatch() {
-            for (int i = 0; i < BATCH; i++) {
-                publisher.publish(1, "amq.topic", "jobs." + published++ % KEYS, SimulatedClient.PERSISTENT, BODY);
+        private void publishBatch(LongSupplier keys, String body) {
+            for (int i = 0; i < BATCH; i++, published++) {
+                publisher.publish(1, "amq.topic", "jobs." + keys.getAsLong(), SimulatedClient.PERSISTENT, body);
             }
             run(80);
             publisher.listen();
-            consumer.listen();
             assertThat(confirmed).as("confirmed messages").isEqualTo(published);
+        }
+
+        private void passBatch() {
+            publishBatch(() -> published % KEYS, BODY);
+            consumer.listen();
             assertThat(delivered).as("delivered messages").isEqualTo(published);
             for (long tag = delivered - BATCH + 1; tag <= delivered; tag++) {
                 consumer.send(1, new Method.BasicAck(tag, false));
@@ -200,10 +253,18 @@ class MessageBudgets {
 
         private Map<Count, Long> totals() {
             return Map.of(
-                    Count.ALLOCATED_BYTES, allocatedBytes,
-                    Count.WRITTEN_BYTES, ofAllDisks(disk -> disk.writes().bytes()),
-                    Count.WRITES, ofAllDisks(disk -> disk.writes().count()),
-                    Count.FLUSHES, ofAllDisks(disk -> disk.flushes().count()));
+                    Count.ALLOCATED_BYTES,
+                    allocatedBytes,
+                    Count.WRITTEN_BYTES,
+                    ofAllDisks(disk -> disk.writes().bytes()),
+                    Count.WRITES,
+                    ofAllDisks(disk -> disk.writes().count()),
+                    Count.FLUSHES,
+                    ofAllDisks(disk -> disk.flushes().count()),
+                    Count.READS,
+                    ofAllDisks(disk -> disk.reads().count()),
+                    Count.READ_BYTES,
+                    ofAllDisks(disk -> disk.reads().bytes()));
         }
 
         private long ofAllDisks(ToLongFunction<DiskCounters> count) {

@@ -22,18 +22,18 @@ class MemoryBudgetTest {
     void thePagingThresholdDependsOnTheCoresAndTheMemoryLimit(long limitMib, int loops, long levelMib) {
         MemoryBudget large = new MemoryBudget(limitMib * MIB, 0, loops, () -> {});
         large.add(levelMib * MIB);
-        assertEquals(32 * MIB, large.keepBytes());
+        assertEquals(8 * MIB, large.keepBytes());
         large.add(1);
         assertEquals(256 << 10, large.keepBytes());
         large.add(-1);
-        assertEquals(32 * MIB, large.keepBytes());
+        assertEquals(8 * MIB, large.keepBytes());
     }
 
     @Test
     void withASmallLimitPagingStartsAtHalfOfTheLimit() {
-        MemoryBudget small = new MemoryBudget(40 * MIB, 0, () -> {});
-        small.add(20 * MIB);
-        assertEquals(10 * MIB, small.keepBytes());
+        MemoryBudget small = new MemoryBudget(20 * MIB, 0, () -> {});
+        small.add(10 * MIB);
+        assertEquals(5 * MIB, small.keepBytes());
         small.add(1);
         assertEquals(256 << 10, small.keepBytes());
     }

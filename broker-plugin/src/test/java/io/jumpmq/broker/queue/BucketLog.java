@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
@@ -51,6 +52,10 @@ final class BucketLog implements MessageLog {
     int tablesSaved;
     int messagesRead;
     int loadCount;
+
+    /** Is told the position of each message that a load reads, in ascending order. */
+    LongConsumer onRead = position -> {};
+
     long highestMessage = -1;
     long highestTenantRecord = -1;
 
@@ -138,6 +143,7 @@ final class BucketLog implements MessageLog {
             }
         }
         messages.sort(Comparator.comparingLong(Stored::position));
+        messages.forEach(message -> onRead.accept(message.position()));
         messagesRead += messages.size();
         loadCount++;
         answers.add(new Loaded(ticket, messages, unreadable, stopsAtDamage && !unreadable.isEmpty()));

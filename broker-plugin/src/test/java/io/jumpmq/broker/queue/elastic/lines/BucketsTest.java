@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.elastic.turns.LineOwner;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
@@ -41,6 +42,16 @@ class BucketsTest {
         assertThat(buckets.resident().takeAll())
                 .filteredOn(KeyLine.class::isInstance)
                 .containsExactly(next);
+    }
+
+    @Test
+    void anAssignmentChangesABucketOnlyIfItGetsAnotherOwner() {
+        LineOwner member = new LineOwner(buckets.turns()) {};
+        BucketLine bucket = buckets.line(0);
+
+        assertThat(bucket.assign(member, 0)).isTrue();
+        assertThat(bucket.assign(member, 0)).isFalse();
+        assertThat(bucket.assign(null, 0)).isTrue();
     }
 
     private KeyLine parkWithMessage(long key) {
