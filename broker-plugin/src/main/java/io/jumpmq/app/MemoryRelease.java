@@ -21,8 +21,9 @@ import org.slf4j.LoggerFactory;
  * and starts such a collection during a <i>lull</i> (a period with few collections) or a <i>standstill</i> (almost no
  * allocation between two checks). A collection that would pause the node is skipped while much of the heap is in use.
  *
- * <p>The G1 collector lets garbage fill half of its large initial heap before it collects the old generation. This
- * class therefore also starts a concurrent collection, under any load, whenever the old generation has doubled.
+ * <p>The G1 collector lets garbage fill half of its large initial heap before it collects the old generation, and
+ * the serial collector of JDK 25 lets it fill the whole heap. This class therefore also starts a collection, under any load,
+ * whenever the old generation has doubled.
  */
 final class MemoryRelease {
     private static final long LOOK_MILLIS = 500;
@@ -45,10 +46,10 @@ final class MemoryRelease {
     /** How much the heap must have grown to make a release worthwhile. */
     private static final long GROWN_BYTES = 16 << 20;
 
-    /** A backlog counts as gone once messages use this much less memory than at their peak. */
-    private static final long DRAINED_BYTES = 24 << 20;
+    /** A backlog counts as gone once messages use this much less memory than at their peak. It is most of what one queue keeps. */
+    private static final long DRAINED_BYTES = 6 << 20;
 
-    /** The least growth of the old generation that is worth a concurrent collection. */
+    /** The least growth of the old generation that is worth a collection. */
     private static final long PROMOTED_BYTES = 48 << 20;
 
     /**
@@ -88,7 +89,17 @@ final class MemoryRelease {
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
-    private final boolean isConcurrent;
+    /** What an explicit collection does to the node. */
+    enum Collector {
+        /** G1 lets the node keep running. */
+        CONCURRENT,
+        /** The serial collector stops it, as its own collections of the whole heap do. */
+        SERIAL,
+        /** Any other may stop it, although it would not by itself. */
+        OTHER
+    }
+
+    private final Collector collector;
     private Heap last = new Heap(0, 0, 0, 0, 0);
     private long settledBytes;
     private long settledOldBytes;
@@ -127,26 +138,33 @@ final class MemoryRelease {
         }
     }
 
-    /**
-     * Creates the logic that decides when to collect.
-     *
-     * @param isConcurrent whether the JVM's collector lets the node keep running during an explicit collection
-     */
-    MemoryRelease(boolean isConcurrent) {
-        this.isConcurrent = isConcurrent;
+    /** Creates the logic that decides when to collect. */
+    MemoryRelease(Collector collector) {
+        this.collector = collector;
+    }
+
+    private boolean isConcurrent() {
+        return collector == Collector.CONCURRENT;
     }
 
     /** Starts a thread that checks the heap periodically until the process exits. */
     static void start(LongSupplier heldBytes) {
-        Thread thread = new Thread(() -> new MemoryRelease(collectsConcurrently()).run(heldBytes), "jumpmq-memory");
+        Thread thread = new Thread(() -> new MemoryRelease(ownCollector()).run(heldBytes), "jumpmq-memory");
         thread.setDaemon(true);
         thread.start();
     }
 
-    private static boolean collectsConcurrently() {
-        return Stream.of("UseG1GC", "ExplicitGCInvokesConcurrent", "G1PeriodicGCInvokesConcurrent")
-                        .allMatch(name -> Boolean.parseBoolean(option(name)))
-                && !Boolean.parseBoolean(option("DisableExplicitGC"));
+    private static Collector ownCollector() {
+        if (areOn("DisableExplicitGC")) {
+            return Collector.OTHER;
+        } else if (areOn("UseG1GC", "ExplicitGCInvokesConcurrent", "G1PeriodicGCInvokesConcurrent")) {
+            return Collector.CONCURRENT;
+        }
+        return areOn("UseSerialGC") ? Collector.SERIAL : Collector.OTHER;
+    }
+
+    private static boolean areOn(String... names) {
+        return Stream.of(names).allMatch(name -> Boolean.parseBoolean(option(name)));
     }
 
     private static String option(String name) {
@@ -187,7 +205,7 @@ final class MemoryRelease {
      */
     private boolean shrinkHeap(LongSupplier heldBytes) throws InterruptedException {
         collect(FREE_PERCENT_AT_REST, FREE_PERCENT_AT_REST);
-        if (!isConcurrent || Heap.now(heldBytes).oldBytes < PROMOTED_BYTES) {
+        if (!isConcurrent() || Heap.now(heldBytes).oldBytes < PROMOTED_BYTES) {
             return true;
         }
         if (!compact(heldBytes)) {
@@ -257,19 +275,20 @@ final class MemoryRelease {
         // memory.
         mostUsedBytes = Math.max(mostUsedBytes, heap.usedBytes);
         boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES && mostUsedBytes >= settledBytes && lulls > 0;
-        boolean hasPromoted = isConcurrent
+        boolean hasPromoted = isConcurrent()
                 && stillLooks == IDLE_LOOKS
                 && heap.oldBytes >= settledOldBytes + settledOldBytes / 4 + PROMOTED_BYTES;
         mostHeldBytes = Math.max(mostHeldBytes, heap.heldBytes);
         boolean hasDrained = mostHeldBytes - heap.heldBytes >= DRAINED_BYTES;
-        boolean isShortPause = isConcurrent || heap.usedBytes <= MAX_USED_BYTES;
+        boolean isShortPause = isConcurrent() || heap.usedBytes <= MAX_USED_BYTES;
         return (hasGrown || hasPromoted || hasDrained) && (isStill || lulls >= LONG_LULL) && isShortPause;
     }
 
-    /** Whether the old generation needs a concurrent collection, although the node may be busy. */
+    /** Whether the old generation needs a collection, although the node may be busy. */
     boolean hasDoubled(Heap heap) {
         leastOldBytes = Math.min(leastOldBytes, heap.oldBytes);
-        return isConcurrent && heap.oldBytes >= 2 * leastOldBytes + PROMOTED_BYTES;
+        boolean isShortPause = isConcurrent() || (collector == Collector.SERIAL && 2 * leastOldBytes <= MAX_USED_BYTES);
+        return isShortPause && heap.oldBytes >= 2 * leastOldBytes + PROMOTED_BYTES;
     }
 
     /** Records the heap's state after an explicit collection. */

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.jumpmq.app.MemoryRelease.Collector;
 import io.jumpmq.app.MemoryRelease.Heap;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +39,7 @@ class MemoryReleaseTest {
     }
 
     private static MemoryRelease settledAt(long heapBytes) {
-        MemoryRelease release = new MemoryRelease(false);
+        MemoryRelease release = new MemoryRelease(Collector.SERIAL);
         release.settled(new Heap(0, 0, 0, heapBytes, 0));
         return release;
     }
@@ -50,7 +51,7 @@ class MemoryReleaseTest {
     @Test
     void aDrainedBacklogsMemoryIsReleasedOnceAsSoonAsAllocationStops() {
         MemoryRelease release = settledAt(GROWN);
-        release.settled(new Heap(0, GROWN, 0, GROWN, 32 * MIB));
+        release.settled(new Heap(0, GROWN, 0, GROWN, 8 * MIB));
         Heap drained = new Heap(1, GROWN, 0, GROWN, 0);
         assertFalse(release.isDue(drained));
         assertTrue(release.isDue(drained));
@@ -63,7 +64,7 @@ class MemoryReleaseTest {
     @Test
     void aLargeHeapIsCollectedOnlyIfTheCollectionIsConcurrent() {
         for (boolean isConcurrent : List.of(false, true)) {
-            MemoryRelease release = new MemoryRelease(isConcurrent);
+            MemoryRelease release = new MemoryRelease(isConcurrent ? Collector.CONCURRENT : Collector.SERIAL);
             release.isDue(new Heap(1, 4096 * MIB, 0, 8192 * MIB, 4000 * MIB));
             assertEquals(isConcurrent, release.isDue(new Heap(1, 4096 * MIB, 0, 8192 * MIB, 0)));
         }
@@ -75,18 +76,28 @@ class MemoryReleaseTest {
 
     @Test
     void aBusyNodeCollectsConcurrentlyWhenTheOldGenerationHasDoubled() {
-        MemoryRelease release = new MemoryRelease(true);
+        MemoryRelease release = new MemoryRelease(Collector.CONCURRENT);
         release.collected(withOld(1, 300));
         assertFalse(release.hasDoubled(withOld(2, 600)));
         assertFalse(release.hasDoubled(withOld(3, 100)));
         assertFalse(release.hasDoubled(withOld(4, 240)));
         assertTrue(release.hasDoubled(withOld(5, 250)));
-        assertFalse(new MemoryRelease(false).hasDoubled(withOld(5, 250)));
+        assertFalse(new MemoryRelease(Collector.OTHER).hasDoubled(withOld(5, 250)));
+    }
+
+    @Test
+    void theSerialCollectorDoesSoOnlyWhileLittleIsLive() {
+        MemoryRelease release = new MemoryRelease(Collector.SERIAL);
+        release.collected(withOld(1, 200));
+        assertFalse(release.hasDoubled(withOld(2, 500)));
+        release.collected(withOld(3, 50));
+        assertFalse(release.hasDoubled(withOld(4, 140)));
+        assertTrue(release.hasDoubled(withOld(5, 500)));
     }
 
     @Test
     void theOldGenerationIsCompactedOnceWhenTheNodeIsIdleAfterAnImport() {
-        MemoryRelease release = new MemoryRelease(true);
+        MemoryRelease release = new MemoryRelease(Collector.CONCURRENT);
         for (int look = 0; look < MemoryRelease.IDLE_LOOKS; look++) {
             assertFalse(release.isDue(withOld(50, 400)));
         }
@@ -104,7 +115,7 @@ class MemoryReleaseTest {
     void noMemoryIsReleasedWhileABacklogRemains() {
         MemoryRelease release = settledAt(GROWN);
         for (int burst = 1; burst <= 100; burst++) {
-            Heap full = new Heap(32L * burst, GROWN, 0, GROWN, 32 * MIB);
+            Heap full = new Heap(32L * burst, GROWN, 0, GROWN, 8 * MIB);
             assertFalse(release.isDue(full));
             assertFalse(release.isDue(full));
         }
