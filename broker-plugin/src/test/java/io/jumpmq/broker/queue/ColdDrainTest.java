@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,12 +78,7 @@ class ColdDrainTest {
 
     /** The first {@code working} members acknowledge all that they can get before the next load arrives. */
     private void drain(int working) {
-        for (int i = 0; i < MEMBERS; i++) {
-            channels.add(new RecordingChannel());
-            consumers.add(new QueueConsumer(channels.get(i), new Subscription("c" + i, false, false, 10, false, 0)));
-            test.queue.join(consumers.get(i), test.now);
-        }
-        test.queue.tick(test.now);
+        join();
         for (int loads = 0; !log.answers.isEmpty(); loads++) {
             assertThat(loads).as("loads").isLessThan(MESSAGES);
             test.queue.loaded(log.answers.remove(), test.now);
@@ -96,6 +92,32 @@ class ColdDrainTest {
                 }
             }
         }
+    }
+
+    /** Each member acknowledges only the deliveries that it has, and then the next load arrives. */
+    private void workSlowly(int messages) {
+        join();
+        for (int rounds = 0; done.size() < messages; rounds++) {
+            assertThat(rounds).as("rounds").isLessThan(messages);
+            if (!log.answers.isEmpty()) {
+                test.queue.loaded(log.answers.remove(), test.now);
+                test.queue.pageOut(test.output.keepBytes);
+            }
+            for (int i = 0; i < MEMBERS; i++) {
+                for (Delivery delivery : channels.get(i).taken()) {
+                    process(consumers.get(i), delivery);
+                }
+            }
+        }
+    }
+
+    private void join() {
+        for (int i = 0; i < MEMBERS; i++) {
+            channels.add(new RecordingChannel());
+            consumers.add(new QueueConsumer(channels.get(i), new Subscription("c" + i, false, false, 10, false, 0)));
+            test.queue.join(consumers.get(i), test.now);
+        }
+        test.queue.tick(test.now);
     }
 
     private void process(QueueConsumer consumer, Delivery delivery) {
@@ -146,6 +168,37 @@ class ColdDrainTest {
         publish(100, () -> "t0.late");
         drain(MEMBERS);
         assertThat(doneAmongFirst(MESSAGES / 4, "t0.late")).isGreaterThan(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"200000, 10000", "200000, 50", "400000, 10000", "1600000, 10000"})
+    void slowConsumersServeTenantsEquallyAndReadEachMessageAboutOnce(int keepBytes, int keys) {
+        test.output.keepBytes = keepBytes;
+        List<String> tenants = List.of("a", "b", "c");
+        tenants.forEach(tenant -> publish(MESSAGES / 2, keys(tenant, 1, keys)));
+        workSlowly(30_000);
+        assertThat(tenants)
+                .allSatisfy(tenant -> assertThat(doneAmongFirst(30_000, tenant)).isBetween(9_500L, 10_500L));
+        assertThat(log.messagesRead).isLessThan(42_000);
+    }
+
+    @Test
+    void pagingOutLeavesEachTenantSomeMessages() {
+        test.output.keepBytes = Long.MAX_VALUE / 2;
+        for (String tenant : List.of("old", "new")) {
+            Supplier<String> keys = keys(tenant, 1, 10_000);
+            Stream.generate(keys)
+                    .limit(2_000)
+                    .forEach(key -> test.publish(Letter.of(key).key(key).persistent()));
+        }
+        test.queue.pageOut(KEEP_BYTES);
+        join();
+
+        List<String> first = channels.stream()
+                .flatMap(channel -> channel.taken().stream())
+                .map(RecordingChannel::body)
+                .toList();
+        assertThat(first).anyMatch(key -> key.startsWith("old")).anyMatch(key -> key.startsWith("new"));
     }
 
     @Test

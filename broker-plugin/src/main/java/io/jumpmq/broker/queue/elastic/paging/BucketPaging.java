@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.KeyLine;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
+import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.lines.UnsortedLine;
 import io.jumpmq.broker.queue.elastic.turns.LineOwner;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -29,6 +30,7 @@ public final class BucketPaging {
 
     /** The bytes that one member has in memory. */
     private static final class Share {
+        private final Map<TenantBacklog, Integer> countByTenant = new HashMap<>();
         private long wanted;
         private long kept;
     }
@@ -155,8 +157,7 @@ public final class BucketPaging {
             });
         }
         long level = level(shares, keepBytes / 2);
-        residents.sort(BY_URGENCY);
-        for (Resident resident : residents) {
+        for (Resident resident : inOrderOfNeed(residents)) {
             resident.share.kept += resident.entry.footprint();
             if (resident.share.kept <= level) {
                 buckets.resident().insert(resident.line, resident.entry);
@@ -167,6 +168,20 @@ public final class BucketPaging {
         leaving.sort(Comparator.comparingLong(resident -> resident.entry.position()));
         leaving.forEach(resident -> pageOut(resident.line, resident.entry));
         lines.forEach(buckets::changed);
+    }
+
+    /** Sorts messages by urgency, but lets each member's tenants take turns, so that an older backlog displaces no newer one. */
+    private static List<Resident> inOrderOfNeed(List<Resident> residents) {
+        residents.sort(BY_URGENCY);
+        List<List<Resident>> rounds = new ArrayList<>();
+        for (Resident resident : residents) {
+            int round = resident.share.countByTenant.merge(resident.entry.tenant(), 1, Integer::sum) - 1;
+            if (round == rounds.size()) {
+                rounds.add(new ArrayList<>(1));
+            }
+            rounds.get(round).add(resident);
+        }
+        return rounds.stream().flatMap(List::stream).toList();
     }
 
     /** The most that each member may keep so that all together keep at most {@code bytes}. */

@@ -55,9 +55,10 @@ public final class LoadChoice {
     /** Chooses at most about one share of an owner's messages. */
     public void addFor(LineOwner owner) {
         taken = 0;
+        int laneShare = owner.laneShare(share);
         owner.lanesOnDisk(false).visit(lane -> {
             int before = taken;
-            addTurnOf(turns.lane(lane), owner.laneShare(share));
+            addTurnOf(turns.lane(lane), laneShare);
             taken = Math.max(taken, before + 1); // This limits the visit if many lanes need nothing.
             return taken < partByTurn(share);
         });
@@ -68,8 +69,9 @@ public final class LoadChoice {
                 return false;
             }
             Lane lane = turns.lane(id);
-            double part = (double) share * lane.ready() / Math.max(owner.ready(), lane.ready());
-            addOldest(lane, Math.min(room, taken + (int) Math.ceil(CATCH_UP * part)), part, horizon);
+            double part = CATCH_UP * share * lane.ready() / Math.max(owner.ready(), lane.ready());
+            int lacking = (int) Math.ceil(part) - lane.byAge(true).size();
+            addOldest(lane, Math.min(room, taken + lacking), part, horizon);
             return true;
         });
     }
@@ -120,7 +122,7 @@ public final class LoadChoice {
 
     private void add(Lane lane, RankedLine line, double laneShare, long last) {
         double part = laneShare * line.ready() / lane.ready();
-        taken += target.add(line.id(), (int) Math.min(share, Math.ceil(CATCH_UP * part)), last);
+        taken += target.add(line.id(), (int) Math.min(share, Math.ceil(part)), last);
     }
 
     private static int partByTurn(int messages) {
