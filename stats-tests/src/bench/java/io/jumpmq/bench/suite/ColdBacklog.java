@@ -3,6 +3,7 @@ package io.jumpmq.bench.suite;
 import io.jumpmq.bench.report.Figure;
 import io.jumpmq.bench.suite.Workload.Titled;
 import java.io.IOException;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
@@ -20,8 +21,17 @@ final class ColdBacklog {
         List<Titled> workloads = List.of(
                 new Titled("A plain quorum queue", broker -> run(broker, ONE_QUEUE, Replicas.QUORUM, messages)),
                 new Titled("In order per key", broker -> runInOrder(broker, messages)));
-        Titled warmUp = new Titled("Warm-up, in order per key", broker -> runInOrder(broker, messages / 10));
+        Titled warmUp = new Titled("Warm-up, in order per key", warmUp(messages / 10));
         Contestant.compare(products, Broker.Layout.SINGLE, warmUp, workloads, recorder);
+    }
+
+    /** So small a backlog may stay in a broker's memory, so its reads say nothing. */
+    private static Workload warmUp(int messages) {
+        return broker -> {
+            Map<Figure, Double> figures = new EnumMap<>(runInOrder(broker, messages));
+            figures.remove(Figure.DEVICE_BYTES);
+            return figures;
+        };
     }
 
     /** RabbitMQ has a ring of quorum queues with one consumer each, and JumpMQ one elastic queue. */
