@@ -902,7 +902,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Mutation tests, outside the gate: see docs/mutation-tests.md. Each execution is one subject.
+      <!-- Mutation tests, outside the gate: see docs/internals/mutation-tests.md. Each execution is one subject.
            A name that starts with ~ is a regular expression, in which \b.* adds the nested classes. -->
       <id>pit</id>
       <build>

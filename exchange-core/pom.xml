@@ -67,7 +67,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Mutation tests, outside the gate: see docs/mutation-tests.md. -->
+      <!-- Mutation tests, outside the gate: see docs/internals/mutation-tests.md. -->
       <id>pit</id>
       <build>
         <plugins>

@@ -43,8 +43,8 @@ final class DebianDocuments {
         write(documents.resolve("NEWS.gz"), gzip(Files.readAllBytes(Path.of("../CHANGELOG.md"))));
         write(
                 documents.resolve("client-changes.md.gz"),
-                gzip(Files.readAllBytes(Path.of("../docs/client-changes.md"))));
-        write(documents.resolve("upgrading.md.gz"), gzip(Files.readAllBytes(Path.of("../docs/upgrading.md"))));
+                gzip(Files.readAllBytes(Path.of("../docs/reference/client-changes.md"))));
+        write(documents.resolve("upgrading.md.gz"), gzip(Files.readAllBytes(Path.of("../docs/operate/upgrading.md"))));
         String changelog = changelog(arguments[1], OffsetDateTime.parse(arguments[2]));
         write(documents.resolve("changelog.gz"), gzip(changelog.getBytes(UTF_8)));
     }

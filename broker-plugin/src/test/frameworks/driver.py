@@ -1,4 +1,4 @@
-"""driver.py LAUNCHER [WORKER...]: runs real frameworks against one node, with the settings of docs/tools.md.
+"""driver.py LAUNCHER [WORKER...]: runs real frameworks against one node, with the settings of docs/integrate/frameworks.md.
 
 ".ci/run frameworks" builds the workers and calls this. Each scenario has its own virtual host and worker process.
 The worker declares the elastic queue "jobs", and its handler posts each job, "KEY:NUMBER", to a service in this

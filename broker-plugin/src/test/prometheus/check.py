@@ -37,11 +37,11 @@ Json = dict[str, Any]
 
 
 def configure(directory: Path, ports: list[str]) -> None:
-    (text,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/monitoring.md").read_text(), re.DOTALL)
+    (text,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/operate/monitoring.md").read_text(), re.DOTALL)
     targets = json.dumps([f"127.0.0.1:{port}" for port in ports])
     text, count = re.subn(r"targets: \[.*\]", f"targets: {targets}", text)
     if count != 1 or text.count("targets") != 1:
-        sys.exit("docs/monitoring.md must have one list of targets, on one line")
+        sys.exit("docs/operate/monitoring.md must have one list of targets, on one line")
     (directory / "prometheus.yml").write_text(text.replace("15s", "3s"))
     shutil.copy(GRAFANA / "jumpmq-alerts.yml", directory)
 

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
         description = {
             "Runs a router until it receives SIGTERM or Ctrl-C.",
             "A router accepts clients near them, routes by the cluster's catalog and forwards to the nodes. It stores nothing.",
-            "See docs/routers.md."
+            "See docs/operate/cluster.md."
         },
         mixinStandardHelpOptions = true,
         exitCodeListHeading = "%nExit codes:%n",

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Shows and changes cluster membership.",
             "Send these commands to any running node of the cluster.",
-            "See docs/clustering.md."
+            "See docs/operate/cluster.md."
         },
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         name = "plugins",
         description = {
             "Lists the plugins of a running node, as rabbitmq-plugins does.",
-            "To enable a plugin, put its jar into the server's --plugins-dir and restart the server. See docs/plugins.md."
+            "To enable a plugin, put its jar into the server's --plugins-dir and restart the server. See docs/integrate/plugins.md."
         },
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")

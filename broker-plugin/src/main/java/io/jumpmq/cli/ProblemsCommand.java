@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
         name = "problems",
         description = {
             "Lists the problems of all queues, rings, shovels and nodes, each with its next step.",
-            "Exits with 1 if a problem is critical or a warning, with 0 if none is, and with 3 if it cannot ask the broker. See docs/problems.md."
+            "Exits with 1 if a problem is critical or a warning, with 0 if none is, and with 3 if it cannot ask the broker. See docs/operate/runbook.md."
         },
         mixinStandardHelpOptions = true)
 final class ProblemsCommand implements Callable<Integer> {

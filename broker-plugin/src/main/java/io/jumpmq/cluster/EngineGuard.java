@@ -160,7 +160,7 @@ class EngineGuard {
                 && response.getExpectedNextIndex() == follower.nextIndex()
                 && follower.nextIndex() <= follower.matchIndex() + 1) {
             LOG.warn(
-                    "Node {} has lost log entries that it had acknowledged; resending them. If it was restored from a backup, see 'Backup and restore' in docs/operations.md",
+                    "Node {} has lost log entries that it had acknowledged; resending them. If it was restored from a backup, see 'Backup and restore' in docs/operate/backup.md",
                     Voter.node(response.getSender()));
             follower.matchIndex(0);
         }

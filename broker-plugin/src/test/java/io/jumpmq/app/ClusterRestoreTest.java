@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backs up a cluster under load and restores it, by the steps of docs/operations.md. */
+/** Backs up a cluster under load and restores it, by the steps of docs/operate/backup.md. */
 @Tag("slow")
 class ClusterRestoreTest {
     private static final int NODES = 3;

@@ -33,7 +33,7 @@ class ManualsTest {
         Path current = Files.writeString(Path.of("target", "cli-reference.md"), expected);
 
         assertThat(Path.of("..", "docs", "cli-reference.md"))
-                .as("docs/cli-reference.md is stale; replace it with broker-plugin/%s", current)
+                .as("docs/reference/cli-reference.md is stale; replace it with broker-plugin/%s", current)
                 .usingCharset(UTF_8)
                 .hasContent(expected);
     }

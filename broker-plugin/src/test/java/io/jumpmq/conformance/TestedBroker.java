@@ -55,7 +55,7 @@ public final class TestedBroker {
     }
 
     /**
-     * Selects the expected value for the tested broker, where the two differ; {@code docs/compatibility.md} lists the
+     * Selects the expected value for the tested broker, where the two differ; {@code docs/reference/compatibility.md} lists the
      * differences.
      */
     public static <T> T expected(T ofJumpMq, T ofRabbitMq) {

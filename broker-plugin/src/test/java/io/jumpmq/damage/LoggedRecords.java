@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
-/** Reads the message log as {@code docs/store-format.md} describes it, independently of the broker's own reader. */
+/** Reads the message log as {@code docs/internals/store-format.md} describes it, independently of the broker's own reader. */
 final class LoggedRecords {
     static final int HEAD = 32;
     static final int HEAD_USED = 24;

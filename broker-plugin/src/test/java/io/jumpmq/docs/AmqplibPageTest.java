@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the programs that docs/amqplib.md shows, and checks the order of each customer's events. */
+/** Runs the programs that docs/elastic/worker-node.md shows, and checks the order of each customer's events. */
 class AmqplibPageTest {
     private static final Path DOCS = Path.of("..", "docs");
     private static final Pattern PROGRAM = Pattern.compile("(?s)```js\n(// (\\S+)\n.*?)```");

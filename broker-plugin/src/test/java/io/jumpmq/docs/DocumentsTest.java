@@ -143,7 +143,7 @@ class DocumentsTest {
 
     @Test
     void noDifferenceFromRabbitMqIsListedTwice() throws IOException {
-        List<String> subjects = tables(Path.of("docs/compatibility.md")).stream()
+        List<String> subjects = tables(Path.of("docs/reference/compatibility.md")).stream()
                 .flatMap(table -> table.stream().skip(2)) // Header rows and separator rows may repeat.
                 .map(row -> cells(row)[0].strip())
                 .toList();

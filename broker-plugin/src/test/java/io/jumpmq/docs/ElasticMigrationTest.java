@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Runs the commands of docs/elastic-migration.md while a publisher runs and the old queues have a backlog. */
+/** Runs the commands of docs/elastic/changing-a-queue.md while a publisher runs and the old queues have a backlog. */
 class ElasticMigrationTest {
     private static final String PROMPT = "    $ ";
     private static final int QUEUES = 48;
@@ -48,7 +48,7 @@ class ElasticMigrationTest {
 
     @Test
     void everyKeyStaysInOrder() throws Exception {
-        List<String> guide = Files.readAllLines(Path.of("../docs/elastic-migration.md"));
+        List<String> guide = Files.readAllLines(Path.of("../docs/elastic/changing-a-queue.md"));
         List<String> commands = guide.stream()
                 .filter(line -> line.startsWith(PROMPT))
                 .map(line -> line.substring(PROMPT.length()))

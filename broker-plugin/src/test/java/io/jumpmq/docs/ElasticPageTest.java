@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the examples of the pages on elastic queues. Unlike those of {@link ReadmeIT}, their commands need consumers. */
 class ElasticPageTest {
-    private static final String PAGE = "docs/elastic-queues.md";
-    private static final String MEMBERS_PAGE = "docs/elastic-members.md";
+    private static final String PAGE = "docs/elastic/keys-and-order.md";
+    private static final String MEMBERS_PAGE = "docs/elastic/keys-and-order.md";
     private static final Pattern WORD = Pattern.compile("'([^']*)'|\\S+");
 
     private static void declare(Channel channel) throws Exception {

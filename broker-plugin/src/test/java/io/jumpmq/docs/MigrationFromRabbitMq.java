@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs every command of docs/migration.md while clients run. It needs the RabbitMQ of {@code .ci/with-rabbitmq} and
+ * Runs every command of docs/integrate/from-rabbitmq.md while clients run. It needs the RabbitMQ of {@code .ci/with-rabbitmq} and
  * fails without it. Its name matches none of Maven's patterns, so it runs only where {@code -Dtest} names it.
  */
 class MigrationFromRabbitMq {
@@ -54,7 +54,7 @@ class MigrationFromRabbitMq {
                 .as("-Drabbitmq.tools; run this test with .ci/with-rabbitmq")
                 .isNotNull();
         CODE_BLOCK
-                .matcher(Files.readString(Path.of("../docs/migration.md")))
+                .matcher(Files.readString(Path.of("../docs/integrate/from-rabbitmq.md")))
                 .results()
                 .map(MatchResult::group)
                 .forEach(blocks::add);

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that {@code docs/queue-settings.md} matches the table from which it is generated. */
+/** Checks that {@code docs/reference/arguments.md} matches the table from which it is generated. */
 class QueueSettingsPageTest {
     private static final String INTRODUCTION = """
             # Queue settings
@@ -34,7 +34,7 @@ class QueueSettingsPageTest {
                 .collect(Collectors.joining("", INTRODUCTION, ""));
         Path current = Files.writeString(Path.of("target", "queue-settings.md"), expected);
         assertThat(Path.of("..", "docs", "queue-settings.md"))
-                .as("docs/queue-settings.md is stale; replace it with broker-plugin/%s", current)
+                .as("docs/reference/arguments.md is stale; replace it with broker-plugin/%s", current)
                 .usingCharset(UTF_8)
                 .hasContent(expected);
     }

@@ -31,13 +31,13 @@ class ReadmeIT {
      */
     private static final List<String> PAGES = List.of(
             "README.md",
-            "docs/consistent-hashing.md",
-            "docs/delayed-messages.md",
-            "docs/ring-file.md",
-            "docs/cli.md",
-            "docs/operations.md",
-            "docs/tls.md",
-            "docs/oauth2.md");
+            "docs/ring/publishing.md",
+            "docs/reference/queues.md",
+            "docs/reference/ring-file.md",
+            "docs/reference/command-line.md",
+            "docs/operate/backup.md",
+            "docs/operate/security.md",
+            "docs/operate/security.md");
 
     /** Commands whose numbers depend on the machine. Only their words are compared. */
     private static final Pattern MEASURED = Pattern.compile("\\./jumpmq (server|perf|demo|uniformity) .*");

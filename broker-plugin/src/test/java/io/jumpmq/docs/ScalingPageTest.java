@@ -47,7 +47,7 @@ class ScalingPageTest {
     void theExamplesOnThePageAreTheCodeOfThisTest() throws Exception {
         String source = withoutSpace(Files.readString(Path.of("src/test/java/io/jumpmq/docs/ScalingPageTest.java")));
         List<String> examples = Pattern.compile("(?s)```java(.*?)```")
-                .matcher(Files.readString(Path.of("../docs/scaling.md")))
+                .matcher(Files.readString(Path.of("../docs/elastic/scaling.md")))
                 .results()
                 .map(example -> withoutSpace(example.group(1)))
                 .toList();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class TutorialIT {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final String PAGE = "docs/tutorial.md";
+    private static final String PAGE = "docs/start/tutorial.md";
     private static final String BACKGROUND = " &";
 
     private final List<Process> processes = new ArrayList<>();

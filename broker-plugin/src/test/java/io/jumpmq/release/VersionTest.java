@@ -26,7 +26,7 @@ class VersionTest {
         "broker-plugin/src/dist/chart/Chart.yaml, ^(?:version|appVersion): (.+)",
         "CHANGELOG.md," + NEWEST_SECTION,
         "README.md, is young \\((.+?)\\)",
-        "docs/plugins.md, in version `(.+?)`"
+        "docs/integrate/plugins.md, in version `(.+?)`"
     })
     void everyCopyOfTheVersionMatchesTheRootPom(String file, String pattern) throws IOException {
         String version = find("pom.xml", POM_VERSION).get(0);

@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reference model of a queue: the rules of docs/queues.md on plain lists. It has no disk, no memory limit and no
+ * A reference model of a queue: the rules of docs/reference/queues.md on plain lists. It has no disk, no memory limit and no
  * threads, because none of them may change what clients see.
  */
 final class NaiveQueue {

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The table of a queue's settings. Validation, policies, the reports of ignored settings, the form that changes a queue
- * and {@code docs/queue-settings.md} all come from it. {@code EffectsTest} fails unless each has a test of its effect.
+ * and {@code docs/reference/arguments.md} all come from it. {@code EffectsTest} fails unless each has a test of its effect.
  *
  * <p>Defaults are not stored, so changing one here changes existing queues.
  */

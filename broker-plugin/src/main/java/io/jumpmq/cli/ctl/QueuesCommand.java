@@ -30,8 +30,8 @@ import picocli.CommandLine.Option;
         name = "queues",
         description = {
             "Manages the replicas of quorum queues, the members and tenants of elastic queues, stuck keys and dead letters.",
-            "The verbs, which 'jumpmq queues help' lists, follow rabbitmq-queues; see docs/replication.md and docs/stuck-keys.md.",
-            "The commands for elastic queues take the same format options, but have the exit codes of 'jumpmq'; see docs/elastic-queues.md."
+            "The verbs, which 'jumpmq queues help' lists, follow rabbitmq-queues; see docs/operate/cluster.md and docs/operate/runbook.md.",
+            "The commands for elastic queues take the same format options, but have the exit codes of 'jumpmq'; see docs/elastic/keys-and-order.md."
         })
 public final class QueuesCommand extends VerbCommand {
     private static final Map<String, Entry> VERBS =

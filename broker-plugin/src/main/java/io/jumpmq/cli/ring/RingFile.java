@@ -31,7 +31,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes a ring as a readable JSON document, which {@code docs/ring-file.md} describes.
+ * Reads and writes a ring as a readable JSON document, which {@code docs/reference/ring-file.md} describes.
  *
  * <p>Reading validates everything, because a ring that routes differently from the original is worse than an error.
  */

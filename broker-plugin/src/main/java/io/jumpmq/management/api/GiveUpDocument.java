@@ -70,7 +70,7 @@ record GiveUpDocument(GiveUps giveUps, QueueSettings settings) {
         return settings.elastic() == null
                 ? "To retry a failed message, reject it with requeue."
                 : "To retry rejected messages, set the policy key on-reject to retry. A new queue can be declared with"
-                        + " x-on-reject=retry instead; see docs/retries.md.";
+                        + " x-on-reject=retry instead; see docs/elastic/when-jobs-fail.md.";
     }
 
     private String outageAdvice() {

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Converts rings to JSON documents for the API, and to and from ring files ({@code docs/ring-file.md}). */
+/** Converts rings to JSON documents for the API, and to and from ring files ({@code docs/reference/ring-file.md}). */
 public final class RingDocuments {
     private static final int FILE_VERSION = 1;
     private static final String EXCHANGE = "exchange";

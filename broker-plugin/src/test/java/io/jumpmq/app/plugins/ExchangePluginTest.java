@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A broker with plugins, as a client sees it. The example of docs/plugins.md is installed, removed and installed again.
+ * A broker with plugins, as a client sees it. The example of docs/integrate/plugins.md is installed, removed and installed again.
  */
 @Tag("slow")
 class ExchangePluginTest {

@@ -86,7 +86,7 @@ final class PluginJars {
         return manifest(Integer.toString(PluginApi.VERSION));
     }
 
-    /** The source of the example that docs/plugins.md describes. */
+    /** The source of the example that docs/integrate/plugins.md describes. */
     static String example() throws IOException {
         return Files.readString(EXAMPLE);
     }

@@ -42,7 +42,7 @@ class DocumentedVerbsTest {
 
     @Test
     void theCompatibilityPageListsTheVerbsThatDoNotApply() throws IOException {
-        String line = Files.readAllLines(ROOT.resolve("docs/compatibility.md")).stream()
+        String line = Files.readAllLines(ROOT.resolve("docs/reference/compatibility.md")).stream()
                 .filter(candidate -> candidate.contains(LIST))
                 .findFirst()
                 .orElseThrow();

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Checks that {@code x-balance=auto} meets its latency and bucket movement targets, and produces the numbers in
- * docs/balancing.md. Each number is the worst result over several seeds, and is written to {@code target/balance/}.
+ * docs/internals/balancing.md. Each number is the worst result over several seeds, and is written to {@code target/balance/}.
  */
 class AutoTargetsTest {
     private static final Path FOLDER = Path.of("target", "balance");

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Measures and checks the load balancing figures of docs/balancing.md. Each is the worst result over several seeds, and
+ * Measures and checks the load balancing figures of docs/internals/balancing.md. Each is the worst result over several seeds, and
  * is written to {@code target/balance/}.
  */
 class BalanceTargetsTest {

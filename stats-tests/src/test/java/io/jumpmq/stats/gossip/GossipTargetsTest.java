@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks the gossip protocol's targets in docs/gossip.md. A <i>member</i> here is a participant in the gossip, an
+ * Checks the gossip protocol's targets in docs/internals/gossip.md. A <i>member</i> here is a participant in the gossip, an
  * <i>item</i> is one broadcast, and a <i>burst</i> is 50 broadcasts within a second. Each number is the worst result
  * over several seeds, and is written to {@code target/gossip/}.
  */

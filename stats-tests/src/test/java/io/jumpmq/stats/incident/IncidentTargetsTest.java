@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks that an incident stops only what it must, and produces the figures and the chart in docs/incidents.md. */
+/** Checks that an incident stops only what it must, and produces the figures and the chart in docs/internals/incidents.md. */
 class IncidentTargetsTest {
     /** Between them, these have each number of workers and handlers, and each prefetch limit. */
     private static final List<Setup> SOME = List.of(new Setup(1, 1, 20), new Setup(3, 100, 0), new Setup(12, 1, 1));
