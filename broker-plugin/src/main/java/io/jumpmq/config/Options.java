@@ -224,7 +224,7 @@ public final class Options {
             "jumpmq.plugins_dir",
             Kind.text("a directory path"),
             null,
-            "The directory of plugin jars, which add exchange types (see plugins.md). Default: the plugins "
+            "The directory of plugin jars, which add exchange types (see docs/integrate/plugins.md). Default: the plugins "
                     + "directory next to jumpmq.data_dir, if it exists. Changes take effect at the next start.");
 
     public static final Option<String> STORE_SYNC = new Option<>(

@@ -32,7 +32,7 @@ class ManualsTest {
         String expected = generated("cli-reference.md");
         Path current = Files.writeString(Path.of("target", "cli-reference.md"), expected);
 
-        assertThat(Path.of("..", "docs", "cli-reference.md"))
+        assertThat(Path.of("..", "docs", "reference", "cli-reference.md"))
                 .as("docs/reference/cli-reference.md is stale; replace it with broker-plugin/%s", current)
                 .usingCharset(UTF_8)
                 .hasContent(expected);

@@ -55,7 +55,7 @@ class DocumentedKeysTest {
     }
 
     static List<String> pages() throws IOException {
-        try (Stream<Path> files = Files.list(DOCUMENTS)) {
+        try (Stream<Path> files = Files.walk(DOCUMENTS)) {
             Stream<String> guides =
                     files.map(file -> file.getFileName().toString()).filter(name -> name.endsWith(".md"));
             return Stream.concat(Stream.of("../README.md"), guides.sorted()).toList();
@@ -79,7 +79,7 @@ class DocumentedKeysTest {
 
     @Test
     void keysDocumentedAsMissingAreReportedAsUnsupported() throws IOException {
-        String text = Files.readString(DOCUMENTS.resolve("compatibility.md"));
+        String text = Files.readString(DOCUMENTS.resolve("reference/compatibility.md"));
         List<String> missing = keys(text.substring(text.indexOf(MISSING)));
         assertThat(missing).isNotEmpty().allSatisfy(key -> {
             assertThat(isOurs(key)).as("%s is there", key).isFalse();

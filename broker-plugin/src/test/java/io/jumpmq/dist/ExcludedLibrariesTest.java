@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The exclusions that docs/integrate/plugins.md offers to programs that embed a broker without HTTP listeners. */
+/** The exclusions that docs/integrate/embedding.md offers to programs that embed a broker without HTTP listeners. */
 class ExcludedLibrariesTest {
     /** Matches the jars of the three documented groups, and of the libraries that only Undertow depends on. */
     private static final Pattern EXCLUDED =

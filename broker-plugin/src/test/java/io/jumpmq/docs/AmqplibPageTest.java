@@ -141,7 +141,7 @@ class AmqplibPageTest {
     }
 
     private static Map<String, String> programs() throws IOException {
-        return PROGRAM.matcher(Files.readString(DOCS.resolve("amqplib.md")))
+        return PROGRAM.matcher(Files.readString(DOCS.resolve("elastic/worker-node.md")))
                 .results()
                 .collect(toMap(program -> program.group(2), program -> program.group(1)));
     }

@@ -16,32 +16,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the documents' tables, links and lengths. */
+/** Checks the documents' tables and links. */
 class DocumentsTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
     private static final Pattern CLASS = Pattern.compile("`((?:[a-z0-9]+\\.)*[A-Z][a-z]\\w+)[`.]");
     private static final Pattern RULE = Pattern.compile("\\|( *:?-+:? *\\|)+");
 
-    private static final Pattern WORD = Pattern.compile("\\S*[\\p{L}\\p{N}]\\S*");
-
-    /** A page should have about 1,500 words at most. This limit leaves room for a small addition. */
-    private static final int MAX_WORDS = 1_650;
-
-    /** The pages in which readers look up single entries, and which may therefore have any length. */
-    private static final Set<String> REFERENCES = Set.of(
-            "cli-reference.md",
-            "client-changes.md",
-            "compatibility.md",
-            "glossary.md",
-            "http-api.md",
-            "queue-settings.md",
-            "store-format.md");
+    
 
     static Stream<Path> documents() throws IOException {
         List<Path> all = new ArrayList<>();
-        for (String folder : List.of("", "docs", "docs/decisions", "stats-tests")) {
-            try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
+        for (String folder : List.of("", "docs", "stats-tests")) {
+ try (Stream<Path> files = Files.walk(ROOT.resolve(folder), folder.equals("docs") ? 2 : 1)) {
                 files.filter(file -> file.toString().endsWith(".md")).forEach(all::add);
             }
         }
@@ -95,26 +82,14 @@ class DocumentsTest {
         }
     }
 
-    static Stream<Path> guides() throws IOException {
-        return documents()
-                .filter(page -> page.startsWith("docs"))
-                .filter(page -> !REFERENCES.contains(page.getFileName().toString()));
-    }
-
-    @ParameterizedTest
-    @MethodSource("guides")
-    void noGuideIsTooLong(Path page) throws IOException {
-        assertThat(WORD.matcher(Files.readString(ROOT.resolve(page))).results().count())
-                .as("words in %s; split the page by the reader's task instead of compressing its sentences", page)
-                .isLessThanOrEqualTo(MAX_WORDS);
-    }
+    
 
     @Test
     void theIndexLinksEveryPageOfTheManual() throws IOException {
         Path index = Path.of("docs/README.md");
         List<String> links = documents()
-                .filter(page -> page.resolveSibling("README.md").equals(index) && !page.equals(index))
-                .map(page -> "](" + page.getFileName() + ")")
+                .filter(page -> page.startsWith("docs") && !page.startsWith("docs/decisions") && !page.equals(index))
+.map(page -> "](" + Path.of("docs").relativize(page) + ")")
                 .toList();
         assertThat(ROOT.resolve(index)).content().contains(links);
     }

@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 /** Checks that {@code docs/reference/arguments.md} matches the table from which it is generated. */
 class QueueSettingsPageTest {
     private static final String INTRODUCTION = """
-            # Queue settings
+            # Arguments of a queue
 
             Each setting is an argument of a declaration. A policy sets it under the same name without `x-`, if the column *Which wins* has an entry:
             that says which value applies if [both set it](queues.md#arguments-and-policies). A star marks those that an operator policy cannot set.
-            The last column says whether you can [change the argument](changing-a-queue.md) of an existing queue.
+            The last column says whether you can [change the argument](../elastic/changing-a-queue.md) of an existing queue.
             `GET /api/queue-settings` has the same table.
 
             | Argument | Meaning | Values | Default | Applies to | Which wins | Can change |
@@ -32,8 +32,8 @@ class QueueSettingsPageTest {
         String expected = Stream.of(QueueSetting.values())
                 .map(QueueSettingsPageTest::row)
                 .collect(Collectors.joining("", INTRODUCTION, ""));
-        Path current = Files.writeString(Path.of("target", "queue-settings.md"), expected);
-        assertThat(Path.of("..", "docs", "queue-settings.md"))
+        Path current = Files.writeString(Path.of("target", "arguments.md"), expected);
+        assertThat(Path.of("..", "docs", "reference", "arguments.md"))
                 .as("docs/reference/arguments.md is stale; replace it with broker-plugin/%s", current)
                 .usingCharset(UTF_8)
                 .hasContent(expected);

@@ -36,7 +36,6 @@ class ReadmeIT {
             "docs/reference/ring-file.md",
             "docs/reference/command-line.md",
             "docs/operate/backup.md",
-            "docs/operate/security.md",
             "docs/operate/security.md");
 
     /** Commands whose numbers depend on the machine. Only their words are compared. */

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Operators search the troubleshooting page for an error's text, so a reworded error must be reworded there too. */
 class TroubleshootingTest {
-    private static final Path PAGE = Path.of("..", "docs", "troubleshooting.md");
+    private static final Path PAGE = Path.of("..", "docs", "reference", "errors.md");
     private static final Pattern QUOTED = Pattern.compile("`([^`]+)`");
     private static final Pattern CONCATENATION = Pattern.compile("\"\\s*\\+\\s*\"");
 

@@ -80,7 +80,7 @@ class WorkersPageTest {
 
     private static Map<String, String> workers() throws IOException {
         Map<String, String> all = new HashMap<>();
-        for (String page : List.of("worker-python.md", "worker-java.md", "worker-spring.md")) {
+        for (String page : List.of("elastic/worker-python.md", "elastic/worker-java.md", "elastic/worker-spring.md")) {
             all.putAll(programs(page));
         }
         return all;
@@ -153,7 +153,7 @@ class WorkersPageTest {
         service.start();
         opened.add(() -> service.stop(0));
         Map<String, String> files = workers();
-        files.putAll(programs("amqplib.md"));
+        files.putAll(programs("elastic/worker-node.md"));
         files.put("handle.js", NODE_HANDLER);
         for (Map.Entry<String, String> file : files.entrySet()) {
             Files.writeString(folder.resolve(file.getKey()), file.getValue());

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * Pins version 1 of the API, against which existing plugins were compiled. An incompatible change needs a new version.
  */
 class PluginApiTest {
-    private static final Path DOCUMENT = Path.of("..", "docs", "plugins.md");
+    private static final Path DOCUMENT = Path.of("..", "docs", "integrate", "plugins.md");
 
     @Test
     void theSignaturesOfVersion1AreUnchanged() throws Exception {

@@ -26,7 +26,8 @@ class VersionTest {
         "broker-plugin/src/dist/chart/Chart.yaml, ^(?:version|appVersion): (.+)",
         "CHANGELOG.md," + NEWEST_SECTION,
         "README.md, is young \\((.+?)\\)",
-        "docs/integrate/plugins.md, in version `(.+?)`"
+        "docs/integrate/embedding.md, in version `(.+?)`",
+        "docs/integrate/embedding.md, <version>(0.+?)<"
     })
     void everyCopyOfTheVersionMatchesTheRootPom(String file, String pattern) throws IOException {
         String version = find("pom.xml", POM_VERSION).get(0);

@@ -12,9 +12,9 @@ public final class MarkdownReference {
             # Command reference
 
             This page is generated from the help of the commands; do not edit it. To update it, run
-            `java -cp broker-plugin/target/jumpmq.jar io.jumpmq.app.Manuals DIR` and copy `DIR/cli-reference.md` to `docs/`.
+            `java -cp broker-plugin/target/jumpmq.jar io.jumpmq.app.Manuals DIR` and copy `DIR/cli-reference.md` to `docs/reference/`.
 
-            Every command accepts `--help`. [Command line](cli.md) explains credentials and the input and output formats.
+            Every command accepts `--help`. [Command line](command-line.md) explains credentials and the input and output formats.
             """;
     private static final Pattern MARKUP = Pattern.compile("[\\\\`*<|\\[~]");
 

@@ -59,7 +59,7 @@ class DocumentedVerbsTest {
 
     @Test
     void verbsInExamplesExist() throws IOException {
-        try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
+        try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
             Stream<Path> guides = files.filter(page -> page.toString().endsWith(".md"));
             for (Path file :
                     Stream.concat(Stream.of(ROOT.resolve("README.md")), guides).toList()) {

@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks that tenants and keys take turns, and prints the figures in docs/elastic/tenants-and-limits.md. */
+/** Checks that tenants and keys take turns, and prints the figures in docs/internals/turns.md. */
 class TenantTargetsTest {
     private static final List<Fleet> ONE = List.of(USUAL);
     private static final List<Fleet> PREFETCHES =

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Checks what a delivery window costs and saves, and prints the figures in docs/elastic/workers.md. */
+/** Checks what a delivery window costs and saves, and prints the figures in docs/internals/turns.md. */
 class WindowTargetsTest {
     private record Start(boolean hasTenants, boolean statesConcurrency) {}
 
