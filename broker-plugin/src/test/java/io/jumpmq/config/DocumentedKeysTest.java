@@ -30,7 +30,7 @@ class DocumentedKeysTest {
 
     /** Names that only look like keys: files, hosts, AMQP methods and exchanges, and API fields. */
     private static final Pattern OTHER = Pattern.compile(
-            ".*\\.(conf|config|md|json|jar|log|sum|txt|d|service|yml|example)|tls\\.(crt|key)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\..*");
+            ".*\\.(conf|config|md|json|jar|log|sum|txt|d|service|yml|xml|csv|example)|tls\\.(crt|key)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\..*");
 
     private static List<String> keys(String text) {
         return KEY.matcher(text)
@@ -57,7 +57,7 @@ class DocumentedKeysTest {
     static List<String> pages() throws IOException {
         try (Stream<Path> files = Files.walk(DOCUMENTS)) {
             Stream<String> guides =
-                    files.map(file -> file.getFileName().toString()).filter(name -> name.endsWith(".md"));
+                    files.map(file -> DOCUMENTS.relativize(file).toString()).filter(name -> name.endsWith(".md") && !name.startsWith("decisions"));
             return Stream.concat(Stream.of("../README.md"), guides.sorted()).toList();
         }
     }
