@@ -1,7 +1,29 @@
 # Alert rules for Prometheus. Adjust the thresholds to your workload.
 # They take one job to be one cluster, with its routers. A node without quorum and a router that is cut off see the rest
 # of the cluster as down, so rules about the whole cluster ignore their view: "unless jumpmq_cluster_quorum == 0".
+# The annotation "problems" names the kinds in 'jumpmq problems' that an alert reports. It has the same severity as they do.
 groups:
+  - name: jumpmq-problems
+    rules:
+      - alert: JumpMqCriticalProblem
+        # The other critical kinds have alerts of their own.
+        expr: sum by (job, kind) (jumpmq_problems{severity="critical", kind!~"outage|dropping|no_consumers"}) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Queues or nodes with the problem {{ $labels.kind }}: {{ $value }}"
+          description: "Their messages do not flow. 'jumpmq problems' names them, and gives the next step."
+          problems: out_of_service stopped hanging needs_consumers hot_key slow_member no_prefetch_limit high_prefetch retirement_blocked
+      - alert: JumpMqDeadLettersWait
+        expr: sum by (job) (jumpmq_problems{kind="dead_letters_waiting"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Queues that cannot pass on their dead letters: {{ $value }}"
+          description: "Their dead-letter exchange leads to no queue, or to one that is full or down. 'jumpmq problems' names them."
+          problems: dead_letters_waiting
   - name: jumpmq-cluster
     rules:
       - alert: JumpMqTargetDown
@@ -9,18 +31,20 @@ groups:
         expr: up == 0 and on (job, instance) last_over_time(jumpmq_cluster_members[1d])
         for: 2m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
           description: "The process is down, or its metrics port is unreachable. Check its log."
+          problems: node_unanswered
       - alert: JumpMqNodeUnreachable
         expr: min by (job, member) (jumpmq_cluster_member_reachable unless on (job, instance) jumpmq_cluster_quorum == 0) == 0
         for: 2m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "Node {{ $labels.member }} is unreachable"
           description: "Its classic queues are down. Start it or repair the network; 'jumpmq cluster status' shows each node's state."
+          problems: node_absent
       - alert: JumpMqNoQuorum
         expr: jumpmq_cluster_quorum == 0 unless on (job, instance) jumpmq_router_cut_off == 1
         for: 1m
@@ -54,6 +78,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} has been drained for an hour"
           description: "It serves no clients. Run 'jumpmq ctl revive' on it when the maintenance is over."
+          problems: out_of_service
   - name: jumpmq-rings
     rules:
       - alert: JumpMqRingKeysDown
@@ -64,6 +89,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the keys of exchange {{ $labels.exchange }} in {{ $labels.vhost }} go to queues that are down"
           description: "Their messages are nacked, or dropped if published without confirms. 'jumpmq ring show {{ $labels.exchange }} --vhost {{ $labels.vhost }}' names the queues: start their node, or set their weights to 0."
+          problems: queues_down
       - alert: JumpMqRingIsEmpty
         expr: sum by (job, vhost, exchange) (increase(jumpmq_ring_unroutable_total[5m])) > 0
         labels:
@@ -81,6 +107,18 @@ groups:
         annotations:
           summary: "Queue {{ $labels.queue }} of exchange {{ $labels.exchange }} in {{ $labels.vhost }} has {{ $value | humanize }} messages and no consumer"
           description: "Start its consumer, or move its messages to the other queues with 'jumpmq ring drain {{ $labels.exchange }} {{ $labels.queue }} --move --vhost {{ $labels.vhost }}'."
+          problems: abandoned stranded unbound
+      - alert: JumpMqRingHasNoConsumers
+        expr: |
+          sum by (job, vhost, exchange) (jumpmq_ring_unserved_messages) > 0
+            unless on (job, vhost, exchange) sum by (job, vhost, exchange) (jumpmq_ring_served_queues) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The queues of exchange {{ $labels.exchange }} in {{ $labels.vhost }} have {{ $value | humanize }} messages and no consumer"
+          description: "Start their consumers. 'jumpmq ring show {{ $labels.exchange }} --vhost {{ $labels.vhost }}' lists the queues."
+          problems: no_consumers stranded unbound
       - alert: JumpMqOrderedRingTimedOut
         expr: sum by (job, vhost, exchange) (increase(jumpmq_ring_wait_timeouts_total[15m])) > 0
         labels:
@@ -119,7 +157,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.destination }} gets more than twice its share of the messages of exchange {{ $labels.exchange }}"
-          description: "Look for hot keys, or give it less weight: 'jumpmq ring preview' shows which keys would move."
+          description: "Look for hot keys, or give it less weight: 'jumpmq ring preview {{ $labels.exchange }} {{ $labels.destination }}=WEIGHT --vhost {{ $labels.vhost }}' shows which keys would move."
       - alert: JumpMqRingMoved
         expr: max by (job, vhost, exchange) (jumpmq_ring_last_change_moved_ratio > 0.5 and time() - jumpmq_ring_last_change_timestamp_seconds < 300)
         labels:
@@ -130,13 +168,16 @@ groups:
   - name: jumpmq-elastic-queues
     rules:
       - alert: JumpMqElasticQueueHasNoMembers
-        expr: max by (job, vhost, queue) (jumpmq_elastic_ready_messages > 0 and jumpmq_elastic_members == 0)
+        expr: |
+          max by (job, vhost, queue) (jumpmq_elastic_ready_messages > 0 and jumpmq_elastic_members == 0)
+            unless max by (job, vhost, queue) (jumpmq_queue_paused) > 0
         for: 5m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has {{ $value | humanize }} ready messages and no members"
           description: "Start its consumers."
+          problems: no_consumers
       - alert: JumpMqConsumerHasNoPrefetchLimit
         expr: max by (job, vhost, queue) (jumpmq_elastic_prefetched_without_limit_messages) > 0
         for: 5m
@@ -145,6 +186,7 @@ groups:
         annotations:
           summary: "A consumer of queue {{ $labels.queue }} in {{ $labels.vhost }} has no prefetch limit, and delays {{ $value | humanize }} messages"
           description: "No other consumer can get them. 'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names it: set a prefetch limit, and close its connection if it hangs."
+          problems: no_prefetch_limit
       - alert: JumpMqConsumerPrefetchesTooMuch
         expr: max by (job, vhost, queue) (jumpmq_elastic_high_prefetch) > 0
         for: 5m
@@ -153,6 +195,7 @@ groups:
         annotations:
           summary: "Consumers of queue {{ $labels.queue }} in {{ $labels.vhost }} are idle, because another has prefetched their messages"
           description: "'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names it: lower the prefetch limit."
+          problems: high_prefetch
       - alert: JumpMqMemberFails
         expr: max by (job, vhost, queue) (jumpmq_elastic_failing_member) > 0
         for: 5m
@@ -161,6 +204,7 @@ groups:
         annotations:
           summary: "A member of queue {{ $labels.queue }} in {{ $labels.vhost }} fails every message, while others succeed"
           description: "'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names it: repair or stop its consumer."
+          problems: failing_member
       - alert: JumpMqManyMessagesFail
         expr: max by (job, vhost, queue) (jumpmq_elastic_frequent_failures) > 0
         for: 5m
@@ -169,6 +213,7 @@ groups:
         annotations:
           summary: "At least a quarter of the messages of queue {{ $labels.queue }} in {{ $labels.vhost }} fail at their first attempt"
           description: "Check the consumers and the service behind them. 'jumpmq queues stuck {{ $labels.queue }} --vhost {{ $labels.vhost }}' shows how the keys fail."
+          problems: frequent_failures
       - alert: JumpMqAllKeysFail
         expr: max by (job, vhost, queue) (jumpmq_elastic_outage_seconds) > 120
         labels:
@@ -176,6 +221,7 @@ groups:
         annotations:
           summary: "All keys of queue {{ $labels.queue }} in {{ $labels.vhost }} have failed for {{ $value | humanizeDuration }}"
           description: "Check the service behind its consumers. 'jumpmq queues stuck {{ $labels.queue }} --vhost {{ $labels.vhost }}' shows how the keys fail."
+          problems: outage
       - alert: JumpMqQueueDropsMessages
         expr: max by (job, vhost, queue) (jumpmq_queue_given_up_dropped_messages) > 0
         labels:
@@ -183,6 +229,7 @@ groups:
         annotations:
           summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has dropped {{ $value | humanize }} failed messages"
           description: "They were rejected or reached the delivery limit, and no dead-letter queue has them. 'jumpmq problems' names the reason and the remedy. 'jumpmq queues pause {{ $labels.queue }} --all --vhost {{ $labels.vhost }}' stops the loss meanwhile."
+          problems: dropping
       - alert: JumpMqQueueDeadLettersMessages
         expr: |
           max by (job, vhost, queue) (jumpmq_queue_given_up_messages) > 0
@@ -192,8 +239,9 @@ groups:
         annotations:
           summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has dead-lettered {{ $value | humanize }} failed messages, a large share"
           description: "They were rejected or reached the delivery limit. 'jumpmq problems' names the reason and the remedy. 'jumpmq queues pause {{ $labels.queue }} --all --vhost {{ $labels.vhost }}' keeps further messages in the queue meanwhile."
+          problems: dead_lettering
       - alert: JumpMqOutagesRecur
-        expr: max by (job, vhost, queue) (changes(jumpmq_elastic_recovering[30m])) > 5
+        expr: sum by (job, vhost, queue) (increase(jumpmq_elastic_outages_total[30m])) >= 3
         labels:
           severity: warning
         annotations:
@@ -209,10 +257,11 @@ groups:
       - alert: JumpMqQueueIsPaused
         expr: max by (job, vhost, queue) (jumpmq_queue_paused_seconds) > 3600
         labels:
-          severity: warning
+          severity: info
         annotations:
           summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has been paused for {{ $value | humanizeDuration }}"
           description: "It delivers nothing, and its backlog grows. 'jumpmq queues resume {{ $labels.queue }} --all --vhost {{ $labels.vhost }}' resumes it."
+          problems: paused
       - alert: JumpMqMembersFlap
         expr: sum by (job, vhost, queue) (changes(jumpmq_elastic_buckets_moved_total[10m])) > 2
         for: 30m
@@ -235,6 +284,7 @@ groups:
         annotations:
           summary: "A key of queue {{ $labels.queue }} in {{ $labels.vhost }} has been stuck for {{ $value | humanizeDuration }}"
           description: "Its message keeps failing, or it is paused. 'jumpmq queues stuck {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the key: retry, resume or skip it."
+          problems: stuck_keys hanging
       - alert: JumpMqElasticQueueSkewed
         expr: max by (job, vhost, queue) (jumpmq_elastic_skewed) == 1
         for: 10m
@@ -247,12 +297,14 @@ groups:
         expr: |
           max by (job, vhost, queue) (jumpmq_elastic_largest_backlog_messages) > 10000
             unless max by (job, vhost, queue) (jumpmq_elastic_outage + jumpmq_queue_paused) > 0
+            unless max by (job, vhost, queue) (jumpmq_elastic_limited) > 0
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: "A member of queue {{ $labels.queue }} in {{ $labels.vhost }} has {{ $value | humanize }} ready messages"
           description: "'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the member, the cause and the remedy."
+          problems: needs_consumers hot_key slow_member busy_member flood
   - name: jumpmq-replication
     rules:
       - alert: JumpMqQuorumQueuesDown
@@ -264,7 +316,8 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} quorum queues have no leader, or too few replicas in sync"
-          description: "They confirm nothing. 'jumpmq ctl list_queues --offline name members in_sync' names them: start a node that is in sync."
+          description: "They confirm nothing. 'jumpmq problems' names them and their virtual hosts: start a node that is in sync."
+          problems: queues_down
       - alert: JumpMqQueuesUnderReplicated
         expr: max by (job) (jumpmq_replication_under_replicated_queues unless on (job, instance) jumpmq_cluster_quorum == 0) > 0
         for: 15m
@@ -272,7 +325,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} quorum queues have fewer replicas in sync than requested"
-          description: "Another failure may take them down. 'jumpmq ctl list_queues name under_replicated' names them: start or replace the missing node."
+          description: "Another failure may take them down. 'jumpmq ctl list_queues --vhost VHOST name under_replicated' names those of one virtual host: start or replace the missing node."
       - alert: JumpMqFollowerLags
         # The lag of a dead follower grows forever, but confirms do not wait for it.
         expr: |
@@ -308,6 +361,7 @@ groups:
         annotations:
           summary: "Publishers to {{ $labels.instance }} are blocked by a memory or disk alarm"
           description: "Consumers continue. Add consumers, memory or disk space; 'jumpmq ctl status' shows which alarm is set."
+          problems: memory_alarm disk_alarm
       - alert: JumpMqMessagesDropped
         # The reasons left out follow from rules and actions that users have chosen.
         expr: increase(jumpmq_messages_dropped_total{reason!~"unroutable|expired|maxlen|rejected|delivery_limit|duplicate|purged|queue_deleted|shutdown"}[5m]) > 0
@@ -354,10 +408,11 @@ groups:
         expr: max by (job, vhost, shovel) (jumpmq_shovel_running) == 0
         for: 2m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "Shovel {{ $labels.shovel }} in {{ $labels.vhost }} does not run"
-          description: "Its messages stay at the source. 'jumpmq ctl shovel_status' shows the reason."
+          description: "Its messages stay at the source. 'jumpmq ctl shovel_status --vhost {{ $labels.vhost }}' shows the reason."
+          problems: shovel_stopped
   - name: jumpmq-routers
     rules:
       - alert: JumpMqRouterIsCutOff

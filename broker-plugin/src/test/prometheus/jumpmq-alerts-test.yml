@@ -262,11 +262,11 @@ tests:
         exp_samples: [{labels: '{alertname="JumpMqAllKeysFail"}', value: 1}]
       - expr: *firing
         eval_time: 12m
-  - name: one recovery is silent, and three are not
+  - name: one outage is silent, and three are not
     interval: 1m
     input_series:
-      - series: jumpmq_elastic_recovering{job="mq", instance="n1", vhost="/", queue="q"}
-        values: 0 1 0x5 1 0x5 1 0x5
+      - series: jumpmq_elastic_outages_total{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 0 1x6 2x6 3x6
     promql_expr_test:
       - expr: *firing
         eval_time: 5m
@@ -317,7 +317,39 @@ tests:
       - expr: *firing
         eval_time: 85m
         exp_samples: [{labels: '{alertname="JumpMqMembersFlap"}', value: 1}]
-  - name: a ring's queue without a consumer alerts only while a queue of that ring has one, on any node
+  - name: a critical problem without an alert of its own is reported, and so are dead letters that wait
+    interval: 1m
+    input_series:
+      - series: jumpmq_problems{job="mq", instance="n1", kind="retirement_blocked", severity="critical"}
+        values: 0x10 1x5
+      - series: jumpmq_problems{job="mq", instance="n1", kind="outage", severity="critical"}
+        values: 1x16
+      - series: jumpmq_problems{job="mq", instance="n1", kind="dead_letters_waiting", severity="warning"}
+        values: 1x7 0x8
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="JumpMqDeadLettersWait"}', value: 1}]
+      - expr: *firing
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="JumpMqCriticalProblem"}', value: 1}]
+  - name: a paused queue needs no members, and a limit is not lag
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_ready_messages{job="mq", instance="n1", vhost="/", queue="paused"}
+        values: 5x20
+      - series: jumpmq_elastic_members{job="mq", instance="n1", vhost="/", queue="paused"}
+        values: 0x20
+      - series: jumpmq_queue_paused{job="mq", instance="n1", vhost="/", queue="paused"}
+        values: 1x20
+      - series: jumpmq_elastic_largest_backlog_messages{job="mq", instance="n1", vhost="/", queue="limited"}
+        values: 20000x20
+      - series: jumpmq_elastic_limited{job="mq", instance="n1", vhost="/", queue="limited"}
+        values: 1x20
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 18m
+  - name: a ring's queue without a consumer is abandoned only while a queue of that ring has one, on any node
     interval: 1m
     input_series:
       - series: jumpmq_ring_unserved_messages{job="mq", instance="n1", vhost="/", exchange="x", queue="q"}
@@ -329,6 +361,7 @@ tests:
     promql_expr_test:
       - expr: *firing
         eval_time: 10m
+        exp_samples: [{labels: '{alertname="JumpMqRingHasNoConsumers"}', value: 1}]
       - expr: *firing
         eval_time: 17m
         exp_samples: [{labels: '{alertname="JumpMqRingQueueIsAbandoned"}', value: 1}]
@@ -357,4 +390,5 @@ tests:
           - exp_labels: {severity: critical, job: mq, vhost: shop, queue: q}
             exp_annotations:
               summary: "Queue q in shop has dropped 50 failed messages"
+              problems: dropping
               description: "They were rejected or reached the delivery limit, and no dead-letter queue has them. 'jumpmq problems' names the reason and the remedy. 'jumpmq queues pause q --all --vhost shop' stops the loss meanwhile."

@@ -85,7 +85,8 @@ final class ProblemsCommand implements Callable<Integer> {
         String head = problem.path("severity").asText().toUpperCase(Locale.ROOT) + "  " + type + " '"
                 + problem.path("name").asText() + "'"
                 + (vhost.equals("/") || type.equals("vhost") ? "" : " in vhost '" + vhost + "'")
-                + (age.isNumber() ? ", for " + duration(Duration.ofMillis(age.asLong())) : "");
+                + (age.isNumber() ? ", for " + duration(Duration.ofMillis(age.asLong())) : "")
+ + " (" + problem.path("kind").asText() + ")";
         return head.replaceAll("\\p{Cc}", "\uFFFD") + "\n  "
                 + problem.path("cause").asText() + "\n  "
                 + problem.path("advice").asText() + "\n    "

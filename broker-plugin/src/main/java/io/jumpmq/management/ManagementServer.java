@@ -88,7 +88,9 @@ public final class ManagementServer implements AutoCloseable {
     private static final String OUT_OF_MEMORY = "out_of_memory";
     private static final String UI = "io/jumpmq/management/ui";
     private static final String HELP = "io/jumpmq/management/pages";
-    private static final String REALM = "Basic realm=\"JumpMQ Management\"";
+    /** Debian's Nagios checks log in only to this realm. */
+    private static final String REALM = "Basic realm=\"RabbitMQ Management\"";
+
     private static final HttpString REQUESTED_WITH = new HttpString("X-Requested-With");
 
     private static final Map<HttpString, String> ALWAYS = Map.of(

@@ -179,6 +179,6 @@ public final class DefinitionDifferences {
         return differences.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
-                        new Problem(type, vhost, name).is(Problem.Severity.WARNING, "definition_differs", null, cause));
+                        new Problem(type, vhost, name).is(ProblemKind.DEFINITION_DIFFERS, null, cause));
     }
 }

@@ -21,12 +21,12 @@ record GiveUpDocument(GiveUps giveUps, QueueSettings settings) {
                 .map(giveUps -> new GiveUpDocument(giveUps, queue.settings()));
     }
 
-    boolean hasDrops() {
+    private boolean hasDrops() {
         return giveUps.dropped() > 0;
     }
 
-    String kind() {
-        return hasDrops() ? "dropping" : "dead_lettering";
+    ProblemKind kind() {
+ return hasDrops() ? ProblemKind.DROPPING : ProblemKind.DEAD_LETTERING;
     }
 
     String summary() {

@@ -72,7 +72,7 @@ public final class MemberResources {
         Map<String, @Nullable Object> document = MemberDocuments.members(node.name(), queue, now);
         Map<String, @Nullable Object> verdict = VerdictDocument.of(now);
         GiveUpDocument.insteadOf(now.figures().verdict(), node, queue).ifPresent(giveUps -> {
-            verdict.put("kind", giveUps.kind());
+            verdict.put("kind", giveUps.kind().text());
             verdict.put("summary", giveUps.summary());
             verdict.put("advice", giveUps.advice());
         });

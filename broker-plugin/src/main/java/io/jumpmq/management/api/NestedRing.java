@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * receives only keys that the outer one has put into certain buckets, and puts most of them into the same ones again.
  */
 public record NestedRing(ExchangeRecord outer, ExchangeRecord inner) {
-    private static final String KIND = "nested_rings";
+    
 
     // Two rings may find the same key in different parts of a message. That is certain enough once the outer ring sends
     // nearly all of the inner ring's sampled keys to the inner ring, although its share is much lower.
@@ -94,14 +94,13 @@ public record NestedRing(ExchangeRecord outer, ExchangeRecord inner) {
     }
 
     RingWarnings.Warning warning() {
-        return new RingWarnings.Warning(KIND, message());
+        return new RingWarnings.Warning(ProblemKind.NESTED_RINGS.text(), message());
     }
 
     Map<String, @Nullable Object> problem() {
         return new Problem("exchange", inner.vhost(), inner.name())
                 .is(
-                        Problem.Severity.WARNING,
-                        KIND,
+                        ProblemKind.NESTED_RINGS,
                         null,
                         "It hashes the same key with the same seed as the ring '" + outer.name()
                                 + "', which feeds it. Some of its destinations therefore get few keys or none.")

@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.management.api.ProblemKind.Severity;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -9,19 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds one row of the list of problems: what is wrong with which object, since when, and what to do next. */
 final class Problem {
-    /** The most serious first. */
-    enum Severity {
-        /** Messages do not flow, or the broker cannot tell whether they do. */
-        CRITICAL,
-        /** Some messages are late. */
-        WARNING,
-        /** Messages wait for a reason that an operator has chosen, or that passes by itself. */
-        INFO;
-
-        String text() {
-            return name().toLowerCase(Locale.ROOT);
-        }
-    }
+    
 
     /** Messages may wait for a destination for this long before that is a problem, since short waits are normal. */
     static final long WAIT_MILLIS = 10_000;
@@ -52,9 +41,14 @@ final class Problem {
     }
 
     /** @param ageMillis null if it is unknown */
-    Problem is(Severity severity, String kind, @Nullable Long ageMillis, String cause) {
-        row.put("severity", severity.text());
-        row.put("kind", kind);
+    Problem is(ProblemKind kind, @Nullable Long ageMillis, String cause) {
+        return is(kind, false, ageMillis, cause);
+    }
+
+    /** The same for a kind that has two severities. */
+    Problem is(ProblemKind kind, boolean isAcute, @Nullable Long ageMillis, String cause) {
+        row.put("severity", kind.severity(isAcute).text());
+        row.put("kind", kind.text());
         row.put("age_milliseconds", ageMillis == null ? null : Long.valueOf(Math.max(0, ageMillis)));
         row.put("cause", TenantDocuments.printable(cause));
         return this;

@@ -1,7 +1,5 @@
 package io.jumpmq.management.api;
 
-import static io.jumpmq.management.api.Problem.Severity.CRITICAL;
-import static io.jumpmq.management.api.Problem.Severity.WARNING;
 import static io.jumpmq.management.api.Problem.counted;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
@@ -114,19 +112,21 @@ final class ProblemResources {
                     .flatMap(NestedRing::starvedBy)
                     .forEach(nested -> rows.add(nested.problem()));
         }
+        addOutOfService(rows, node, conditions.outOfServiceMillis());
+        return Answer.of(limited(rows, 0));
+    }
+
+    static void addOutOfService(List<Map<String, @Nullable Object>> rows, Node node, @Nullable Long ageMillis) {
         String whyNot = node.whyNotServing();
         if (!whyNot.isEmpty()) {
             boolean isDrained = node.availability().isDrained();
             rows.add(new Problem("node", null, node.name())
                     .is(
-                            isDrained ? WARNING : CRITICAL,
-                            "out_of_service",
-                            conditions.outOfServiceMillis(),
+                            ProblemKind.OUT_OF_SERVICE, !isDrained, ageMillis,
                             "The node serves no clients: " + whyNot + ".")
                     .next(isDrained ? "Revive it when the maintenance is over." : "Read its log.", CLUSTER_STATUS));
-        }
-        return Answer.of(limited(rows, 0));
-    }
+}
+}
 
     /** @param omitted the number of rows that the nodes have already left out */
     private static Map<String, Object> limited(List<Map<String, @Nullable Object>> rows, long omitted) {
@@ -144,13 +144,13 @@ final class ProblemResources {
         if (!member.isReachable()) {
             String quorum = node.cluster().hasQuorum() ? "" : " There is no quorum, so all changes are refused.";
             long ageMillis = conditions.unreachableMillis(member.member().id());
-            return problem.is(CRITICAL, "node_absent", ageMillis, "The node is unreachable." + quorum)
+            return problem.is(ProblemKind.NODE_ABSENT, ageMillis, "The node is unreachable." + quorum)
                     .next("Start it, or repair its network. If it is lost for good, forget it.", CLUSTER_STATUS);
         } else if (answersOlderParts && !node.broker().catalog().cluster().allKnow(LeaderRequests.QUEUE_OPERATIONS)) {
-            return problem.is(WARNING, "node_outdated", null, "The node runs an earlier release, " + unknown)
+            return problem.is(ProblemKind.NODE_OUTDATED, null, "The node runs an earlier release, " + unknown)
                     .next("Finish the upgrade. Until then, the queues' pages have their verdicts.", CLUSTER_STATUS);
         }
-        return problem.is(CRITICAL, "node_unanswered", null, "The node did not answer in time, " + unknown)
+        return problem.is(ProblemKind.NODE_UNANSWERED, null, "The node did not answer in time, " + unknown)
                 .next("Try again. If it stays silent, check its load and its log.", CLUSTER_STATUS);
     }
 
@@ -164,7 +164,7 @@ final class ProblemResources {
                 Listing.number(alarm, "limit") / MEBIBYTE);
         Long ageMillis = alarm.get("milliseconds") instanceof Number age ? Long.valueOf(age.longValue()) : null;
         return new Problem("node", null, String.valueOf(alarm.get("node")))
-                .is(CRITICAL, alarm.get("resource") + "_alarm", ageMillis, cause)
+                .is(isMemory ? ProblemKind.MEMORY_ALARM : ProblemKind.DISK_ALARM, ageMillis, cause)
                 .next(
                         "Consume or purge the longest queues, or "
                                 + (isMemory ? "raise vm_memory_high_watermark." : "free disk space."),
@@ -179,12 +179,12 @@ final class ProblemResources {
         String cause = reason + (reason.endsWith(".") ? "" : ".");
         Problem problem = new Problem("shovel", vhost, name);
         if ("terminated".equals(shovel.get("state"))) {
-            rows.add(problem.is(CRITICAL, "shovel_stopped", ageMillis, "The shovel has stopped: " + cause)
+            rows.add(problem.is(ProblemKind.SHOVEL_STOPPED, ageMillis, "The shovel has stopped: " + cause)
                     .next(
                             "Remove that cause, and restart the shovel.",
                             new NextCommand("ctl restart_shovel", vhost, name).needing(Needs.VHOST_ACCESS)));
         } else if ("flow".equals(shovel.get("state")) && ageMillis >= Problem.WAIT_MILLIS) {
-            rows.add(problem.is(WARNING, "shovel_waiting", ageMillis, "The shovel waits: " + cause)
+            rows.add(problem.is(ProblemKind.SHOVEL_WAITING, ageMillis, "The shovel waits: " + cause)
                     .next(
                             "Remove that cause, and the shovel continues by itself.",
                             new NextCommand("ctl shovel_status", vhost)));
@@ -204,7 +204,7 @@ final class ProblemResources {
                     ? "The queue '" + down.get(0) + "' is down."
                     : counted(down.size(), "queue") + " are down, such as '" + down.get(0) + "'.";
             rows.add(new Problem("vhost", vhost.name(), vhost.name())
-                    .is(CRITICAL, "queues_down", null, cause)
+                    .is(ProblemKind.QUEUES_DOWN, null, cause)
                     .next(
                             "Start the nodes that have their replicas.",
                             new NextCommand("ctl list_queues", vhost.name(), "name", "state").with("--offline")));

@@ -181,7 +181,10 @@ final class QueueDocuments {
         replicas(health, queue).addTo(map);
         addState(map, queue, stat, figures);
         addVerdict(map, queue, stat == null ? null : queue.port().elasticFigures(), figures, isUnserved);
-        StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
+        if (stat != null) {
+QueueProblems.addWorst(map, node, queue, isUnserved);
+}
+StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
             map.put("stuck_keys", stuck.figures().stuckKeys());
             map.put("stuck_milliseconds", stuck.oldestMillis());
         });
@@ -263,7 +266,7 @@ final class QueueDocuments {
             map.put(
                     "verdict",
                     GiveUpDocument.insteadOf(elastic.verdict(), node, queue)
-                            .map(GiveUpDocument::kind)
+                            .map(giveUps -> giveUps.kind().text())
                             .orElse(elastic.verdict().kind().text()));
             if (figures.ready() + figures.unacknowledged() > 0) {
                 map.put("oldest_message_milliseconds", elastic.oldestMillis());

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param weight the destination's weight now
  */
 record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) {
-    private static final String KIND = "weight_undone";
+    
 
     /** Those of one ring, sorted by destination. */
     static List<UndoneWeight> on(VirtualHost vhost, ExchangeRecord ring) {
@@ -68,14 +68,14 @@ record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) {
         String cause = "A bind has changed its weight on the ring '" + ring.name() + "' from " + set.weight()
                 + ", which an operator had set, to " + weight + ".";
         return new Problem(Documents.kind(set.kind()), ring.vhost(), set.destination())
-                .is(Problem.Severity.WARNING, KIND, ageMillis, cause)
+                .is(ProblemKind.WEIGHT_UNDONE, ageMillis, cause)
                 .with("exchange", ring.name())
                 .next(advice() + ". To accept the weight " + weight + " instead, set that one.", command());
     }
 
     RingWarnings.Warning warning() {
         return new RingWarnings.Warning(
-                KIND,
+                ProblemKind.WEIGHT_UNDONE.text(),
                 "a bind has changed the weight of " + destination() + " from " + set.weight()
                         + ", which an operator had set, to " + weight + ". " + advice());
     }

@@ -30,6 +30,7 @@ final class Metrics {
     private final StuckMetrics stuck;
     private final GiveUpMetrics giveUps;
     private final PauseMetrics pauses;
+private final ProblemMetrics problems;
     private final DelayMetrics delays;
     private final ShovelMetrics shovels;
     private final DeduplicationMetrics deduplication;
@@ -51,6 +52,7 @@ final class Metrics {
         this.stuck = new StuckMetrics(node);
         this.giveUps = new GiveUpMetrics(node);
         this.pauses = new PauseMetrics(node);
+this.problems = new ProblemMetrics(node);
         this.delays = new DelayMetrics(node);
         this.shovels = new ShovelMetrics(node.broker());
         this.deduplication = new DeduplicationMetrics(node);
@@ -114,6 +116,7 @@ final class Metrics {
         stuck.addTo(own);
         giveUps.addTo(own);
         pauses.addTo(own);
+problems.addTo(own);
         delays.addTo(own);
         shovels.addTo(own);
         deduplication.addTo(own);

@@ -6,14 +6,11 @@ import { counted, duration } from "./format.js";
 import { purgeAfterPreview } from "./key-backlog.js";
 import { shownKey } from "./messages.js";
 import { stateBadge } from "./outage.js";
-import { actionButton as button, badge, confirm, notice, reveal, warning } from "./parts.js";
+import { actionButton as button, badge, confirm, dangerButton, notice, reveal, SEVERITY_TONES, warning } from "./parts.js";
 import { askForPause, pauseAfterAsking } from "./pause.js";
 import { retire } from "./ring-retirements.js";
 import { href } from "./routes.js";
 import { lastOutcome, WAITING_ADVICE } from "./stuck-actions.js";
-
-/** The verdicts that an operator has asked for, or that pass by themselves. */
-const MILD = ["paused", "limited", "backing_off", "recovering", "busy_member"];
 
 /** The verdicts in which many keys fail, so that the oldest of them is not the cause. */
 const WIDESPREAD = ["outage", "recovering", "frequent_failures", "failing_member"];
@@ -27,13 +24,15 @@ const link = (text, ...target) => h("a", { class: "button", href: href(...target
 
 /** A queue's state, or what troubles it while it runs. Only a queue without trouble is green. */
 export function verdictBadge(queue) {
-    const { state, verdict, stuck_keys: stuckKeys } = queue;
-    if (state !== "running") {
+    const { state, verdict, problem, stuck_keys: stuckKeys } = queue;
+    if (problem) {
+        const text = problem === "stuck_keys" && stuckKeys > 0 ? counted(stuckKeys, "stuck key") : problem.replaceAll("_", " ");
+        return badge(text, SEVERITY_TONES[queue.problem_severity]);
+    } else if (state !== "running") {
         return stateBadge(state);
-    } else if (verdict && verdict !== "keeps_up" && !(verdict === "stuck_keys" && stuckKeys > 0)) {
-        return badge(verdict.replaceAll("_", " "), MILD.includes(verdict) ? "change" : "bad");
-    } else if (stuckKeys > 0) {
-        return badge(counted(stuckKeys, "stuck key"), "bad");
+    } else if (verdict && verdict !== "keeps_up") {
+        // The problems of a ring's queue need the reports of all nodes, and a leader of an earlier release names none.
+        return badge(verdict.replaceAll("_", " "), verdict === "no_consumers" ? "bad" : "change");
     } else if (lacksConsumers(queue)) {
         return badge("no consumers", "change");
     }
@@ -95,9 +94,10 @@ export class Incident {
             verdict && !isToldByKey && this.#verdict(verdict, [...this.#remedies(queue, members, rings), ...ofTenant], members.connection),
             !verdict && queue.state === "running" && lacksConsumers(queue) && this.#abandoned(queue, rings),
             namesKey && this.#stuckKey(stuck),
-            !verdict && queue.back_off_milliseconds !== undefined && warning("back-off", "The queue backs off at a consumer’s request.", buttons(button("Resume the queue", () => this.#resume(queue))), "Deliveries resume by themselves."),
+            !verdict && queue.back_off_milliseconds !== undefined && warning("back-off", "The queue backs off at a consumer’s request.", "Deliveries resume by themselves.", buttons(button("Resume the queue", () => this.#resume(queue)))),
             queue.postponed_keys > 0 && h("p", { class: "banner", "data-key": "postponed" }, `Consumers have postponed ${counted(queue.postponed_keys, "key")}, whose messages count as ready.`),
         );
+        this.element.dataset.severity = queue.problem_severity ?? "";
         this.element.hidden = !this.#banners.hasChildNodes() && !this.#result.hasChildNodes();
     }
 
@@ -107,12 +107,12 @@ export class Incident {
             return h("p", { class: "banner", "data-key": "verdict" }, summary, offered);
         }
         const where = connection && [" The member’s connection is ", h("a", { href: href("connections", connection) }, connection), "."];
-        return warning("verdict", h("bdi", null, summary), offered, advice, where);
+        return warning("verdict", h("bdi", null, summary), advice, where, offered);
     }
 
     #abandoned(queue, rings) {
         const fed = rings.length > 0 ? ", and a ring still sends it keys. Start a consumer, or retire the queue to move its keys and messages to the others." : ".";
-        return warning("abandoned", "The queue has no consumers.", buttons(this.#backlogButtons(queue, rings)), `It holds ${counted(queue.messages_ready, "message")}${fed}`);
+        return warning("abandoned", "The queue has no consumers.", `It holds ${counted(queue.messages_ready, "message")}${fed}`, buttons(this.#backlogButtons(queue, rings)));
     }
 
     #stuckKey({ total, oldest }) {
@@ -124,17 +124,17 @@ export class Incident {
         return warning(
             "stuck",
             ["The key ", shownKey(oldest), ` has been ${isPaused ? "paused" : "stuck"} for ${duration(oldest.age_milliseconds)}.`],
-            buttons(
-                offersSkip && button("Skip its message…", () => actions.skip(oldest)),
-                isPaused && act("Resume the key", "resume"),
-                oldest.state === "retrying" && act("Retry it now", "retry"),
-                total > 1 && button(`Show all ${counted(total, "stuck key")}`, () => this.#stuck.reveal()),
-            ),
             oldest.holder && ["Its consumer ", h("bdi", null, oldest.holder), " has not acknowledged its message. "],
             outcome && `The outcome of its last attempt: ${outcome}. `,
             offersSkip && "A skip lets the key continue. It shows the message first, and then dead-letters it or asks whether to drop it.",
             offersSkip && oldest.holder && " It frees no handler that hangs: if the consumer has only one, restart it after the skip.",
             oldest.may_be_healthy && `The message may be healthy. ${WAITING_ADVICE}`,
+            buttons(
+                offersSkip && dangerButton("Skip its message…", () => actions.skip(oldest)),
+                isPaused && act("Resume the key", "resume"),
+                oldest.state === "retrying" && act("Retry it now", "retry"),
+                total > 1 && button(`Show all ${counted(total, "stuck key")}`, () => this.#stuck.reveal()),
+            ),
         );
     }
 
@@ -176,7 +176,7 @@ export class Incident {
             }
         };
         const purge = () => purgeAfterPreview(this.#view, actions.path(), { hex: line.hex }, ["the key ", shownKey(line)], this.#result);
-        return [button("Pause the key…", pause), button("Purge the key…", purge)];
+        return [button("Pause the key…", pause), dangerButton("Purge the key…", purge)];
     }
 
     #tenantButtons(verdict, listed) {
@@ -188,7 +188,7 @@ export class Incident {
             return [
                 button("Limit the tenant…", () => tenants.manage(flooding.tenant, "max_unacked")),
                 button("Pause the tenant…", () => tenants.pauseAfterAsking(flooding.tenant)),
-                button("Purge its messages…", () => tenants.purge(flooding.tenant, this.#result)),
+                dangerButton("Purge its messages…", () => tenants.purge(flooding.tenant, this.#result)),
             ];
         } else if (["pause", "back_off"].includes(limited?.held_by)) {
             return [button("Resume the tenant", () => tenants.resume(limited.tenant))];
@@ -200,7 +200,7 @@ export class Incident {
         return [
             ...rings.map(ring => button(`Retire from ${ring.exchange}…`, () => retire(this.#view, ring, queue.name))),
             button("Move the messages…", () => reveal(this.#forms.move)),
-            button("Discard the messages…", () => reveal(this.#forms.purge)),
+            dangerButton("Discard the messages…", () => reveal(this.#forms.purge)),
         ];
     }
 

@@ -44,6 +44,14 @@ const PAGES = {
     definitions: { title: "Definitions", list: definitionsPage, tags: ["administrator"] },
 };
 
+// The groups of the menu, each with its heading and its pages.
+const MENU = [
+    [null, ["overview", "queues", "rings", "exchanges", "shovels"]],
+    ["Clients", ["connections", "channels", "consumers"]],
+    ["Cluster", ["nodes", "routers"]],
+    ["Administration", ["vhosts", "users", "policies", "limits", "definitions"]],
+];
+
 const element = id => document.getElementById(id);
 const refreshes = () => element("refresh").value !== "off";
 let user = null;
@@ -214,13 +222,10 @@ async function enter() {
     showClusterName(cluster.name);
     patch(element("whoami"), user.name);
     element("navigation").replaceChildren(
-        h(
-            "ul",
-            null,
-            Object.entries(PAGES)
-                .filter(([, page]) => allowed(page))
-                .map(([name, page]) => h("li", null, h("a", { href: href(name), "data-page": name }, page.title))),
-        ),
+        ...MENU.flatMap(([heading, names]) => {
+            const links = names.filter(name => allowed(PAGES[name])).map(name => h("li", null, h("a", { href: href(name), "data-page": name }, PAGES[name].title)));
+            return links.length === 0 ? [] : [heading && h("h2", null, heading), h("ul", null, links)].filter(Boolean);
+        }),
     );
     element("login").hidden = true;
     element("shell").hidden = false;

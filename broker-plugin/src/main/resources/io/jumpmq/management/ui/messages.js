@@ -2,7 +2,7 @@
 
 import { h, patch } from "./dom.js";
 import { bytes, count, counted, dateTime } from "./format.js";
-import { actionButton, checkbox, confirm, facts, field, form, notice, pairs, table, textInput } from "./parts.js";
+import { checkbox, confirm, dangerButton, facts, field, form, notice, pairs, table, textInput } from "./parts.js";
 
 /** A message that was fetched or peeked at. */
 export function shownMessage(message, index = 0) {
@@ -77,7 +77,7 @@ export function peekForm(view, vhost, name, isPaused) {
             ? await firstOfKey(view, vhost, name, key.value())
             : await view.get(["queues", "quorum", vhost, name, "peek", position.value]);
         const skipShown = async () => (await skip(view, vhost, name, message)) && patch(result);
-        patch(result, shownMessage(message), isPaused() && actionButton("Skip this message…", skipShown));
+        patch(result, shownMessage(message), isPaused() && dangerButton("Skip this message…", skipShown));
     };
     const fields = [field("Position", position, "1 is the oldest. The message is not delivered."), key.elements];
     return [form({ button: "Peek", fields, submit }), result];

@@ -119,6 +119,9 @@ export function badge(text, kind = "plain") {
     return h("span", { class: `badge ${kind}` }, text);
 }
 
+/** The kind of badge for each severity of a problem. */
+export const SEVERITY_TONES = { critical: "bad", warning: "change", info: "plain" };
+
 /** A banner about something that still works, but not as intended. */
 export function warning(key, headline, ...details) {
     return h("p", { class: "banner warning", "data-key": key }, h("strong", null, headline), " ", details);
@@ -127,6 +130,13 @@ export function warning(key, headline, ...details) {
 /** A button that does something for the user, and tells what goes wrong. */
 export function actionButton(text, run) {
     return h("button", { type: "button", "data-key": text, onclick: () => attempt(run) }, text);
+}
+
+/** The same for an action that destroys messages. */
+export function dangerButton(text, run) {
+    const button = actionButton(text, run);
+    button.className = "danger";
+    return button;
 }
 
 /** The buttons that lead to the previous and the next page. Pages are numbered from 1. */

@@ -2,12 +2,11 @@
 
 import { h, patch } from "./dom.js";
 import { count, duration } from "./format.js";
-import { actionButton, badge, card, confirm, field, notice, shortTable, textInput } from "./parts.js";
+import { actionButton, badge, card, confirm, field, notice, SEVERITY_TONES, shortTable, textInput } from "./parts.js";
 import { pauseAfterAsking } from "./pause.js";
 import { moveLateMessages, retire } from "./ring-retirements.js";
 import { exchangeHref, href } from "./routes.js";
 
-const TONES = { critical: "bad", warning: "change", info: "plain" };
 const STUCK_KINDS = new Set(["hanging", "stuck_keys", "outage", "frequent_failures"]);
 
 const queuePath = row => ["queues", row.vhost, row.name];
@@ -90,7 +89,7 @@ function details(view, row) {
 function subject(view, row) {
     const page = pageOf(view, row);
     return [
-        badge(row.kind.replaceAll("_", " "), TONES[row.severity]),
+        badge(row.kind.replaceAll("_", " "), SEVERITY_TONES[row.severity]),
         h("div", null, page ? h("a", { href: page }, row.name) : row.name),
         row.type !== "vhost" && row.vhost !== null && row.vhost !== "/" && h("small", { class: "muted" }, `in ${row.vhost}`),
     ];

@@ -4,7 +4,7 @@ import { ApiError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration } from "./format.js";
 import { keyFields, shownKey, shownMessage } from "./messages.js";
-import { actionButton as button, attempt, badge, card, field, folded, form, pager, table, textInput } from "./parts.js";
+import { actionButton as button, attempt, badge, card, dangerButton, field, folded, form, pager, table, textInput } from "./parts.js";
 import { durationField } from "./pause.js";
 import { KeyActions, lastOutcome } from "./stuck-actions.js";
 
@@ -148,7 +148,7 @@ export class StuckKeys {
             "div",
             { class: "actions" },
             button("Peek", peek),
-            !row.may_be_healthy && button("Skip…", () => this.actions.skip(row)),
+            !row.may_be_healthy && dangerButton("Skip…", () => this.actions.skip(row)),
             this.#queue.elastic && (row.state === "paused" ? action("Resume", "resume") : action("Pause", "pause")),
             row.state === "retrying" && action("Retry", "retry"),
         );
@@ -161,7 +161,7 @@ export class StuckKeys {
         return [
             action("Retry", "retry"),
             this.#queue.elastic && [action("Pause", "pause"), action("Resume", "resume")],
-            withMessage.some(row => !row.may_be_healthy) && button("Skip selected…", () => this.actions.skipMany(withMessage)),
+            withMessage.some(row => !row.may_be_healthy) && dangerButton("Skip selected…", () => this.actions.skipMany(withMessage)),
             button("Select none", () => this.#select(rows, false)),
         ];
     }

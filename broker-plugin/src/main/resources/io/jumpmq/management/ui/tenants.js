@@ -4,7 +4,7 @@ import { ApiError } from "./api.js";
 import { escaped, h, patch } from "./dom.js";
 import { count, counted, duration, rate } from "./format.js";
 import { purgeAfterPreview } from "./key-backlog.js";
-import { actionButton as button, badge, card, field, folded, form, notice, shortTable, textInput } from "./parts.js";
+import { actionButton as button, badge, card, dangerButton, field, folded, form, notice, shortTable, textInput } from "./parts.js";
 import { askForPause, durationField } from "./pause.js";
 
 const MOST_ROWS = 100;
@@ -115,7 +115,7 @@ export class Tenants {
                 "div",
                 { class: "actions" },
                 button("Resume the tenant", () => this.resume(tenant)),
-                button("Purge the tenant…", () => this.purge(tenant)),
+                dangerButton("Purge the tenant…", () => this.purge(tenant)),
                 button("Close", () => this.#chosen.replaceChildren()),
             ),
         );

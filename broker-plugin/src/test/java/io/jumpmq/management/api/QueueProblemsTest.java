@@ -3,7 +3,7 @@ package io.jumpmq.management.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.stats.Verdict;
-import io.jumpmq.management.api.Problem.Severity;
+import io.jumpmq.management.api.ProblemKind.Severity;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -21,6 +21,6 @@ class QueueProblemsTest {
     void theSeverityGrowsWithTheWaitAndWhenBothMembersStall(
             Verdict.Kind kind, long lagMillis, int stalled, Severity severity) {
         Verdict verdict = new Verdict(kind, 2, new Verdict.Age(lagMillis, false), "worker", -1, 0, 0, stalled);
-        assertThat(QueueProblems.severity(verdict, 2)).isEqualTo(severity);
+        assertThat(ProblemKind.of(kind).severity(QueueProblems.isAcute(verdict, 2))).isEqualTo(severity);
     }
 }

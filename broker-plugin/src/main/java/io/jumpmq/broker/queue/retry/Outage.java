@@ -306,7 +306,12 @@ final class Outage {
         return isOn;
     }
 
-    /** The time of the outage's first failure; {@link QueueEntry#NEVER} if there is none. */
+    /** How many outages have begun. Any thread may call it. */
+long count() {
+ return evidence.ofConsumers().outages();
+}
+
+/** The time of the outage's first failure; {@link QueueEntry#NEVER} if there is none. */
     long sinceMillis() {
         return evidence.ofConsumers().sinceMillis();
     }

@@ -36,6 +36,7 @@ final class OutageEvidence {
         private long firstFailureMillis;
         private long firstDeliveredMillis;
         private volatile long sinceMillis = QueueEntry.NEVER;
+ private volatile long outages;
 
         /** Whether so many keys fail that no failure counts. That may still be a burst of bad messages. */
         boolean hasEnoughKeys() {
@@ -54,6 +55,17 @@ final class OutageEvidence {
         /** Whether its first failed attempt was delivered after this time. */
         boolean beganAfter(long deliveredMillis) {
             return firstDeliveredMillis > deliveredMillis;
+        }
+
+        /** How many outages it has been. Any thread may call it. */
+        long outages() {
+            return outages;
+        }
+
+        @SuppressWarnings("NonAtomicVolatileUpdate") // Only the queue's loop writes.
+        private void beginOutage() {
+            sinceMillis = firstFailureMillis;
+            outages++;
         }
 
         void end() {
@@ -109,7 +121,7 @@ final class OutageEvidence {
         streak.failures = Math.min(FailureBudget.SIZE, streak.failures + 1);
         if (streak.hasEnoughKeys()
                 && (streak.failures == FailureBudget.SIZE || nowMillis - streak.firstFailureMillis >= CERTAIN_MILLIS)) {
-            streak.sinceMillis = streak.firstFailureMillis;
+            streak.beginOutage();
             successesAtOutage = successes;
         }
     }

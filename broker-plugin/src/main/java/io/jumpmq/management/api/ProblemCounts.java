@@ -1,0 +1,29 @@
+package io.jumpmq.management.api;
+
+
+import io.jumpmq.management.api.ProblemKind.Severity;
+import io.jumpmq.management.node.Node;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Counts the problems that a node finds without asking another: those of the queues that it leads, and being out of service. */
+public final class ProblemCounts {
+    /** The kinds that it counts. The others need the reports of several nodes, or would be counted by each. */
+    public static final List<ProblemKind> KINDS = List.copyOf(EnumSet.complementOf(EnumSet.of(ProblemKind.NODE_ABSENT, ProblemKind.NODE_UNANSWERED, ProblemKind.NODE_OUTDATED, ProblemKind.MEMORY_ALARM, ProblemKind.DISK_ALARM, ProblemKind.QUEUES_DOWN, ProblemKind.ABANDONED, ProblemKind.STRANDED, ProblemKind.UNBOUND, ProblemKind.WEIGHT_UNDONE, ProblemKind.NESTED_RINGS, ProblemKind.SHOVEL_STOPPED, ProblemKind.SHOVEL_WAITING, ProblemKind.DEFINITION_DIFFERS)));
+
+    private final Map<List<String>, Long> counts;
+
+    public ProblemCounts(Node node) {
+        List<Map<String, @Nullable Object>> rows = QueueProblems.of(node, node.broker().catalog().vhosts(), (vhost, queue) -> false);
+        ProblemResources.addOutOfService(rows, node, null);
+        this.counts = rows.stream().collect(Collectors.groupingBy(
+                row -> List.of(String.valueOf(row.get("kind")), String.valueOf(row.get("severity"))), Collectors.counting()));
+    }
+
+    public long of(ProblemKind kind, Severity severity) {
+        return counts.getOrDefault(List.of(kind.text(), severity.text()), 0L);
+    }
+}
