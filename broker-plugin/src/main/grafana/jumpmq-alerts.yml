@@ -14,7 +14,7 @@ groups:
         annotations:
           summary: "Queues or nodes with the problem {{ $labels.kind }}: {{ $value }}"
           description: "Their messages do not flow. 'jumpmq problems' names them, and gives the next step."
-          problems: out_of_service stopped hanging needs_consumers hot_key slow_member no_prefetch_limit high_prefetch retirement_blocked
+          problems: out_of_service stopped hanging needs_consumers hot_key no_key slow_member no_prefetch_limit high_prefetch retirement_blocked
       - alert: JumpMqDeadLettersWait
         expr: sum by (job) (jumpmq_problems{kind="dead_letters_waiting"}) > 0
         for: 5m
@@ -169,8 +169,8 @@ groups:
     rules:
       - alert: JumpMqElasticQueueHasNoMembers
         expr: |
-          max by (job, vhost, queue) (jumpmq_elastic_ready_messages > 0 and jumpmq_elastic_members == 0)
-            unless max by (job, vhost, queue) (jumpmq_queue_paused) > 0
+          max by (job, vhost, queue) (jumpmq_elastic_ready_messages)
+            and on (job, vhost, queue) jumpmq_queue_problem{kind="no_consumers", severity="critical"}
         for: 5m
         labels:
           severity: critical

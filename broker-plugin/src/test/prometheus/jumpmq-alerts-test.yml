@@ -192,13 +192,15 @@ tests:
       - expr: *firing
         eval_time: 35m
         exp_samples: [{labels: '{alertname="JumpMqHotKey"}', value: 1}]
-  - name: an elastic queue may lack members while it is empty
+  - name: an elastic queue may lack members while that is no critical problem
     interval: 1m
     input_series:
-      - series: jumpmq_elastic_members{job="mq", instance="n1", vhost="/", queue="q"}
-        values: 0x20
+      - series: jumpmq_queue_problem{job="mq", instance="n1", vhost="/", queue="q", kind="no_consumers", severity="warning"}
+        values: 1x10 stale
+      - series: jumpmq_queue_problem{job="mq", instance="n1", vhost="/", queue="q", kind="no_consumers", severity="critical"}
+        values: _x11 1x9
       - series: jumpmq_elastic_ready_messages{job="mq", instance="n1", vhost="/", queue="q"}
-        values: 0x10 7x9
+        values: 7x20
     promql_expr_test:
       - expr: *firing
         eval_time: 10m

@@ -6,6 +6,7 @@ import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.RefusedException;
+import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
@@ -24,8 +25,9 @@ import picocli.CommandLine.Option;
         name = "problems",
         description = {
             "Lists the problems of all queues, rings, shovels and nodes, each with its next step.",
-            "Exits with 1 if a problem is critical or a warning, with 0 if none is, and with 3 if it cannot ask the broker. See docs/operate/runbook.md."
+            "Exits with 1 if a problem is critical or a warning, with 0 if none is, and with 3 for an invalid option or if it cannot ask the broker. See docs/operate/runbook.md."
         },
+        exitCodeOnInvalidInput = ExitCodes.REFUSED, // Nagios reads 2 as critical, and 3 as unknown.
         mixinStandardHelpOptions = true)
 final class ProblemsCommand implements Callable<Integer> {
     /** A node waits only a second for the others, and a monitor kills a check that takes a minute. */
@@ -45,7 +47,13 @@ final class ProblemsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        JsonNode list = fetch(ClusterCommands.client(connect).withReadTimeout(READ_TIMEOUT));
+        JsonNode list;
+        try {
+            list = fetch(ClusterCommands.client(connect).withReadTimeout(READ_TIMEOUT));
+        } catch (UsageException e) {
+            console.complain(String.valueOf(e.getMessage()));
+            return ExitCodes.REFUSED;
+        }
         console.print(format == Format.json ? Json.pretty(list) : text(list));
         // A rate limit can hold messages back for good. If that failed the check, a monitor would not notice an outage.
         boolean isWell = list.path("problems")
@@ -71,11 +79,25 @@ final class ProblemsCommand implements Callable<Integer> {
 
     private String text(JsonNode list) {
         if (list.path("problems").isEmpty()) {
-            return "No problems.\n";
+            return "No problems.\n" + scope(list);
         }
         long omitted = list.path("omitted").asLong();
         return list.path("problems").valueStream().map(this::row).collect(Collectors.joining("\n"))
-                + (omitted == 0 ? "" : String.format(Locale.ROOT, "\nNot listed: %,d more.\n", omitted));
+                + (omitted == 0 ? "" : String.format(Locale.ROOT, "\nNot listed: %,d more.\n", omitted))
+                + scope(list);
+    }
+
+    /** A user without the tag monitoring may not see all virtual hosts. */
+    private static String scope(JsonNode list) {
+        if (!list.has("vhosts")) {
+            return "";
+        }
+        String names = list.path("vhosts")
+                .valueStream()
+                .map(name -> "'" + name.asText().replaceAll("\\p{Cc}", "\uFFFD") + "'")
+                .collect(Collectors.joining(", "));
+        return "This user sees " + (names.isEmpty() ? "no virtual host" : "only " + names)
+                + ". To check all virtual hosts, use one with the tag monitoring.\n";
     }
 
     private String row(JsonNode problem) {
@@ -86,7 +108,7 @@ final class ProblemsCommand implements Callable<Integer> {
                 + problem.path("name").asText() + "'"
                 + (vhost.equals("/") || type.equals("vhost") ? "" : " in vhost '" + vhost + "'")
                 + (age.isNumber() ? ", for " + duration(Duration.ofMillis(age.asLong())) : "")
- + " (" + problem.path("kind").asText() + ")";
+                + " (" + problem.path("kind").asText() + ")";
         return head.replaceAll("\\p{Cc}", "\uFFFD") + "\n  "
                 + problem.path("cause").asText() + "\n  "
                 + problem.path("advice").asText() + "\n    "

@@ -9,8 +9,11 @@ import org.jspecify.annotations.Nullable;
 public final class OAuthOptions {
     static final String PREFIX = "auth_oauth2.";
 
-    public static final Option<String> ID =
-            text("resource_server_id", "a name", null, "The audience (aud) that tokens must name. See docs/operate/security.md.");
+    public static final Option<String> ID = text(
+            "resource_server_id",
+            "a name",
+            null,
+            "The audience (aud) that tokens must name. See docs/operate/security.md.");
 
     public static final Option<Boolean> VERIFY_AUDIENCE =
             new Option<>(PREFIX + "verify_aud", Kind.truth(), true, "Whether a token's audience is checked.");

@@ -113,7 +113,9 @@ class MessageBudgets {
         }
         lines.forEach(System.out::println);
         if (Boolean.getBoolean("budgets.update")) {
-            lines.add(0, "# Per message, on JDK " + Runtime.version().feature() + ". See docs/internals/contributing.md.");
+            lines.add(
+                    0,
+                    "# Per message, on JDK " + Runtime.version().feature() + ". See docs/internals/contributing.md.");
             Files.write(FILE, lines);
         } else if (!excesses.isEmpty()) {
             throw new AssertionError(String.join("\n", excesses)

@@ -56,8 +56,8 @@ class DocumentedKeysTest {
 
     static List<String> pages() throws IOException {
         try (Stream<Path> files = Files.walk(DOCUMENTS)) {
-            Stream<String> guides =
-                    files.map(file -> DOCUMENTS.relativize(file).toString()).filter(name -> name.endsWith(".md") && !name.startsWith("decisions"));
+            Stream<String> guides = files.map(file -> DOCUMENTS.relativize(file).toString())
+                    .filter(name -> name.endsWith(".md") && !name.startsWith("decisions"));
             return Stream.concat(Stream.of("../README.md"), guides.sorted()).toList();
         }
     }

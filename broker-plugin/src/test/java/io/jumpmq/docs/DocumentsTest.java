@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -23,12 +22,10 @@ class DocumentsTest {
     private static final Pattern CLASS = Pattern.compile("`((?:[a-z0-9]+\\.)*[A-Z][a-z]\\w+)[`.]");
     private static final Pattern RULE = Pattern.compile("\\|( *:?-+:? *\\|)+");
 
-    
-
     static Stream<Path> documents() throws IOException {
         List<Path> all = new ArrayList<>();
         for (String folder : List.of("", "docs", "stats-tests")) {
- try (Stream<Path> files = Files.walk(ROOT.resolve(folder), folder.equals("docs") ? 2 : 1)) {
+            try (Stream<Path> files = Files.walk(ROOT.resolve(folder), folder.equals("docs") ? 2 : 1)) {
                 files.filter(file -> file.toString().endsWith(".md")).forEach(all::add);
             }
         }
@@ -82,14 +79,12 @@ class DocumentsTest {
         }
     }
 
-    
-
     @Test
     void theIndexLinksEveryPageOfTheManual() throws IOException {
         Path index = Path.of("docs/README.md");
         List<String> links = documents()
                 .filter(page -> page.startsWith("docs") && !page.startsWith("docs/decisions") && !page.equals(index))
-.map(page -> "](" + Path.of("docs").relativize(page) + ")")
+                .map(page -> "](" + Path.of("docs").relativize(page) + ")")
                 .toList();
         assertThat(ROOT.resolve(index)).content().contains(links);
     }

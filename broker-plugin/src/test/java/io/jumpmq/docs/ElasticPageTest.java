@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Runs the examples of the pages on elastic queues. Unlike those of {@link ReadmeIT}, their commands need consumers. */
 class ElasticPageTest {
     private static final String PAGE = "docs/elastic/keys-and-order.md";
-    
+
     private static final Pattern WORD = Pattern.compile("'([^']*)'|\\S+");
 
     private static void declare(Channel channel) throws Exception {
@@ -87,9 +87,7 @@ class ElasticPageTest {
                 for (int i = 0; i < 3; i++) {
                     consume(connection.createChannel(), "worker-" + i, (tag, delivery) -> {}, tag -> {});
                 }
-                assertThat(ReadmeIT.examples(PAGE))
-                        .hasSizeGreaterThan(4)
-                        .allSatisfy(example -> run(example, broker));
+                assertThat(ReadmeIT.examples(PAGE)).hasSizeGreaterThan(4).allSatisfy(example -> run(example, broker));
             }
         }
     }

@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.rabbitmq.client.AMQP;
+import java.util.concurrent.BlockingDeque;
+import java.util.concurrent.LinkedBlockingDeque;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DeliverCallback;
@@ -13,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -100,6 +104,101 @@ class ProblemsTest extends KeyScenario {
         CommandLineRun refused = run("problems", "--username", "nobody");
         assertThat(refused.code()).isEqualTo(3);
         assertThat(refused.out()).isEmpty();
+        assertThat(run("problems", "--no-such-option").code()).isEqualTo(3);
+        assertThat(CommandLineRun.of("problems", "--uri", "no address").code()).isEqualTo(3);
+    }
+
+    @Test
+    void aUserWhoMayNotSeeAllVirtualHostsIsToldSo() {
+        outsider();
+        assertThat(CommandLineRun.of("problems", "--uri", "http://outsider:p@127.0.0.1:" + broker.managementPort())
+                        .out())
+                .startsWith("No problems.\nThis user sees only '/'.");
+    }
+
+    @Test
+    void anElasticDeadLetterQueueWithoutConsumersIsOnlyAWarning() throws Exception {
+        declare("failed", ELASTIC);
+        declare("work", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "failed"));
+        publish("", "failed", Map.of(), "m");
+        assertThat(awaitRow("no_consumers").path("severity").asText())
+                .as("while the other queue may only delay messages")
+                .isEqualTo("critical");
+
+        consume("work", 1);
+        await().untilAsserted(
+                        () -> assertThat(awaitRow("no_consumers").path("cause").asText())
+                                .startsWith("This dead-letter queue has 1 message"));
+        assertThat(api.get("queues/%2F/failed").json().path("problem_severity").asText())
+                .isEqualTo("warning");
+        paste("queues peek");
+    }
+
+    @Test
+    void aQueueThatWaitsForARingDoesNotKeepUp() throws Exception {
+        channel.exchangeDeclare("ordered", "x-consistent-hash", false, true, Map.of("x-ordered", true));
+        declare("old", Map.of());
+        declare("new", ELASTIC);
+        channel.queueBind("old", "ordered", "1");
+        publish("ordered", "k", Map.of("customer", "k"), "first");
+        Channel slow = consume("old", 1);
+        consume("new", 1);
+        api.put("rings/%2F/ordered/weights", "{\"weights\": {\"old\": 0, \"new\": 1}}")
+                .expect(200);
+        publish("ordered", "k", Map.of("customer", "k"), "second");
+
+        assertThat(awaitRow("ring_wait").path("cause").asText()).contains("ring 'ordered'", "queue 'old'");
+        assertThat(api.get("queues/%2F/new").json().path("verdict").asText()).isEqualTo("ring_wait");
+        assertThat(api.get("queues/%2F/new/members").json().at("/verdict/kind").asText())
+                .isEqualTo("ring_wait");
+        paste("ring show");
+
+        slow.basicAck(1, false);
+        awaitNone();
+    }
+
+    @Test
+    void messagesWithoutAKeyAreSharedOnceTheAdviceIsFollowed() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic"));
+        for (int id = 0; id < 2_000; id++) {
+            channel.basicPublish(
+                    "",
+                    "work",
+                    new AMQP.BasicProperties.Builder().messageId("id-" + id).build(),
+                    new byte[0]);
+        }
+        Channel worker = connection.createChannel();
+        BlockingDeque<Long> held = new LinkedBlockingDeque<>();
+        worker.basicQos(10);
+        worker.basicConsume(
+                "work",
+                false,
+                (tag, delivery) -> held.add(delivery.getEnvelope().getDeliveryTag()),
+                tag -> {});
+        await().atMost(Duration.ofMinutes(1))
+                .pollInterval(Duration.ofMillis(50))
+                .until(() -> {
+                    worker.basicAck(held.take(), false);
+                    return kinds(api).contains("no_key");
+                });
+        assertThat(awaitRow("no_key").path("advice").asText()).contains("x-hash-property=message_id");
+
+        queues(0, "change work x-hash-property=message_id --yes");
+        worker.basicAck(held.take(), false);
+        await().until(() -> held.size() == 10);
+    }
+
+    @Test
+    void theConsumerCapacityFallsWhileMessagesWait() throws Exception {
+        declare("work", Map.of());
+        consume("work", 1);
+        Callable<Double> capacity = () ->
+                api.get("queues/%2F/work").json().path("consumer_capacity").asDouble();
+        assertThat(capacity.call()).isEqualTo(1);
+
+        publish("", "work", Map.of(), "held");
+        publish("", "work", Map.of(), "waits");
+        await().until(capacity, share -> share < 0.5);
     }
 
     @Test
@@ -283,9 +382,12 @@ class ProblemsTest extends KeyScenario {
 
     @Test
     @Tag("slow")
-    void aHangingMessageIsSkippedByItsCommand() throws Exception {
+    void aMessageThatHangsAfterARestartIsSkippedByItsCommand() throws Exception {
         declare("work", ELASTIC);
         publish("", "work", Map.of("customer", "k"), "hangs");
+        Channel first = consume("work", 10);
+        await().until(() -> channel.queueDeclarePassive("work").getMessageCount() == 0);
+        first.close();
         consume("work", 10);
 
         assertThat(awaitRow("hanging").path("age_milliseconds").asLong()).isGreaterThanOrEqualTo(30_000);
@@ -316,11 +418,14 @@ class ProblemsTest extends KeyScenario {
                         .singleElement()
                         .asString()
                         .contains("critical", "has stopped acknowledging", "restart its consumer once"));
+        assertThat(awaitRow("hanging").path("command").asText()).isEqualTo("jumpmq queues stuck work");
+        assertThat(run("queues", "members", "work").out()).contains("stalled", "': 127.0.0.1:");
 
-        paste("queues skip", "--yes");
-        await().untilAsserted(() ->
-                assertThat(awaitRow("hanging").path("advice").asText()).startsWith("Restart the consumer."));
-        assertThat(run("queues", "stuck", "work").out()).contains("may be healthy");
+        assertThat(run("queues", "skip", "work", "--stuck-keys", "--yes").code())
+                .isZero();
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(
+                        () -> assertThat(run("queues", "stuck", "work").out()).contains("may be healthy"));
         assertThat(run("queues", "skip", "work", "--stuck-keys", "--yes").out()).contains("Keys to skip: 0");
         assertThat(drain("dead")).hasSize(1);
     }

@@ -104,6 +104,7 @@ final class Intake {
             feed.dropOverflow();
             feed.dropExpired(nowMillis);
             feed.followUp(deliveries, nowMillis);
+            deliveries.noteBacklog(nowMillis);
         }
         return true;
     }

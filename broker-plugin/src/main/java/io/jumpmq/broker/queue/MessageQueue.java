@@ -180,6 +180,7 @@ public final class MessageQueue {
         lease.fetched(nowMillis);
         Delivery delivery = deliveries.get(noAck, nowMillis);
         feed.followUp(deliveries, nowMillis);
+        deliveries.noteBacklog(nowMillis);
         return delivery;
     }
 
@@ -235,6 +236,7 @@ public final class MessageQueue {
 
     /** Looks for consumers that hang, or whose settings limit an elastic queue. It is called periodically. */
     public void reviewConsumers(long nowMillis) {
+        deliveries.noteBacklog(nowMillis); // A purge has no time at which to note it.
         parts.overdue().review(nowMillis);
         statistics().reviewConsumers(nowMillis);
     }
@@ -620,6 +622,11 @@ public final class MessageQueue {
     /** The single active or the exclusive consumer, if there is one. */
     public @Nullable QueueConsumer activeConsumer() {
         return consumers.active();
+    }
+
+    /** See {@link Deliveries#consumerCapacity}. */
+    public double consumerCapacity(long nowMillis) {
+        return parts.deliveries().consumerCapacity(nowMillis);
     }
 
     public QueueCounters counters() {

@@ -40,7 +40,7 @@ final class OverdueDeliveries {
 
     // The number of an elastic queue's overdue keys at the last review.
     private volatile int keys;
-    private volatile boolean hasStartedKey;
+    private volatile boolean hangsAgain;
     private volatile long oldestSinceMillis = QueueEntry.NEVER;
 
     OverdueDeliveries(Backlog ready, UnackedMessages unacked, Retries retries) {
@@ -54,7 +54,8 @@ final class OverdueDeliveries {
             List<QueueEntry> overdue = find(KeyOperations.OVERDUE_MILLIS, nowMillis);
             oldestSinceMillis = overdue.isEmpty() ? QueueEntry.NEVER : nowMillis - ageMillis(overdue.get(0), nowMillis);
             keys = overdue.size();
-            hasStartedKey = !overdue.isEmpty() && !overdue.stream().allMatch(mayBeBlameless(nowMillis));
+            hangsAgain = !overdue.isEmpty()
+                    && !overdue.stream().filter(QueueEntry::redelivered).allMatch(mayBeBlameless(nowMillis));
         } else if (!isHeadHeld()) {
             headPosition =
                     unacked.entries().mapToLong(QueueEntry::position).min().orElse(-1);
@@ -142,7 +143,7 @@ final class OverdueDeliveries {
         return new StuckFigures(
                 failing.stuckKeys() + overdue,
                 overdue,
-                hasStartedKey,
+                hangsAgain,
                 failing.crashingKeys(),
                 failing.parkedKeys(),
                 failing.pausedKeys(),

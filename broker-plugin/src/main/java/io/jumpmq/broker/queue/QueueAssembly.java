@@ -29,6 +29,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.ConsumerCapacity;
 import io.jumpmq.broker.queue.stats.Failures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueCounters;
@@ -41,6 +42,7 @@ final class QueueAssembly {
     private final String name;
     private final QueueOutput output;
     private final QueueCounters counters = new QueueCounters();
+    private final ConsumerCapacity capacity = new ConsumerCapacity();
     private final UnackedMessages unacked = new UnackedMessages();
     private final QueueStorage storage;
     private final Forwarding forwarding;
@@ -87,7 +89,7 @@ final class QueueAssembly {
             feed = new HeadFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage, output);
             ready = backlog;
         } else {
-            BucketBacklog backlog = new BucketBacklog(elastic, storage, output, interruptions(control));
+            BucketBacklog backlog = new BucketBacklog(name, elastic, storage, output, interruptions(control));
             this.consumers = new Consumers(false, backlog.members(), control);
             this.gate = new Gate(settings, backlog, storage);
             feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
@@ -111,8 +113,8 @@ final class QueueAssembly {
 
     /** Creates an empty elastic backlog and the parts that depend on it, around the queue's other parts. */
     QueueParts withNewKeys(QueueSettings settings) {
-        BucketBacklog backlog =
-                new BucketBacklog(Objects.requireNonNull(settings.elastic()), storage, output, interruptions(control));
+        BucketBacklog backlog = new BucketBacklog(
+                name, Objects.requireNonNull(settings.elastic()), storage, output, interruptions(control));
         return connect(settings, backlog, new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters));
     }
 
@@ -129,7 +131,17 @@ final class QueueAssembly {
         OverdueDeliveries overdue = new OverdueDeliveries(ready, unacked, retries);
         Relays relays = new Relays(feed, consumers, retries);
         Deliveries deliveries = new Deliveries(
-                ready, feed, unacked, deliveryMemory, consumers, deadLetters, retries, relays, storage, counters);
+                ready,
+                feed,
+                unacked,
+                deliveryMemory,
+                consumers,
+                deadLetters,
+                retries,
+                relays,
+                storage,
+                counters,
+                capacity);
         QueueStatistics statistics = new QueueStatistics(
                 ready, unacked, consumers, deadLetters, forwarding, retries, overdue, storage, counters);
         return new QueueParts(

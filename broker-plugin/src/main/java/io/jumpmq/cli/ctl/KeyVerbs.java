@@ -217,7 +217,8 @@ final class KeyVerbs {
     private static JsonNode atPosition(QueuesCommand command, List<String> arguments) {
         String position = arguments.size() > 1 ? arguments.get(1) : "1";
         if (!position.matches("0*[1-9]\\d{0,8}")) {
-            throw CtlException.usage("the position must be a positive whole number, not '" + position + "'");
+            throw CtlException.usage("the position must be a positive whole number, not '" + position
+                    + "'; to see a key's message, use --key");
         }
         command.banner("Peeking at queue " + arguments.get(0) + " at position " + position + " ...");
         return command.client()

@@ -79,7 +79,7 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
      * unchanged.
      */
     private static String inertCell(JsonNode value) {
-        String cell = cell(value);
+        String cell = value.isTextual() ? escapeControls(value.textValue()) : cell(value);
         return FORMULA.matcher(cell).lookingAt()
                         && !value.isNumber()
                         && !NUMBER.matcher(cell).matches()
@@ -175,10 +175,11 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
 
     /** Escapes control characters, so that a name cannot break its line or control the terminal. */
     static String printable(String text) {
-        return text.replace("\\", "\\\\")
-                .replace("\t", "\\t")
-                .replace("\n", "\\n")
-                .replaceAll("\\p{Cntrl}", "\uFFFD");
+        return escapeControls(text.replace("\\", "\\\\"));
+    }
+
+    private static String escapeControls(String text) {
+        return text.replace("\t", "\\t").replace("\n", "\\n").replaceAll("\\p{Cntrl}", "\uFFFD");
     }
 
     private static String text(Object value) {

@@ -123,7 +123,9 @@ public final class ElasticCommands {
             JsonNode members = queue.members();
             print(
                     members,
-                    () -> ElasticReport.members(members) + ElasticReport.stuckKeys(queue.stuckKeys()),
+                    () -> ElasticReport.members(members)
+                            + ElasticReport.connection(members, queue::connectionsOf)
+                            + ElasticReport.stuckKeys(queue.stuckKeys()),
                     List.of(
                             "id",
                             "state",

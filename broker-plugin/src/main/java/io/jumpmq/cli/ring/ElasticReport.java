@@ -9,7 +9,9 @@ import static io.jumpmq.cli.ring.RingReport.percent;
 import static io.jumpmq.cli.ring.RingReport.printable;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -74,6 +76,20 @@ final class ElasticReport {
             text.append("\nMessages without a key: " + count(queue.path("messages_without_key")) + "\n");
         }
         return text.toString();
+    }
+
+    /** Names the connection of the member that the verdict is about, if its consumer tag identifies one. */
+    static String connection(JsonNode queue, Function<String, List<String>> connectionsOfTag) {
+        JsonNode id = queue.path("verdict").path("member");
+        return queue.path("members")
+                .valueStream()
+                .filter(member -> member.path("id").equals(id))
+                .map(member -> connectionsOfTag.apply(
+                        member.path("consumer_tags").path(0).asText()))
+                .filter(names -> names.size() == 1)
+                .map(names ->
+                        "\nConnection of member '" + printable(id.asText()) + "': " + printable(names.get(0)) + "\n")
+                .collect(Collectors.joining());
     }
 
     static String stuckKeys(int count) {

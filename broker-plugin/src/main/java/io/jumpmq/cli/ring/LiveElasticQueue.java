@@ -30,6 +30,17 @@ final class LiveElasticQueue {
         return client.get(queuePath + "?columns=stuck_keys").path("stuck_keys").asInt();
     }
 
+    /** The names of the connections whose consumer of this queue has a tag. */
+    List<String> connectionsOf(String consumerTag) {
+        return client.get(queuePath + "?columns=consumer_details")
+                .path("consumer_details")
+                .valueStream()
+                .filter(consumer -> consumer.path("consumer_tag").asText().equals(consumerTag))
+                .map(consumer ->
+                        consumer.path("channel_details").path("connection_name").asText())
+                .toList();
+    }
+
     JsonNode locate(byte[] key) {
         return client.get(path + "/locate?hex=" + HexFormat.of().formatHex(key));
     }

@@ -178,7 +178,6 @@ public final class DefinitionDifferences {
                 + (differences.size() > MAX_LISTED ? "; and " + (differences.size() - MAX_LISTED) + " more." : ".");
         return differences.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        new Problem(type, vhost, name).is(ProblemKind.DEFINITION_DIFFERS, null, cause));
+                : Optional.of(new Problem(type, vhost, name).is(ProblemKind.DEFINITION_DIFFERS, null, cause));
     }
 }

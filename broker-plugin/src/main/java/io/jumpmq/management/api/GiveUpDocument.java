@@ -2,34 +2,23 @@ package io.jumpmq.management.api;
 
 import static io.jumpmq.management.api.Problem.counted;
 
-import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stats.GiveUps;
-import io.jumpmq.broker.queue.stats.Verdict;
-import io.jumpmq.management.node.Node;
 import java.util.Locale;
-import java.util.Optional;
 
 /** What the list of problems and an elastic queue's verdict say about a queue that gives up many of its messages. */
-record GiveUpDocument(GiveUps giveUps, QueueSettings settings) {
-    /** What replaces the verdict that a queue keeps up; empty for any other verdict. Call it on the queue's leader. */
-    static Optional<GiveUpDocument> insteadOf(Verdict verdict, Node node, QueueRecord queue) {
-        return Optional.ofNullable(
-                        node.broker().queues().localQueue(queue.site().id()))
-                .filter(leader -> verdict.kind() == Verdict.Kind.KEEPS_UP)
-                .map(leader -> leader.giveUps(node.clock().nowMillis()))
-                .map(giveUps -> new GiveUpDocument(giveUps, queue.settings()));
-    }
-
+record GiveUpDocument(GiveUps giveUps, QueueSettings settings) implements Explanation {
     private boolean hasDrops() {
         return giveUps.dropped() > 0;
     }
 
-    ProblemKind kind() {
- return hasDrops() ? ProblemKind.DROPPING : ProblemKind.DEAD_LETTERING;
+    @Override
+    public ProblemKind kind() {
+        return hasDrops() ? ProblemKind.DROPPING : ProblemKind.DEAD_LETTERING;
     }
 
-    String summary() {
+    @Override
+    public String summary() {
         boolean isMixed = hasDrops() && giveUps.dropped() < giveUps.messages();
         return String.format(
                 Locale.ROOT,
@@ -55,7 +44,8 @@ record GiveUpDocument(GiveUps giveUps, QueueSettings settings) {
                 giveUps.atLimit());
     }
 
-    String advice() {
+    @Override
+    public String advice() {
         return VerdictDocument.sentences(
                 "Check the consumers and the service behind them, and pause the queue while they fail.",
                 retryAdvice(),

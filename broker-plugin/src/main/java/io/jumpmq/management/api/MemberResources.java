@@ -71,10 +71,10 @@ public final class MemberResources {
     private Object members(Call call, QueueRecord queue, ElasticSnapshot now) {
         Map<String, @Nullable Object> document = MemberDocuments.members(node.name(), queue, now);
         Map<String, @Nullable Object> verdict = VerdictDocument.of(now);
-        GiveUpDocument.insteadOf(now.figures().verdict(), node, queue).ifPresent(giveUps -> {
-            verdict.put("kind", giveUps.kind().text());
-            verdict.put("summary", giveUps.summary());
-            verdict.put("advice", giveUps.advice());
+        Explanation.insteadOf(now.figures().verdict(), node, queue).ifPresent(state -> {
+            verdict.put("kind", state.kind().text());
+            verdict.put("summary", state.summary());
+            verdict.put("advice", state.advice());
         });
         TenantFigures tenants = now.figures().tenants();
         if (tenants != null) {

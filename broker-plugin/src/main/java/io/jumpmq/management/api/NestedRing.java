@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * receives only keys that the outer one has put into certain buckets, and puts most of them into the same ones again.
  */
 public record NestedRing(ExchangeRecord outer, ExchangeRecord inner) {
-    
 
     // Two rings may find the same key in different parts of a message. That is certain enough once the outer ring sends
     // nearly all of the inner ring's sampled keys to the inner ring, although its share is much lower.

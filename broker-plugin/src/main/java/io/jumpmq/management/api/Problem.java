@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds one row of the list of problems: what is wrong with which object, since when, and what to do next. */
 final class Problem {
-    
 
     /** Messages may wait for a destination for this long before that is a problem, since short waits are normal. */
     static final long WAIT_MILLIS = 10_000;

@@ -1,6 +1,5 @@
 package io.jumpmq.management.api;
 
-
 import io.jumpmq.management.api.ProblemKind.Severity;
 import io.jumpmq.management.node.Node;
 import java.util.EnumSet;
@@ -12,15 +11,50 @@ import org.jspecify.annotations.Nullable;
 /** Counts the problems that a node finds without asking another: those of the queues that it leads, and being out of service. */
 public final class ProblemCounts {
     /** The kinds that it counts. The others need the reports of several nodes, or would be counted by each. */
-    public static final List<ProblemKind> KINDS = List.copyOf(EnumSet.complementOf(EnumSet.of(ProblemKind.NODE_ABSENT, ProblemKind.NODE_UNANSWERED, ProblemKind.NODE_OUTDATED, ProblemKind.MEMORY_ALARM, ProblemKind.DISK_ALARM, ProblemKind.QUEUES_DOWN, ProblemKind.ABANDONED, ProblemKind.STRANDED, ProblemKind.UNBOUND, ProblemKind.WEIGHT_UNDONE, ProblemKind.NESTED_RINGS, ProblemKind.SHOVEL_STOPPED, ProblemKind.SHOVEL_WAITING, ProblemKind.DEFINITION_DIFFERS)));
+    public static final List<ProblemKind> KINDS = List.copyOf(EnumSet.complementOf(EnumSet.of(
+            ProblemKind.NODE_ABSENT,
+            ProblemKind.NODE_UNANSWERED,
+            ProblemKind.NODE_OUTDATED,
+            ProblemKind.MEMORY_ALARM,
+            ProblemKind.DISK_ALARM,
+            ProblemKind.QUEUES_DOWN,
+            ProblemKind.ABANDONED,
+            ProblemKind.STRANDED,
+            ProblemKind.UNBOUND,
+            ProblemKind.WEIGHT_UNDONE,
+            ProblemKind.NESTED_RINGS,
+            ProblemKind.SHOVEL_STOPPED,
+            ProblemKind.SHOVEL_WAITING,
+            ProblemKind.DEFINITION_DIFFERS)));
+
+    /** A problem of one queue. */
+    public record OfQueue(String vhost, String queue, String kind, String severity) {}
 
     private final Map<List<String>, Long> counts;
+    private final List<OfQueue> ofQueues;
 
     public ProblemCounts(Node node) {
-        List<Map<String, @Nullable Object>> rows = QueueProblems.of(node, node.broker().catalog().vhosts(), (vhost, queue) -> false);
+        List<Map<String, @Nullable Object>> rows =
+                new ProblemScan(node).rows(node.broker().catalog().vhosts(), (vhost, queue) -> false);
+        this.ofQueues = rows.stream()
+                .sorted(Problem.ORDER)
+                .map(row -> new OfQueue(
+                        String.valueOf(row.get("vhost")),
+                        String.valueOf(row.get("name")),
+                        String.valueOf(row.get("kind")),
+                        String.valueOf(row.get("severity"))))
+                .distinct()
+                .toList();
         ProblemResources.addOutOfService(rows, node, null);
-        this.counts = rows.stream().collect(Collectors.groupingBy(
-                row -> List.of(String.valueOf(row.get("kind")), String.valueOf(row.get("severity"))), Collectors.counting()));
+        this.counts = rows.stream()
+                .collect(Collectors.groupingBy(
+                        row -> List.of(String.valueOf(row.get("kind")), String.valueOf(row.get("severity"))),
+                        Collectors.counting()));
+    }
+
+    /** The most serious first. */
+    public List<OfQueue> ofQueues() {
+        return ofQueues;
     }
 
     public long of(ProblemKind kind, Severity severity) {

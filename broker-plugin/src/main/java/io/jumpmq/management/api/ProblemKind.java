@@ -1,6 +1,5 @@
 package io.jumpmq.management.api;
 
-
 import io.jumpmq.broker.queue.stats.Verdict;
 import java.util.Locale;
 
@@ -30,6 +29,7 @@ public enum ProblemKind {
     NO_CONSUMERS(Severity.WARNING, Severity.CRITICAL),
     NEEDS_CONSUMERS(Severity.WARNING, Severity.CRITICAL),
     HOT_KEY(Severity.WARNING, Severity.CRITICAL),
+    NO_KEY(Severity.WARNING, Severity.CRITICAL),
     SLOW_MEMBER(Severity.WARNING, Severity.CRITICAL),
     BUSY_MEMBER(Severity.INFO, Severity.WARNING),
     NO_PREFETCH_LIMIT(Severity.WARNING, Severity.CRITICAL),
@@ -47,6 +47,7 @@ public enum ProblemKind {
     STRANDED(Severity.CRITICAL),
     UNBOUND(Severity.CRITICAL),
     RETIREMENT_BLOCKED(Severity.CRITICAL),
+    RING_WAIT(Severity.INFO),
     WEIGHT_UNDONE(Severity.WARNING),
     NESTED_RINGS(Severity.WARNING),
     SHOVEL_STOPPED(Severity.CRITICAL),

@@ -77,7 +77,7 @@ final class ProblemResources {
                 .forEach(part -> Listing.maps(part.document()).forEach(alarm -> rows.add(ofAlarm(alarm))));
         new UnservedQueues(parts.apply(UnservedQueues.PART))
                 .all()
-                .forEach(queue -> rows.add(QueueProblems.ofUnserved(queue)));
+                .forEach(queue -> rows.add(UnservedProblem.of(queue)));
         ShovelResources.merged(parts.apply(ShovelResources.STATUSES))
                 .values()
                 .forEach(shovel -> addShovel(rows, shovel));
@@ -94,6 +94,11 @@ final class ProblemResources {
                         .map(row -> StepPermissions.addTo(row, call))
                         .toList());
         document.put("unanswered_nodes", unanswered);
+        if (!call.isMonitor()) {
+            document.put(
+                    "vhosts",
+                    call.visibleVhosts().stream().map(VirtualHost::name).toList());
+        }
         return Answer.of(document);
     }
 
@@ -104,7 +109,7 @@ final class ProblemResources {
     }
 
     private Answer own(Call call) {
-        List<Map<String, @Nullable Object>> rows = QueueProblems.of(node, call);
+        List<Map<String, @Nullable Object>> rows = new ProblemScan(node).rows(call);
         for (VirtualHost vhost : call.visibleVhosts()) {
             rows.addAll(node.keptObjects().problems(vhost));
             vhost.exchanges().stream()
@@ -122,11 +127,13 @@ final class ProblemResources {
             boolean isDrained = node.availability().isDrained();
             rows.add(new Problem("node", null, node.name())
                     .is(
-                            ProblemKind.OUT_OF_SERVICE, !isDrained, ageMillis,
+                            ProblemKind.OUT_OF_SERVICE,
+                            !isDrained,
+                            ageMillis,
                             "The node serves no clients: " + whyNot + ".")
                     .next(isDrained ? "Revive it when the maintenance is over." : "Read its log.", CLUSTER_STATUS));
-}
-}
+        }
+    }
 
     /** @param omitted the number of rows that the nodes have already left out */
     private static Map<String, Object> limited(List<Map<String, @Nullable Object>> rows, long omitted) {

@@ -138,8 +138,10 @@ final class QueueDocuments {
         boolean lacksConsumers = stats.values().stream().anyMatch(stat -> stat.ready() > 0 && stat.consumers() == 0);
         Set<QueueRecord> unserved =
                 lacksConsumers ? RingQueue.matching(node, call.visibleVhosts(), RingQueue::isUnserved) : Set.of();
+        ProblemScan problems = new ProblemScan(node);
         return queues.stream()
-                .map(queue -> document(queue, stats.get(queue.id()), ranges, health, unserved.contains(queue)))
+                .map(queue ->
+                        document(queue, stats.get(queue.id()), ranges, health, problems, unserved.contains(queue)))
                 .toList();
     }
 
@@ -159,6 +161,7 @@ final class QueueDocuments {
             @Nullable QueueStat stat,
             SampleRanges ranges,
             ReplicaHealth health,
+            ProblemScan problems,
             boolean isUnserved) {
         QueueFigures figures = queue.port().figures();
         Map<String, @Nullable Object> map = Documents.queue(queue);
@@ -182,9 +185,9 @@ final class QueueDocuments {
         addState(map, queue, stat, figures);
         addVerdict(map, queue, stat == null ? null : queue.port().elasticFigures(), figures, isUnserved);
         if (stat != null) {
-QueueProblems.addWorst(map, node, queue, isUnserved);
-}
-StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
+            problems.addWorst(map, queue, isUnserved);
+        }
+        StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
             map.put("stuck_keys", stuck.figures().stuckKeys());
             map.put("stuck_milliseconds", stuck.oldestMillis());
         });
@@ -196,9 +199,12 @@ StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
         }
         map.put("head_message_timestamp", stat == null ? null : stat.headTimestamp());
         map.put("consumers", figures.consumers());
-        map.put("consumer_utilisation", figures.consumers() == 0 ? 0 : 1);
-        map.put("consumer_capacity", figures.consumers() == 0 ? 0 : 1);
-        map.put("exclusive_consumer_tag", null);
+        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
+        double capacity =
+                leader == null ? 0 : leader.consumerCapacity(node.clock().nowMillis());
+        map.put("consumer_utilisation", capacity);
+        map.put("consumer_capacity", capacity);
+        map.put("exclusive_consumer_tag", queue.settings().singleActiveConsumer() ? null : figures.activeTag());
         map.put("single_active_consumer_tag", queue.settings().singleActiveConsumer() ? figures.activeTag() : null);
         Documents.policies(map, queue);
         if (queue.settings().quorum()) {
@@ -265,8 +271,8 @@ StuckQueue.of(node, queue).filter(StuckQueue::hasStuckKeys).ifPresent(stuck -> {
         if (elastic != null) {
             map.put(
                     "verdict",
-                    GiveUpDocument.insteadOf(elastic.verdict(), node, queue)
-                            .map(giveUps -> giveUps.kind().text())
+                    Explanation.insteadOf(elastic.verdict(), node, queue)
+                            .map(state -> state.kind().text())
                             .orElse(elastic.verdict().kind().text()));
             if (figures.ready() + figures.unacknowledged() > 0) {
                 map.put("oldest_message_milliseconds", elastic.oldestMillis());

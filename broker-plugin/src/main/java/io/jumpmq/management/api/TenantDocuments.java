@@ -20,11 +20,15 @@ import org.jspecify.annotations.Nullable;
 final class TenantDocuments {
     /** The verdicts that a flood can cause. */
     private static final Set<Verdict.Kind> OVERLOADS = EnumSet.of(
-            Verdict.Kind.NEEDS_CONSUMERS, Verdict.Kind.HOT_KEY, Verdict.Kind.BUSY_MEMBER, Verdict.Kind.LIMITED);
+            Verdict.Kind.NEEDS_CONSUMERS,
+            Verdict.Kind.HOT_KEY,
+            Verdict.Kind.NO_KEY,
+            Verdict.Kind.BUSY_MEMBER,
+            Verdict.Kind.LIMITED);
 
     /** Turns do not take a handler from a message that is being processed, so slow messages can occupy all of them. */
     private static final String FLOOD_ADVICE = "The other tenants still get their turns. If they wait too long for a"
-            + " free handler, limit this one with 'jumpmq queues set-tenant QUEUE TENANT --max-unacked N'.";
+            + " free handler, limit this tenant's unacknowledged messages.";
 
     static final String FAILURE_ADVICE =
             "If the service behind the consumers limits this tenant, give it that limit as its rate, or let the consumers back off.";
@@ -84,8 +88,7 @@ final class TenantDocuments {
             append(
                     document,
                     "advice",
-                    FAILURE_ADVICE + " Use 'jumpmq queues set-tenant QUEUE TENANT --rate " + proposedRate(failing)
-                            + "'.");
+                    FAILURE_ADVICE + " Its deliveries now succeed at " + proposedRate(failing) + ".");
         }
         if (flooding != null) {
             append(document, "summary", sentence(flooding, showsNames));

@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * @param weight the destination's weight now
  */
 record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) {
-    
 
     /** Those of one ring, sorted by destination. */
     static List<UndoneWeight> on(VirtualHost vhost, ExchangeRecord ring) {

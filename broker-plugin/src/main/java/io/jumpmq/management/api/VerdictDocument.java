@@ -42,6 +42,9 @@ final class VerdictDocument {
     static final String BACK_OFF_ADVICE =
             "Deliveries resume by themselves, and start gradually; more consumers would not help.";
 
+    private static final String UNORDERED_ADVICE =
+            "If the messages need no order, give each a message_id, and change the queue to x-hash-property=message_id.";
+
     private static final String TENANTS_ADVICE =
             " If one customer's messages delay all others, let them take turns: add"
                     + " x-tenant-header or x-tenant-word with 'jumpmq queues change'.";
@@ -81,6 +84,9 @@ final class VerdictDocument {
         return switch (verdict.kind()) {
             case KEEPS_UP -> "The queue keeps up.";
             case HOT_KEY -> hotKey + " is too hot for member " + member + ".";
+            case NO_KEY ->
+                "The messages have no key, or the queue's name as their key, so member " + member
+                        + " gets them one at a time.";
             case SLOW_MEMBER ->
                 "Member " + member + (verdict.isStall() ? " has stopped acknowledging." : " is too slow for its keys.");
             case BUSY_MEMBER ->
@@ -168,8 +174,7 @@ final class VerdictDocument {
             case STUCK_KEYS -> remedy + " 'jumpmq queues stuck' lists the stuck ones.";
             case FREQUENT_FAILURES, OUTAGE ->
                 sentences(lag(verdict), remedy, "'jumpmq queues stuck' shows how the keys fail.");
-            case PAUSED ->
-                sentences(lag(verdict), remedy, "'jumpmq queues resume QUEUE --all' resumes the deliveries.");
+            case PAUSED -> sentences(lag(verdict), remedy, "Resume the queue when the maintenance is over.");
             default -> sentences(lag(verdict), remedy);
         };
     }
@@ -185,7 +190,11 @@ final class VerdictDocument {
         String useAuto = balance == Balance.AUTO ? "" : ", or set the policy key balance to auto";
         return switch (verdict.kind()) {
             case KEEPS_UP -> "";
-            case HOT_KEY -> "A key is never split: use a finer key or a faster consumer" + useAuto + ".";
+            case HOT_KEY ->
+                "A key is never split: use a finer key or a faster consumer" + useAuto + ". " + UNORDERED_ADVICE;
+            case NO_KEY ->
+                "More consumers would not help. Publish each message with its key as the routing key, which the default exchange cannot do, or in the header that x-hash-header names. "
+                        + UNORDERED_ADVICE;
             case SLOW_MEMBER ->
                 "Check its consumer" + useAuto + "." + (verdict.isStall() ? " " + HANG_ADVICE : "")
                         + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));

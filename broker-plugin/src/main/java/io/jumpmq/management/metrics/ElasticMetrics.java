@@ -103,8 +103,12 @@ final class ElasticMetrics {
                 "1 while the consumers clear the backlog of an outage",
                 kind == Verdict.Kind.RECOVERING ? 1 : 0,
                 labels);
-        families.counter("elastic_outages", "Times that all keys have begun to fail", figures.failures().outages(), labels);
-families.counter(
+        families.counter(
+                "elastic_outages",
+                "Times that all keys have begun to fail",
+                figures.failures().outages(),
+                labels);
+        families.counter(
                 "elastic_failed_attempts",
                 "Deliveries that were requeued by their consumer, timed out, or made their consumer go away",
                 figures.failures().attempts(),

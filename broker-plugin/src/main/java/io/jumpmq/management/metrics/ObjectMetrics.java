@@ -1,6 +1,7 @@
 package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.management.stats.Statistics;
@@ -40,6 +41,7 @@ final class ObjectMetrics {
             queues.forEach(queue -> queue(families, queue, coarse, consumers, all));
             if (all) {
                 heads(families, queues);
+                queues.forEach(queue -> capacity(families, queue));
             }
         }
         if (wanted.contains("ra_metrics")) {
@@ -80,6 +82,21 @@ final class ObjectMetrics {
                         "queue",
                         queue.name());
             }
+        }
+    }
+
+    private void capacity(MetricFamilies families, QueueRecord queue) {
+        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
+        double share = leader == null ? 0 : leader.consumerCapacity(node.clock().nowMillis());
+        for (String name : List.of("queue_consumer_capacity", "queue_consumer_utilisation")) {
+            families.gauge(
+                    name,
+                    "Share of the recent time in which the queue could deliver at once",
+                    share,
+                    "vhost",
+                    queue.vhost(),
+                    "queue",
+                    queue.name());
         }
     }
 

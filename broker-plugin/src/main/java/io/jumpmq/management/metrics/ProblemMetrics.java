@@ -1,14 +1,15 @@
 package io.jumpmq.management.metrics;
 
-
 import io.jumpmq.management.api.ProblemCounts;
 import io.jumpmq.management.api.ProblemKind;
 import io.jumpmq.management.api.ProblemKind.Severity;
 import io.jumpmq.management.node.Node;
 import java.util.EnumSet;
 
-/** The number of this node's problems of each kind. It has no series for single queues, so it covers any number of them. */
+/** The number of this node's problems of each kind, and a series for each of the most serious problems of its queues. */
 final class ProblemMetrics {
+    private static final int MAX_SERIES = 1_000;
+
     private final Node node;
 
     ProblemMetrics(Node node) {
@@ -17,13 +18,30 @@ final class ProblemMetrics {
 
     void addTo(MetricFamilies families) {
         ProblemCounts counts = new ProblemCounts(node);
+        counts.ofQueues().stream()
+                .limit(MAX_SERIES)
+                .forEach(problem -> families.gauge(
+                        "queue_problem",
+                        "1 for each problem of a queue",
+                        1,
+                        "vhost",
+                        problem.vhost(),
+                        "queue",
+                        problem.queue(),
+                        "kind",
+                        problem.kind(),
+                        "severity",
+                        problem.severity()));
         for (ProblemKind kind : ProblemCounts.KINDS) {
- for (Severity severity : EnumSet.of(kind.severity(false), kind.severity(true))) {
+            for (Severity severity : EnumSet.of(kind.severity(false), kind.severity(true))) {
                 families.gauge(
                         "problems",
                         "Problems of this node and of the queues that it leads, as 'jumpmq problems' lists them",
                         counts.of(kind, severity),
-                        "kind", kind.text(), "severity", severity.text());
+                        "kind",
+                        kind.text(),
+                        "severity",
+                        severity.text());
             }
         }
     }

@@ -56,6 +56,7 @@ class HungHandlerTest {
             assertThat(new String(stuck.get(0).key(), UTF_8)).isEqualTo("hangs");
         }
         assertThat(skippable()).containsExactly("hangs");
+        assertThat(test.queue.keys().figures().hangsAgain()).isEqualTo(restarts > 0);
     }
 
     @Test
@@ -64,13 +65,11 @@ class HungHandlerTest {
         work();
         assertThat(stuck()).hasSize(27).filteredOn(key -> !key.mayBeHealthy()).hasSize(1);
         assertThat(skippable()).containsExactly("hangs");
-        assertThat(test.queue.keys().figures().hasStartedKey()).isTrue();
-
         skip("hangs");
         test.queue.reviewConsumers(test.now);
         assertThat(stuck()).hasSize(26).allMatch(StuckKey::mayBeHealthy);
         assertThat(skippable()).isEmpty();
-        assertThat(test.queue.keys().figures().hasStartedKey()).isFalse();
+        assertThat(test.queue.keys().figures().hangsAgain()).isFalse();
     }
 
     @Test
@@ -107,7 +106,7 @@ class HungHandlerTest {
         assertThat(second.unacknowledged()).isOne();
         assertThat(stuck()).isNotEmpty().allMatch(StuckKey::mayBeHealthy);
         assertThat(skippable()).isEmpty();
-        assertThat(test.queue.keys().figures().hasStartedKey()).isFalse();
+        assertThat(test.queue.keys().figures().hangsAgain()).isFalse();
     }
 
     @Test

@@ -359,6 +359,34 @@ class LagTest {
         assertThat(verdict().kind()).isEqualTo(Kind.NEEDS_CONSUMERS);
     }
 
+    @ParameterizedTest
+    @CsvSource({"'', NO_KEY", "q, NO_KEY", "customer-1, HOT_KEY"})
+    void aHotKeyThatIsEmptyOrTheQueuesNameIsReportedAsMissing(String key, Kind kind) {
+        joinWorking("a");
+        joinWorking("b");
+        for (int step = 0; step < 200; step++) {
+            for (int i = 0; i < 3; i++) {
+                test.publish(Letter.of("m").key(key));
+            }
+            test.pass(50);
+            working.forEach(channel -> channel.taken().forEach(test::acknowledge));
+        }
+
+        assertThat(verdict().kind()).isEqualTo(kind);
+    }
+
+    @Test
+    void aConsumerThatHangsOnItsFirstMessageIsStalledOnceThatIsOverdue() {
+        join("a", test.channel, 1);
+        publishFor("a", 20);
+
+        idle(25);
+        assertThat(verdict().stalledMembers()).isZero();
+        idle(10);
+        assertThat(verdict().isStall()).isTrue();
+        assertThat(snapshot().members().get(0).state()).isEqualTo(ElasticSnapshot.State.STALLED);
+    }
+
     @Test
     void anIdleQueueSetsNoTimer() {
         joinWorking("a");

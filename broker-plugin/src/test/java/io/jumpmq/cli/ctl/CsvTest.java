@@ -24,6 +24,7 @@ class CsvTest {
 
     @Test
     void numbersAndOrdinaryNamesStayAsTheyAre() {
+        assertThat(of(new TextNode("a\\b")).csv(false)).isEqualTo("\"a\\b\"\n");
         assertThat(of(new IntNode(-1)).csv(false)).isEqualTo("\"-1\"\n");
         assertThat(of(new TextNode("-1.5")).csv(false)).isEqualTo("\"-1.5\"\n");
         assertThat(of(new TextNode("a=b")).csv(false)).isEqualTo("\"a=b\"\n");

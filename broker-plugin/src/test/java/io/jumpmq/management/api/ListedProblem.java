@@ -11,8 +11,8 @@ public record ListedProblem(
         String queue, String kind, @Nullable String tenant, String cause) {
     /** The rows that a queue's leader reports to a user who may read the queue. */
     public static List<ListedProblem> of(VirtualHost vhost, QueueRecord queue, QueueLeader leader, long nowMillis) {
-        return new QueueProblems(queue, leader, () -> true, nowMillis)
-                .rows(vhost.retirements().of(queue), false).stream()
+        return new QueueProblems(vhost, queue, leader, () -> true, nowMillis)
+                .rows(false, () -> false).stream()
                         .map(row -> new ListedProblem(
                                 queue.name(),
                                 String.valueOf(row.get("kind")),

@@ -19,7 +19,10 @@ class ProblemKindTest {
     private static final Pattern COMMAND = Pattern.compile("'jumpmq ((?:queues|ring|ctl (?:list_|shovel))[^']*)'");
 
     private static List<String> alerts() throws IOException {
-        return Stream.of(Files.readString(Path.of("src/main/grafana/jumpmq-alerts.yml")).split("- alert: ", -1)).skip(1).toList();
+        return Stream.of(Files.readString(Path.of("src/main/grafana/jumpmq-alerts.yml"))
+                        .split("- alert: ", -1))
+                .skip(1)
+                .toList();
     }
 
     /** The severities of the alerts that report a kind. */
@@ -36,7 +39,8 @@ class ProblemKindTest {
     void itsAlertsHaveItsSeveritiesAndOneIsCriticalIfItCanBe(ProblemKind kind) throws IOException {
         List<String> severities = alertSeverities(kind);
 
-        assertThat(severities).isSubsetOf(kind.severity(false).text(), kind.severity(true).text());
+        assertThat(severities)
+                .isSubsetOf(kind.severity(false).text(), kind.severity(true).text());
         assertThat(severities.contains("critical")).isEqualTo(kind.severity(true) == Severity.CRITICAL);
     }
 
@@ -61,7 +65,10 @@ class ProblemKindTest {
 
     @Test
     void commandsInAlertsNameTheirVirtualHost() throws IOException {
-        List<String> commands = COMMAND.matcher(String.join("", alerts())).results().map(match -> match.group(1)).toList();
+        List<String> commands = COMMAND.matcher(String.join("", alerts()))
+                .results()
+                .map(match -> match.group(1))
+                .toList();
 
         assertThat(commands).hasSizeGreaterThan(10).allMatch(command -> command.contains("--vhost "));
     }

@@ -21,6 +21,7 @@ class QueueProblemsTest {
     void theSeverityGrowsWithTheWaitAndWhenBothMembersStall(
             Verdict.Kind kind, long lagMillis, int stalled, Severity severity) {
         Verdict verdict = new Verdict(kind, 2, new Verdict.Age(lagMillis, false), "worker", -1, 0, 0, stalled);
-        assertThat(ProblemKind.of(kind).severity(QueueProblems.isAcute(verdict, 2))).isEqualTo(severity);
+        assertThat(ProblemKind.of(kind).severity(QueueProblems.isAcute(verdict, 2)))
+                .isEqualTo(severity);
     }
 }

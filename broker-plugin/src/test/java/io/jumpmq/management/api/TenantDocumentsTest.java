@@ -42,7 +42,8 @@ class TenantDocumentsTest {
     void theAdviceOnAFloodSaysHowToKeepHandlersFree() {
         assertThat(verdict(Verdict.Kind.NEEDS_CONSUMERS, true).get("advice"))
                 .asString()
-                .contains("set-tenant QUEUE TENANT --max-unacked");
+                .contains("limit this tenant's unacknowledged messages")
+                .doesNotContain("QUEUE");
     }
 
     @Test

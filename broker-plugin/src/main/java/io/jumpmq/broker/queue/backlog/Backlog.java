@@ -157,6 +157,11 @@ public interface Backlog {
         return new Parked(0, 0, 0);
     }
 
+    /** The number of messages of {@link #parked}. */
+    default int parkedCount() {
+        return 0;
+    }
+
     /**
      * Removes a message, wherever it is in the backlog. Returns null if it is not ready. The message must have been
      * read since this backlog was recovered, because a recovered range of positions may have gaps.

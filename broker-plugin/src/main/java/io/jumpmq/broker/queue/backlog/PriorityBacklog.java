@@ -188,6 +188,7 @@ public final class PriorityBacklog implements Backlog {
         }
     }
 
+    @Override
     public int parkedCount() {
         return parked == null ? 0 : parked.sum.count();
     }

@@ -15,6 +15,7 @@ import io.jumpmq.broker.queue.retry.ChosenTimes;
 import io.jumpmq.broker.queue.retry.Recipient;
 import io.jumpmq.broker.queue.retry.Requeue;
 import io.jumpmq.broker.queue.retry.Retries;
+import io.jumpmq.broker.queue.stats.ConsumerCapacity;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -34,6 +35,7 @@ public final class Deliveries implements Claimable {
     private final Relays relays;
     private final QueueStorage storage;
     private final QueueCounters counters;
+    private final ConsumerCapacity capacity;
 
     public Deliveries(
             Backlog ready,
@@ -45,7 +47,8 @@ public final class Deliveries implements Claimable {
             Retries retries,
             Relays relays,
             QueueStorage storage,
-            QueueCounters counters) {
+            QueueCounters counters,
+            ConsumerCapacity capacity) {
         this.ready = ready;
         this.feed = feed;
         this.unacked = unacked;
@@ -56,6 +59,7 @@ public final class Deliveries implements Claimable {
         this.relays = relays;
         this.storage = storage;
         this.counters = counters;
+        this.capacity = capacity;
     }
 
     // Delivering.
@@ -63,6 +67,17 @@ public final class Deliveries implements Claimable {
     public void deliverReady(long nowMillis) {
         relays.deliver(this, nowMillis);
         feed.deliver(this, nowMillis);
+        noteBacklog(nowMillis);
+    }
+
+    /** Notes whether messages wait for a consumer. Call it after the backlog has changed without {@link #deliverReady}. */
+    public void noteBacklog(long nowMillis) {
+        capacity.note(ready.count() > ready.parkedCount(), nowMillis);
+    }
+
+    /** See {@link ConsumerCapacity}; 0 without consumers. Any thread may call it. */
+    public double consumerCapacity(long nowMillis) {
+        return consumers.count() == 0 ? 0 : Math.round(1_000 * capacity.share(nowMillis)) / 1_000.0;
     }
 
     /** The consumer to which a new message passes straight through; null if it has to wait. */

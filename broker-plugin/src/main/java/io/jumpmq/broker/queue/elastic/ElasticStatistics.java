@@ -189,7 +189,8 @@ public final class ElasticStatistics {
         int buckets = parts.buckets().isFree()
                 ? 0
                 : parts.members().roster().assignment().bucketsOf(member.id());
-        State connected = buckets == 0 && !parts.buckets().isFree() ? State.STANDBY : State.ACTIVE;
+        State healthy = buckets == 0 && !parts.buckets().isFree() ? State.STANDBY : State.ACTIVE;
+        State connected = present != null && present.hangs() ? State.STALLED : healthy;
         return new ElasticSnapshot.Member(
                 member.id(),
                 member.named(),

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.elastic.balancing.LagMeter;
 import io.jumpmq.broker.queue.elastic.balancing.MemberLag;
 import io.jumpmq.broker.queue.elastic.balancing.OvertakenMembers;
 import io.jumpmq.broker.queue.elastic.diagnosis.Diagnosis;
+import io.jumpmq.broker.queue.elastic.diagnosis.MissingKeys;
 import io.jumpmq.broker.queue.elastic.diagnosis.UsefulConsumers;
 import io.jumpmq.broker.queue.elastic.diagnosis.VerdictEvents;
 import io.jumpmq.broker.queue.elastic.index.PositionLine;
@@ -52,6 +53,7 @@ public final class LagControl {
     private final ArrivalTimes arrivals;
     private final VerdictEvents events;
     private final UsefulConsumers useful;
+    private final MissingKeys missingKeys;
 
     /** The verdict of the last round. */
     private Verdict measured = Verdict.IDLE;
@@ -79,8 +81,10 @@ public final class LagControl {
             ArrivalTimes arrivals,
             Interruptions interruptions,
             UsefulConsumers useful,
+            MissingKeys missingKeys,
             Consumer<QueueEvent> events) {
         this.useful = useful;
+        this.missingKeys = missingKeys;
         this.meter = new LagMeter(buckets, members, arrivals, interruptions);
         this.interruptions = interruptions;
         this.buckets = buckets;
@@ -251,7 +255,8 @@ public final class LagControl {
         LagMeter.Round round = meter.endRound(unacked, nowMillis);
         OvertakenMembers overtaken = OvertakenMembers.find(buckets, members, interruptions.phase(), nowMillis);
         overtakenMoves = overtaken.moves();
-        measured = useful.applyTo(Diagnosis.of(round, members.roster().balance(), meter.failures(), overtaken), round);
+        Verdict diagnosed = Diagnosis.of(round, members.roster().balance(), meter.failures(), overtaken);
+        measured = missingKeys.applyTo(useful.applyTo(diagnosed, round), unacked);
         Stream<ElasticMember> stalled = round.members().stream()
                 .filter(lag -> lag.isStalled() && members.roster().balance() == Balance.AUTO)
                 .map(MemberLag::member);

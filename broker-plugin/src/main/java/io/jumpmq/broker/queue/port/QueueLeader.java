@@ -68,6 +68,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** See {@code DeliveryControl.backOffMillis}. Any thread may call it. */
     OptionalLong backOffMillis(long nowMillis);
 
+    /** See {@code Deliveries.consumerCapacity}. Any thread may call it. */
+    double consumerCapacity(long nowMillis);
+
     /** Null unless an operator has paused the queue. Any thread may call it. */
     @Nullable PausePeriod pausePeriod();
 

@@ -307,11 +307,11 @@ final class Outage {
     }
 
     /** How many outages have begun. Any thread may call it. */
-long count() {
- return evidence.ofConsumers().outages();
-}
+    long count() {
+        return evidence.ofConsumers().outages();
+    }
 
-/** The time of the outage's first failure; {@link QueueEntry#NEVER} if there is none. */
+    /** The time of the outage's first failure; {@link QueueEntry#NEVER} if there is none. */
     long sinceMillis() {
         return evidence.ofConsumers().sinceMillis();
     }

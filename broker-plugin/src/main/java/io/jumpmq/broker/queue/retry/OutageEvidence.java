@@ -36,7 +36,7 @@ final class OutageEvidence {
         private long firstFailureMillis;
         private long firstDeliveredMillis;
         private volatile long sinceMillis = QueueEntry.NEVER;
- private volatile long outages;
+        private volatile long outages;
 
         /** Whether so many keys fail that no failure counts. That may still be a burst of bad messages. */
         boolean hasEnoughKeys() {

@@ -43,6 +43,8 @@ public record ElasticSnapshot(
         ACTIVE,
         /** It has a consumer, but its weight gives it no bucket. */
         STANDBY,
+        /** Its consumer has stopped acknowledging. */
+        STALLED,
         /**
          * It has no consumer. It still owns its buckets for a short time after its last consumer has left (the grace
          * period).

@@ -5,7 +5,7 @@ package io.jumpmq.broker.queue.stats;
  *
  * @param stuckKeys the keys that are retrying, paused, redelivered or, in an elastic queue, unacknowledged for too long
  * @param overdueKeys those of them that are unacknowledged for too long
- * @param hasStartedKey whether one of the overdue keys has a message that is to blame for the hang
+ * @param hangsAgain whether one of the overdue keys has a redelivered message that is to blame for the hang
  * @param crashingKeys those of them whose last attempt was a trial in which the consumer went away
  * @param parkedKeys the keys that wait for a retry, a postponed message or an operator while other keys pass them
  * @param postponedKeys the keys whose message a worker has postponed. They are not stuck
@@ -17,7 +17,7 @@ package io.jumpmq.broker.queue.stats;
 public record StuckFigures(
         int stuckKeys,
         int overdueKeys,
-        boolean hasStartedKey,
+        boolean hangsAgain,
         int crashingKeys,
         int parkedKeys,
         int pausedKeys,

@@ -46,6 +46,8 @@ public record Verdict(
         KEEPS_UP,
         /** One bucket receives more work than its member can do, or still has a backlog from such a period. */
         HOT_KEY,
+        /** As {@link #HOT_KEY}, where that key is empty or is the queue's name, so that the publishers have set none. */
+        NO_KEY,
         /** One member is behind, and is stalled or clearly slower than the others. */
         SLOW_MEMBER,
         /** One member is behind with several keys, and is no slower than the others; or it misses its turns under a limit. */
@@ -94,6 +96,10 @@ public record Verdict(
 
     public Verdict withNeededConsumers(int needed) {
         return new Verdict(kind, needed, lag, member, bucket, prefetched, failedShare, stalledMembers);
+    }
+
+    public Verdict withKind(Kind other) {
+        return new Verdict(other, neededConsumers, lag, member, bucket, prefetched, failedShare, stalledMembers);
     }
 
     /** As {@link #prefetched}, but 0 if the consumer has a prefetch limit. */

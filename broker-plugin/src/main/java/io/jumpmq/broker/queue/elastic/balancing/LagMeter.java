@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.elastic.members.ConsumerProfile;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.stats.Verdict.Age;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -351,7 +352,9 @@ public final class LagMeter {
     private void judge(MemberLag lag, long nowMillis) {
         ElasticMember member = lag.member();
         ConsumerProfile profile = member.profile();
-        lag.judge(profile.isKnown() ? profile.capacity() : capacity, isStalled(lag), toleranceMillis);
+        boolean isSilent = capacity == 0 && profile.awaitedMillis() >= KeyOperations.OVERDUE_MILLIS;
+        lag.judge(profile.isKnown() ? profile.capacity() : capacity, isStalled(lag), isSilent, toleranceMillis);
+        member.setHangs(lag.hangs());
         member.setSlow(1_000 / lag.capacity() > FAR_MORE * 1_000 / capacity + ConsumerProfile.CLOCK_MILLIS);
         if (lag.isStalled()) {
             profile.stalled(nowMillis);

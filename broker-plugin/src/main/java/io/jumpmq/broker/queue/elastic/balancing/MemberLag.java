@@ -33,6 +33,7 @@ public final class MemberLag {
     private boolean isCatchingUp;
     private double capacity;
     private boolean isStalled;
+    private boolean isSilent;
     private long toleranceMillis;
 
     MemberLag(@Nullable ElasticMember member, boolean isFull) {
@@ -81,7 +82,9 @@ public final class MemberLag {
         isCatchingUp = ageMillis > uninterruptedMillis;
     }
 
-    void judge(double work, boolean stalls, long tolerance) {
+    /** @param silent whether its first acknowledgement is overdue, while the normal processing time is unknown */
+    void judge(double work, boolean stalls, boolean silent, long tolerance) {
+        isSilent = silent;
         capacity = work;
         isStalled = stalls;
         toleranceMillis = tolerance;
@@ -153,9 +156,9 @@ public final class MemberLag {
         return isStalled;
     }
 
-    /** Whether it is stalled, and has not asked for the time. */
+    /** Whether it is stalled or its first acknowledgement is overdue, and it has not asked for the time. */
     public boolean hangs() {
-        return isStalled && !isExtended;
+        return (isStalled || isSilent) && !isExtended;
     }
 
     /** Whether it is clearly slower than the typical member, and has not asked for the time. */

@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.elastic.diagnosis;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
+import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -15,6 +16,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
@@ -38,13 +40,18 @@ public final class BucketKeys {
         Map<Integer, byte[]> keys = unsettled(names, unacked, longest::contains);
         lines.forEach(bucket -> {
             if (longest.contains(bucket.number())) {
-                bucket.lines().stream()
-                        .filter(line -> line.head() != null)
-                        .max(Comparator.comparingInt(MessageLine::count))
-                        .ifPresent(line -> put(keys, bucket.number(), names, mostFrequent(line)));
+                typicalOf(bucket).ifPresent(entry -> put(keys, bucket.number(), names, entry));
             }
         });
         return keys;
+    }
+
+    /** A ready message of the key that has most of them; empty if none is in memory. */
+    static Optional<QueueEntry> typicalOf(BucketLine bucket) {
+        return bucket.lines().stream()
+                .filter(line -> line.head() != null)
+                .max(Comparator.comparingInt(MessageLine::count))
+                .map(BucketKeys::mostFrequent);
     }
 
     /** For each bucket that waits for a hand-over, a key with an unsettled delivery. */

@@ -60,6 +60,10 @@ public final class ParkedKeys {
         return (long) unparkedLines * KEY_LINE_BYTES;
     }
 
+    public int messages() {
+        return messages;
+    }
+
     public Backlog.Parked figures() {
         return new Backlog.Parked(parked.size(), messages, blockedBuckets);
     }

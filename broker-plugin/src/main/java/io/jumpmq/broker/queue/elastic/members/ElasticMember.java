@@ -25,6 +25,7 @@ public final class ElasticMember extends LineOwner {
     private long behindAtMillis = Long.MIN_VALUE;
 
     private boolean isSlow;
+    private boolean hangs;
     private int delivered;
 
     ElasticMember(String id, Turns turns) {
@@ -95,6 +96,15 @@ public final class ElasticMember extends LineOwner {
 
     public void setSlow(boolean on) {
         isSlow = on;
+    }
+
+    /** Whether it was last found to have stopped acknowledging. */
+    public boolean hangs() {
+        return hangs;
+    }
+
+    public void setHangs(boolean on) {
+        hangs = on;
     }
 
     /** The number of its recent deliveries. It is counted only with {@code x-balance=free}. */

@@ -1,0 +1,59 @@
+package io.jumpmq.management.api;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The row of a ring's queue that has messages and no consumer. */
+final class UnservedProblem {
+    private UnservedProblem() {}
+
+    static Map<String, @Nullable Object> of(UnservedQueues.Queue queue) {
+        Problem problem = new Problem("queue", queue.vhost(), queue.name()).with("exchange", queue.exchange());
+        String backlog = " has " + Problem.counted(queue.messages(), "message") + " and no consumer";
+        String ofRing = "This queue of the ring '" + queue.exchange() + "'" + backlog;
+        return switch (queue.state()) {
+            case ABANDONED ->
+                problem.is(ProblemKind.ABANDONED, queue.millis(), ofRing + ", while other queues have consumers.")
+                        .next(
+                                "Start its consumer. If that is gone for good, retire the queue: its messages move"
+                                        + " to the ring's other queues, in order.",
+                                UnservedQueues.retirement(queue));
+            case RETIRED ->
+                problem.is(
+                                ProblemKind.STRANDED,
+                                queue.millis(),
+                                "The queue was retired from the ring '" + queue.exchange() + "', but" + backlog + ".")
+                        .next("Move its messages to the ring's queues.", UnservedQueues.retirement(queue));
+            case UNBOUND ->
+                problem.is(
+                                ProblemKind.UNBOUND,
+                                queue.millis(),
+                                "The queue was unbound from the ordered ring '" + queue.exchange() + "', but" + backlog
+                                        + ". The queues that took its keys wait for these messages.")
+                        .next(
+                                "Start its consumer, or move its messages to the ring's queues.",
+                                UnservedQueues.retirement(queue));
+            case NEW_LEADER ->
+                problem.is(
+                                ProblemKind.NO_CONSUMERS,
+                                queue.millis(),
+                                "The queue" + backlog + ". It has just restarted or changed its leader.")
+                        .next(
+                                "Start its consumer, unless that is about to reconnect.",
+                                new NextCommand("ring show", queue.vhost(), queue.exchange()));
+            case RING_UNKNOWN ->
+                problem.is(
+                                ProblemKind.NO_CONSUMERS,
+                                true,
+                                queue.millis(),
+                                ofRing
+                                        + ". Whether the ring's other queues have consumers is unknown, because a node has not reported.")
+                        .next("Start its consumer.", new NextCommand("ring show", queue.vhost(), queue.exchange()));
+            case RING_UNSERVED ->
+                problem.is(ProblemKind.NO_CONSUMERS, true, queue.millis(), ofRing + ".")
+                        .next(
+                                "Start the ring's consumers.",
+                                new NextCommand("ring show", queue.vhost(), queue.exchange()));
+        };
+    }
+}
