@@ -4,10 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.rabbitmq.client.AMQP;
-import java.util.concurrent.BlockingDeque;
-import java.util.concurrent.LinkedBlockingDeque;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DeliverCallback;
 import io.jumpmq.cli.CommandLineRun;
@@ -16,7 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.BlockingDeque;
 import java.util.concurrent.Callable;
+import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -189,6 +189,24 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
+void aKeyThatIsBlockedHasARowBeforeItIsListed() throws Exception {
+declare("work", ELASTIC);
+Channel worker = connection.createChannel();
+worker.basicConsume("work", false, (tag, delivery) -> {
+if (delivery.getBody().length == 0) {
+worker.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+}
+}, tag -> {});
+publish("", "work", Map.of("customer", "blocked"), "hangs");
+publish("", "work", Map.of("customer", "blocked"), "waits");
+for (int key = 0; key < 100; key++) {
+publish("", "work", Map.of("customer", "k" + key), "");
+}
+
+assertThat(awaitRow("stuck_keys").path("cause").asText()).startsWith("Messages wait behind a delivery");
+}
+
+@Test
     void theConsumerCapacityFallsWhileMessagesWait() throws Exception {
         declare("work", Map.of());
         consume("work", 1);

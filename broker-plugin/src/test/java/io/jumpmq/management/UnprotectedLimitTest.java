@@ -58,6 +58,12 @@ class UnprotectedLimitTest extends KeyScenario {
     }
 
     @Test
+    void replacingAPolicyNamesTheKeysThatItLoses() {
+        assertThat(set("set_policy", "{\"dead-letter-exchange\": \"\", \"max-length\": 5}")).isEmpty();
+        assertThat(set("set_policy", "{\"max-length\": 6}")).contains("no longer sets dead-letter-exchange.");
+    }
+
+    @Test
     void aPolicyIsWarnedOfUntilItDecidesOnOutageDetection() throws Exception {
         declare("job-1", ELASTIC);
         declare("job-2", Map.of("x-elastic", true));
