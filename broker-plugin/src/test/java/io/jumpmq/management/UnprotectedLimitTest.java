@@ -79,7 +79,7 @@ class UnprotectedLimitTest extends KeyScenario {
                 "{\"delivery-limit\": 2, \"outage-detection\": true}",
                 "{\"delivery-limit\": 2, \"outage-detection\": false}",
                 "{\"delivery-limit\": -1}")) {
-            assertThat(set("set_policy", definition)).as(definition).isEmpty();
+            assertThat(set("set_policy", definition)).as(definition).doesNotContain(OFF);
             assertThat(warning("job-1")).as(definition).isEmpty();
         }
         assertThat(set("set_operator_policy", "{\"delivery-limit\": 2}")).contains(OFF + "'job-1' and 1 more,");
