@@ -57,7 +57,7 @@ export function bindingsTable(view, { caption, side, bindings, weights = false }
             {
                 title: "Actions",
                 cell: b =>
-                    b.source !== "" && h("button", { type: "button", onclick: () => unbind(view, b) }, "Unbind"),
+                    b.source !== "" && h("button", { type: "button", class: "danger", onclick: () => unbind(view, b) }, "Unbind…"),
             },
         ],
     });

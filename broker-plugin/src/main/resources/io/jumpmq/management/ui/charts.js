@@ -46,7 +46,8 @@ const resizing = new ResizeObserver(entries =>
 /**
  * Draws lines.
  *
- * @param series `{name, tone, points: [[millis, value], …]}`, oldest first
+ * @param series `{name, tone, points: [[millis, value], …]}`, oldest first. The legend shows `now`, or else the last value. A series
+ *     with `isArea` is shaded down to zero, so that a line with the same values cannot hide it.
  * @param format tells a value as text
  */
 export function drawLines(host, { title, series, format }) {
@@ -68,11 +69,19 @@ function draw(host, { title, series, format }) {
     const top = step * TICKS;
     const x = at => LEFT + ((at - from) / (to - from)) * (width - LEFT - RIGHT);
     const y = value => TOP + (1 - value / top) * (HEIGHT - TOP - BOTTOM);
-    const last = line => line.points.at(-1)?.[1];
+    const last = line => line.now ?? line.points.at(-1)?.[1];
     const told = series.map(line => `${line.name} ${format(last(line))}`).join(", ");
     const grid = Array.from({ length: TICKS + 1 }, (_, i) => i * step);
     const times = all.length === 0 ? [] : [from, (from + to) / 2, to];
     const anchor = ["start", "middle", "end"];
+    const shape = ({ tone, points, isArea }) => {
+        // A line of one point would not be seen.
+        const corners = isArea ? [[points[0][0], 0], ...points, [points.at(-1)[0], 0]] : [points[0], ...points];
+        return svg("polyline", {
+            class: `${isArea ? "area" : "line"} tone-${tone}`,
+            points: corners.map(([at, value]) => `${x(at).toFixed(1)},${y(value).toFixed(1)}`).join(" "),
+        });
+    };
     patch(
         host,
         h("h2", null, title),
@@ -85,19 +94,13 @@ function draw(host, { title, series, format }) {
             ]),
             times.map((at, i) => svg("text", { x: x(at), y: HEIGHT - 5, "text-anchor": anchor[i] }, time(at))),
             // The first is drawn last: on top, where lines meet.
-            drawn.toReversed().map(line =>
-                svg("polyline", {
-                    class: `line tone-${line.tone}`,
-                    // A line of one point would not be seen.
-                    points: [line.points[0], ...line.points].map(([at, value]) => `${x(at).toFixed(1)},${y(value).toFixed(1)}`).join(" "),
-                }),
-            ),
+            drawn.toReversed().map(shape),
         ),
         h(
             "ul",
             { class: "legend" },
             series.map(line =>
-                h("li", null, swatch(line.tone), h("span", null, line.name), h("b", null, format(last(line)))),
+                h("li", { class: line.isArea && "shaded" }, swatch(line.tone), h("span", null, line.name), h("b", null, format(last(line)))),
             ),
         ),
     );

@@ -2,6 +2,7 @@
 
 import { h } from "./dom.js";
 import { count } from "./format.js";
+import { help } from "./help.js";
 import { card, table } from "./parts.js";
 
 const MILLISECONDS = ["member-grace", "member-ttl", "delayed-retry-min", "delayed-retry-max", "deduplication-window"];
@@ -33,5 +34,5 @@ const COLUMNS = [
 ];
 
 export function settingsCard({ effective_settings: rows }) {
-    return rows && card("Settings in effect", table({ caption: "Settings in effect", columns: COLUMNS, rows, key: setting => setting.key }));
+    return rows && card("Settings in effect", help("balance", "delivery limit", "give up", "deduplication window"), table({ caption: "Settings in effect", columns: COLUMNS, rows, key: setting => setting.key }));
 }

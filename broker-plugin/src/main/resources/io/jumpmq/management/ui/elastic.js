@@ -3,12 +3,14 @@
 import { comparison, swatch } from "./charts.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration, percent } from "./format.js";
+import { help, helpFor } from "./help.js";
 import { memberWeightForm } from "./member-weights.js";
 import { shownKey } from "./messages.js";
-import { badge, card, facts, folded, shortTable, table, warning } from "./parts.js";
+import { badge, card, facts, folded, shortTable, table, unbroken, warning } from "./parts.js";
 import { keyOf, ringFigure, Tones } from "./ring-figure.js";
 import { KeyTester } from "./ring-keys.js";
 import { href } from "./routes.js";
+import { problemBadge } from "./states.js";
 
 const STATES = { active: "good", absent: "change" };
 const MOST_ROWS = 200;
@@ -22,7 +24,7 @@ const BALANCES = {
 };
 
 const asDestination = member => ({ destination: member.id, destination_type: "member", weight: member.buckets, share: member.share });
-const keyName = ({ key }) => (key === "" ? "(none)" : h("code", null, key));
+const keyName = ({ key }) => (key === "" ? "(none)" : unbroken(key, h("code", null, key)));
 const keyOfMember = id => keyOf(asDestination({ id }));
 
 /** A member's buckets are scattered among thousands of others, so the drawing shows them as one arc. */
@@ -46,8 +48,24 @@ function skewWarning({ skewed, hash_on, messages_without_key }) {
             "Nearly all messages fall into one bucket.",
             `One consumer gets them all, however many there are. The key is the ${hash_on}`,
             messages_without_key > 0 ? `, and ${counted(messages_without_key, "message")} had none.` : ": check that publishers vary it.",
+            help("key", "bucket"),
         )
     );
+}
+
+/** A member without buckets is not idle while it holds deliveries: the new owners of its buckets wait for them. */
+function stateBadge({ state, messages_unacknowledged: unacknowledged }) {
+    return state === "standby" && unacknowledged > 0 ? badge("hand-over", "change") : badge(state, STATES[state]);
+}
+
+/**
+ * The column with a member's or a line's share of the ready messages. Its own count is from another moment than the queue's, and
+ * would seem to contradict it.
+ */
+function backlogColumn({ members, longest_lines: lines }, readyInQueue) {
+    const sum = rows => rows.reduce((total, row) => total + row.messages_ready, 0);
+    const ready = Math.max(1, sum(members) || readyInQueue, sum(lines));
+    return { title: "Backlog", numeric: true, cell: row => percent(row.messages_ready / ready) };
 }
 
 /** The part of a queue's page that only an elastic queue has. */
@@ -60,13 +78,12 @@ export class ElasticMembers {
     #marked = null;
     #figure = h("div", { class: "figure" });
     #members = h("div");
-    #shares = card("Shares of the keys", this.#figure);
+    #shares = card("Shares of the keys", help("key", "bucket"), this.#figure);
     #hotKeys = h("div");
     #handOvers = h("div");
     #lines = h("div");
-    #linesCard = card("Longest lines", this.#lines);
-    #hotKeysCard = card("Hot keys", this.#hotKeys);
-    assignment;
+    #linesCard = card("Longest lines", help("line", "bucket", "owner"), this.#lines);
+    #hotKeysCard = card("Hot keys", help("hot key", "owner"), this.#hotKeys);
     banner = h("div", { class: "banners" });
     element = h("div", { class: "elastic" });
 
@@ -74,43 +91,49 @@ export class ElasticMembers {
         this.#view = view;
         this.#path = ["queues", vhost, name, "members"];
         const tester = new KeyTester(view, this.#path, found => this.#location(found), found => this.#mark(found?.owner ? keyOfMember(found.owner) : null));
-        this.assignment = folded(
+        const assignment = folded(
             "Shares, hand-overs and where a key goes",
             h("div", { class: "members" }, this.#shares, card("Where does a key go?", tester.element)),
-            card("Hand-overs that wait", this.#handOvers),
+            card("Hand-overs that wait", help("hand-over", "owner", "holder", "settle"), this.#handOvers),
         );
         const weights = folded("Set a member’s weight", memberWeightForm(view, this.#path));
-        this.element.append(card("Members", this.#members, weights), h("div", { class: "columns" }, this.#linesCard, this.#hotKeysCard));
+        const terms = help("member", "bucket", "weight", "balance", "standby", "absent", "hand-over");
+        this.element.append(card("Members", terms, this.#members, weights, assignment), h("div", { class: "columns" }, this.#linesCard, this.#hotKeysCard));
         this.element.hidden = true;
-        this.assignment.hidden = true;
     }
 
     /**
      * Shows the members as they are now, and returns their document, with the `connection` of the verdict's member.
-     * Shows nothing and returns null if the queue is not elastic or is down.
+     * Shows nothing and returns null if there is no document.
+     *
+     * @param members see {@link fetch}
+     * @param queue the queue's document
+     * @param holders the members that hold the message of a stuck key
      */
-    async update(isAvailable, consumers = []) {
-        this.#consumers = consumers;
-        this.#queue = isAvailable ? await this.#fetch() : null;
+    show(members, queue, holders) {
+        this.#consumers = queue.consumer_details ?? [];
+        this.#queue = members;
         this.element.hidden = this.#queue === null;
-        this.assignment.hidden = this.#queue === null;
         if (this.#queue === null) {
             this.banner.replaceChildren();
             return null;
         }
-        patch(this.banner, skewWarning(this.#queue), this.#queue.warnings?.map(text => warning(text, "A consumer limits throughput.", text)));
+        patch(this.banner, skewWarning(this.#queue), this.#queue.warnings?.map(text => warning(text, "A consumer limits throughput.", text, helpFor(text))));
         this.#shares.hidden = this.#queue.balance === "free";
         this.#linesCard.hidden = this.#queue.longest_lines.length === 0;
         this.#hotKeysCard.hidden = this.#queue.hot_keys.length === 0;
-        this.#drawMembers();
+        const backlog = backlogColumn(this.#queue, queue.messages_ready);
+        const hanging = member => queue.problem === "hanging" && holders.includes(member.id) && problemBadge(queue.problem, queue.problem_severity);
+        this.#drawMembers(backlog, hanging);
         this.#drawFigure();
-        this.#drawBuckets();
+        this.#drawBuckets(backlog);
         this.#drawHotKeys();
         const cause = this.#queue.members.find(member => member.id === this.#queue.verdict?.member);
         return { ...this.#queue, connection: cause && this.#connection(cause) };
     }
 
-    async #fetch() {
+    /** Resolves to the document of the members, or to null if the queue has no leader. */
+    async fetch() {
         try {
             return { balance: "keys", hot_keys: [], ...(await this.#view.get(this.#path)) }; // Older nodes omit these.
         } catch (error) {
@@ -129,7 +152,7 @@ export class ElasticMembers {
     }
 
     #name(id) {
-        return id === null ? "–" : [swatch(this.#tones.of(keyOfMember(id))), h("bdi", null, id)];
+        return id === null ? "–" : unbroken(id, [swatch(this.#tones.of(keyOfMember(id))), id]);
     }
 
     /** The connection name of a member's active consumer, if the consumer tag and member id identify one. */
@@ -162,7 +185,7 @@ export class ElasticMembers {
         );
     }
 
-    #drawMembers() {
+    #drawMembers(backlog, hanging) {
         const { members, weights, balance } = this.#queue;
         const scale = 1.05 * Math.max(0.001, ...members.map(member => Math.max(member.load, member.target_load)));
         const load = member => [
@@ -176,7 +199,7 @@ export class ElasticMembers {
             {
                 title: "State",
                 cell: member => [
-                    badge(member.state, STATES[member.state]),
+                    hanging(member) || stateBadge(member),
                     member.consumer_tags.length > 1 && h("small", null, ` (+${member.consumer_tags.length - 1} standby)`),
                 ],
             },
@@ -186,7 +209,7 @@ export class ElasticMembers {
                 minor: true,
                 cell: member => [member.weight < 1 ? String(member.weight) : count(member.weight), Object.hasOwn(weights, member.id) && h("small", null, " (operator)")],
             },
-            { title: "Ready", numeric: true, cell: member => count(member.messages_ready) },
+            backlog,
             { title: "Unacked", numeric: true, minor: true, cell: member => count(member.messages_unacknowledged) },
             { title: "Oldest", numeric: true, cell: member => duration(member.oldest_milliseconds) },
             { title: "Keys", numeric: true, minor: true, cell: member => percent(balance === "free" ? null : member.share) },
@@ -196,7 +219,7 @@ export class ElasticMembers {
             this.#members,
             shortTable({ caption: "Members", columns, rows: members.slice(0, MOST_ROWS), empty: "No consumers. Messages wait until one subscribes." }),
             members.length > MOST_ROWS && h("p", { class: "muted" }, `${count(members.length - MOST_ROWS)} more are listed by “jumpmq queues members”.`),
-            h("p", { class: "muted" }, "Load is the share of recent messages. ", BALANCES[balance]),
+            h("p", { class: "muted" }, "Backlog is the share of the ready messages, and load that of the recent ones. ", BALANCES[balance]),
         );
     }
 
@@ -206,7 +229,7 @@ export class ElasticMembers {
             shortTable({
                 caption: "Hot keys",
                 columns: [
-                    { title: "Key", cell: hot => h("bdi", null, keyName(hot)) },
+                    { title: "Key", cell: hot => keyName(hot) },
                     { title: "Owner", cell: hot => this.#name(hot.owner) },
                     { title: "Messages", numeric: true, cell: hot => percent(hot.share) },
                 ],
@@ -215,7 +238,7 @@ export class ElasticMembers {
         );
     }
 
-    #drawBuckets() {
+    #drawBuckets(backlog) {
         const { hand_overs, buckets_waiting, longest_lines } = this.#queue;
         const key = { title: "Key", cell: bucketName };
         const owner = { title: "Owner", cell: row => this.#name(row.owner) };
@@ -244,7 +267,7 @@ export class ElasticMembers {
             this.#lines,
             shortTable({
                 caption: "Longest lines",
-                columns: [key, owner, { title: "Ready", numeric: true, cell: row => count(row.messages_ready) }],
+                columns: [key, owner, backlog],
                 rows: longest_lines,
                 key: row => row.bucket,
             }),

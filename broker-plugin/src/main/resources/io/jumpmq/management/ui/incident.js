@@ -3,13 +3,15 @@
 import { ApiError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { counted, duration } from "./format.js";
+import { help, helpFor } from "./help.js";
 import { purgeAfterPreview } from "./key-backlog.js";
 import { shownKey } from "./messages.js";
 import { stateBadge } from "./outage.js";
-import { actionButton as button, badge, confirm, dangerButton, notice, reveal, SEVERITY_TONES, warning } from "./parts.js";
+import { actionButton as button, badge, banner, buttonRow, confirm, dangerButton, notice, unbroken } from "./parts.js";
 import { askForPause, pauseAfterAsking } from "./pause.js";
 import { retire } from "./ring-retirements.js";
 import { href } from "./routes.js";
+import { lacksConsumers, problemBadge, problemName, queueProblem } from "./states.js";
 import { lastOutcome, WAITING_ADVICE } from "./stuck-actions.js";
 
 /** The verdicts in which many keys fail, so that the oldest of them is not the cause. */
@@ -18,25 +20,17 @@ const WIDESPREAD = ["outage", "recovering", "frequent_failures", "failing_member
 /** The verdicts that end if one member's connection is closed. */
 const OF_ONE_CONSUMER = ["slow_member", "failing_member", "no_prefetch_limit", "high_prefetch"];
 
-const lacksConsumers = queue => queue.consumers === 0 && queue.messages_ready > 0;
-const buttons = (...all) => h("span", { class: "actions" }, all);
 const link = (text, ...target) => h("a", { class: "button", href: href(...target) }, text);
 
 /** A queue's state, or what troubles it while it runs. Only a queue without trouble is green. */
 export function verdictBadge(queue) {
-    const { state, verdict, problem, stuck_keys: stuckKeys } = queue;
-    if (problem) {
-        const text = problem === "stuck_keys" && stuckKeys > 0 ? counted(stuckKeys, "stuck key") : problem.replaceAll("_", " ");
-        return badge(text, SEVERITY_TONES[queue.problem_severity]);
-    } else if (state !== "running") {
-        return stateBadge(state);
-    } else if (verdict && verdict !== "keeps_up") {
-        // The problems of a ring's queue need the reports of all nodes, and a leader of an earlier release names none.
-        return badge(verdict.replaceAll("_", " "), verdict === "no_consumers" ? "bad" : "change");
-    } else if (lacksConsumers(queue)) {
-        return badge("no consumers", "change");
+    const problem = queueProblem(queue);
+    if (problem?.kind === "stuck_keys" && queue.stuck_keys > 0) {
+        return problemBadge(problem.kind, problem.severity, counted(queue.stuck_keys, "stuck key"));
+    } else if (problem) {
+        return problemBadge(problem.kind, problem.severity);
     }
-    return verdict ? badge("keeps up", "good") : stateBadge(state);
+    return queue.state === "running" && queue.verdict ? badge("keeps up", "good") : stateBadge(queue.state);
 }
 
 /** The rings that a queue without consumers still gets keys from, and that have another destination for them. */
@@ -57,22 +51,33 @@ export async function ringsThatFeed(view, queue, bindings) {
     }
 }
 
+/** The banner of a problem that the page has no explanation for. */
+function otherProblem({ kind, severity }) {
+    const overview = h("a", { href: href("overview") }, "Overview");
+    return banner(severity, "other", `The queue has the problem “${problemName(kind)}”.`, "The ", overview, " gives its cause and the next step.");
+}
+
+function postponed(queue) {
+    const text = `Consumers have postponed ${counted(queue.postponed_keys, "key")}, whose messages count as ready.`;
+    return h("p", { class: "banner", "data-key": "postponed" }, text, help("postpone", "parked key"));
+}
+
 /** The top of a queue's page. */
 export class Incident {
     #view;
     #stuck;
     #tenants;
-    #forms;
+    #menu;
     #banners = h("div", { class: "banners" });
     #result = h("div", { "aria-live": "polite" });
     element = h("div", { class: "incident" }, this.#banners, this.#result);
 
-    /** @param forms the page's folded forms to `move` and to `purge` the messages */
-    constructor(view, { stuck, tenants, forms }) {
+    /** @param menu the page's actions, with those to `move` and to `purge` the messages */
+    constructor(view, { stuck, tenants, menu }) {
         this.#view = view;
         this.#stuck = stuck;
         this.#tenants = tenants;
-        this.#forms = forms;
+        this.#menu = menu;
     }
 
     /**
@@ -89,47 +94,64 @@ export class Incident {
         const namesKey = stuck.oldest && queue.state !== "paused" && !WIDESPREAD.includes(verdict?.kind) && typeof verdict?.failing_tenant !== "string";
         const ofTenant = this.#tenantButtons(verdict, tenants);
         const isToldByKey = namesKey && ["keeps_up", "stuck_keys"].includes(verdict?.kind) && ofTenant.length === 0;
+        const problem = queueProblem(queue);
+        const severity = problem?.severity ?? "info";
+        const isPlain = !verdict && queue.state === "running";
+        const isAboutKeys = ["stuck_keys", "hanging"].includes(problem?.kind);
+        const told = [
+            verdict && !isToldByKey && (verdict.kind !== "keeps_up" || !problem || ofTenant.length > 0) &&
+                this.#verdict(verdict, problem, [...this.#remedies(queue, members, rings), ...ofTenant], members.connection),
+            isPlain && lacksConsumers(queue) && this.#abandoned(queue, severity, rings),
+            namesKey && this.#stuckKey(stuck, isAboutKeys ? severity : "warning"),
+            !verdict && queue.back_off_milliseconds !== undefined && this.#backOff(queue),
+        ].filter(Boolean);
         patch(
             this.#banners,
-            verdict && !isToldByKey && this.#verdict(verdict, [...this.#remedies(queue, members, rings), ...ofTenant], members.connection),
-            !verdict && queue.state === "running" && lacksConsumers(queue) && this.#abandoned(queue, rings),
-            namesKey && this.#stuckKey(stuck),
-            !verdict && queue.back_off_milliseconds !== undefined && warning("back-off", "The queue backs off at a consumer’s request.", "Deliveries resume by themselves.", buttons(button("Resume the queue", () => this.#resume(queue)))),
-            queue.postponed_keys > 0 && h("p", { class: "banner", "data-key": "postponed" }, `Consumers have postponed ${counted(queue.postponed_keys, "key")}, whose messages count as ready.`),
+            told,
+            told.length === 0 && problem && problem.kind !== "paused" && otherProblem(problem),
+            queue.postponed_keys > 0 && postponed(queue),
         );
-        this.element.dataset.severity = queue.problem_severity ?? "";
         this.element.hidden = !this.#banners.hasChildNodes() && !this.#result.hasChildNodes();
     }
 
-    #verdict({ kind, summary, advice }, remedies, connection) {
-        const offered = remedies.some(Boolean) && buttons(remedies);
-        if (kind === "keeps_up") {
-            return h("p", { class: "banner", "data-key": "verdict" }, summary, offered);
+    #verdict({ summary, advice }, problem, remedies, connection) {
+        const explain = helpFor("verdict", summary, advice);
+        const offered = remedies.some(Boolean) && buttonRow(remedies);
+        if (!problem) {
+            return h("p", { class: "banner", "data-key": "verdict" }, summary, explain, offered);
         }
         const where = connection && [" The member’s connection is ", h("a", { href: href("connections", connection) }, connection), "."];
-        return warning("verdict", h("bdi", null, summary), advice, where, offered);
+        return banner(problem.severity, "verdict", h("bdi", null, summary), advice, where, explain, offered);
     }
 
-    #abandoned(queue, rings) {
+    #abandoned(queue, severity, rings) {
         const fed = rings.length > 0 ? ", and a ring still sends it keys. Start a consumer, or retire the queue to move its keys and messages to the others." : ".";
-        return warning("abandoned", "The queue has no consumers.", `It holds ${counted(queue.messages_ready, "message")}${fed}`, buttons(this.#backlogButtons(queue, rings)));
+        const explanation = [`It holds ${counted(queue.messages_ready, "message")}${fed}`, rings.length > 0 && help("ring", "retirement")];
+        return banner(severity, "abandoned", "The queue has no consumers.", explanation, buttonRow(this.#backlogButtons(queue, rings)));
     }
 
-    #stuckKey({ total, oldest }) {
+    #backOff(queue) {
+        const resume = buttonRow(button("Resume the queue", () => this.#resume(queue)));
+        return banner("info", "back-off", "The queue backs off at a consumer’s request.", "Deliveries resume by themselves.", help("back-off"), resume);
+    }
+
+    #stuckKey({ total, oldest }, severity) {
         const { actions } = this.#stuck;
         const act = (text, verb) => button(text, () => actions.onOne(verb, { hex: oldest.hex }));
         const outcome = lastOutcome(oldest);
         const isPaused = oldest.state === "paused";
         const offersSkip = oldest.sequence !== null && !oldest.may_be_healthy;
-        return warning(
+        return banner(
+            severity,
             "stuck",
             ["The key ", shownKey(oldest), ` has been ${isPaused ? "paused" : "stuck"} for ${duration(oldest.age_milliseconds)}.`],
-            oldest.holder && ["Its consumer ", h("bdi", null, oldest.holder), " has not acknowledged its message. "],
+            oldest.holder && ["Its consumer ", unbroken(oldest.holder), " has not acknowledged its message. "],
             outcome && `The outcome of its last attempt: ${outcome}. `,
             offersSkip && "A skip lets the key continue. It shows the message first, and then dead-letters it or asks whether to drop it.",
             offersSkip && oldest.holder && " It frees no handler that hangs: if the consumer has only one, restart it after the skip.",
             oldest.may_be_healthy && `The message may be healthy. ${WAITING_ADVICE}`,
-            buttons(
+            help("stuck key", "parked key", "skip"),
+            buttonRow(
                 offersSkip && dangerButton("Skip its message…", () => actions.skip(oldest)),
                 isPaused && act("Resume the key", "resume"),
                 oldest.state === "retrying" && act("Retry it now", "retry"),
@@ -141,7 +163,7 @@ export class Incident {
     #remedies(queue, { verdict, longest_lines: lines, connection }, rings) {
         const pause = button("Pause the queue…", () => pauseAfterAsking(this.#view, queue.vhost, queue.name));
         if (OF_ONE_CONSUMER.includes(verdict.kind)) {
-            return [connection && button("Close its connection…", () => this.#close(connection))];
+            return [connection && dangerButton("Close its connection…", () => this.#close(connection))];
         }
         switch (verdict.kind) {
             case "hot_key":
@@ -199,8 +221,8 @@ export class Incident {
     #backlogButtons(queue, rings) {
         return [
             ...rings.map(ring => button(`Retire from ${ring.exchange}…`, () => retire(this.#view, ring, queue.name))),
-            button("Move the messages…", () => reveal(this.#forms.move)),
-            dangerButton("Discard the messages…", () => reveal(this.#forms.purge)),
+            button("Move the messages…", () => this.#menu.reveal("move")),
+            dangerButton("Discard the messages…", () => this.#menu.reveal("purge")),
         ];
     }
 
@@ -212,7 +234,7 @@ export class Incident {
 
     async #close(connection) {
         const told = h("p", null, "All its consumers are cancelled, and their unacknowledged messages return to their queues. The client may reconnect, but one that hangs needs a restart.");
-        if (await confirm({ title: `Close ${connection}?`, told, button: "Close the connection" })) {
+        if (await confirm({ title: `Close ${connection}?`, told, button: "Close the connection", kind: "danger" })) {
             await this.#view.send("DELETE", ["connections", connection], { headers: { "x-reason": "Closed via management UI" } });
             notice(`Connection ${connection} closed.`);
             await this.#view.refresh();

@@ -3,7 +3,7 @@
 import { h, patch } from "./dom.js";
 import { count, counted } from "./format.js";
 import { keyFields, shownMessage } from "./messages.js";
-import { confirm, folded, form } from "./parts.js";
+import { confirm, form } from "./parts.js";
 
 const MOST_SHOWN = 20;
 
@@ -49,7 +49,8 @@ function purgeReport(verb, { purged, unacknowledged, unreadable }) {
 export async function purgeAfterPreview(view, path, selection, subject, result) {
     const plan = await purge(view, path, { ...selection, dry_run: true });
     patch(result, purgeReport("Would drop", plan));
-    if (plan.purged > 0 && (await confirm({ title: ["Purge ", subject, "?"], told: purgeReport("Would drop", plan), button: "Purge" }))) {
+    const question = { title: ["Purge ", subject, "?"], told: purgeReport("Would drop", plan), button: "Purge", kind: "danger" };
+    if (plan.purged > 0 && (await confirm(question))) {
         patch(result, purgeReport("Dropped", await purge(view, path, { ...selection, before: plan.before })));
         await view.refresh();
     }
@@ -62,10 +63,9 @@ export function keyBacklogForms(view, vhost, name) {
     const purged = keyFields("Key to purge", "Its ready messages are dropped, not dead-lettered.", { required: true });
     const show = async () => patch(result, await list(view, path, listed.value()));
     const drop = () => purgeAfterPreview(view, path, purged.value(), "this key", result);
-    return folded(
-        "List or drop a key’s messages",
+    return [
         form({ button: "List", fields: listed.elements, submit: show }),
         form({ button: "Purge the key…", kind: "danger", fields: purged.elements, submit: drop }),
         result,
-    );
+    ];
 }

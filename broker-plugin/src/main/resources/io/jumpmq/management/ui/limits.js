@@ -21,7 +21,7 @@ function section(view, { kind, noun, owner, names }) {
         { title: noun, cell: row => row.path[0] },
         { title: "Limit", cell: row => row.path[1] },
         { title: "Value", numeric: true, cell: row => (row.limit < 0 ? "unlimited" : count(row.limit)) },
-        { title: "Actions", cell: row => h("button", { type: "button", onclick: () => remove(row) }, "Remove") },
+        { title: "Actions", cell: row => h("button", { type: "button", class: "danger", onclick: () => remove(row) }, "Remove") },
     ];
     const editor = form({
         button: "Set",

@@ -2,7 +2,7 @@
 
 import { h, patch } from "./dom.js";
 import { bytes, count, counted, dateTime } from "./format.js";
-import { checkbox, confirm, dangerButton, facts, field, form, notice, pairs, table, textInput } from "./parts.js";
+import { checkbox, confirm, dangerButton, facts, field, form, notice, pairs, table, textInput, unbroken } from "./parts.js";
 
 /** A message that was fetched or peeked at. */
 export function shownMessage(message, index = 0) {
@@ -36,7 +36,7 @@ export function shownKey({ key, hex }) {
     if (key === null) {
         return [h("code", null, hex), h("small", null, " (hex)")];
     }
-    return key === "" ? "(none)" : h("bdi", null, h("code", null, key));
+    return key === "" ? "(none)" : unbroken(key, h("code", null, key));
 }
 
 /** The fields for a key. `value()` returns the key in the API's format, or null if it is empty. */
@@ -57,7 +57,7 @@ export function firstOfKey(view, vhost, name, key) {
 /** Takes a message out of a paused queue. Resolves to whether the user has confirmed that. */
 async function skip(view, vhost, name, message) {
     const told = h("p", null, "It is dead-lettered. If no queue would receive the dead letter, it is dropped.");
-    const isSure = await confirm({ title: "Skip this message?", told, button: "Skip the message" });
+    const isSure = await confirm({ title: "Skip this message?", told, button: "Skip the message", kind: "danger" });
     if (isSure) {
         const body = { if_sequence: message.sequence, drop: true };
         const result = await view.send("POST", ["queues", vhost, name, "keys", "skip"], { body });
@@ -115,7 +115,7 @@ function redriveReport(verb, { examined, returned, left }, isComplete = true) {
 }
 
 export function redriveForm(view, vhost, name) {
-    const key = keyFields("Only with key", "Leave empty for all. They go to the queues that they came from, in order.");
+    const key = keyFields("Only with key", "Leave empty for all. They keep their order.");
     const result = h("div", { "aria-live": "polite" });
     const run = (body, verb) =>
         redrive(view, ["queues", vhost, name, "redrive"], body, (...now) => patch(result, redriveReport(verb, ...now)));
@@ -128,5 +128,6 @@ export function redriveForm(view, vhost, name) {
             await view.refresh();
         }
     };
-    return [form({ button: "Redrive…", fields: key.elements, submit }), result];
+    const fields = [h("p", null, "A redrive returns dead letters to the queues in which they died."), key.elements];
+    return [form({ button: "Redrive…", fields, submit }), result];
 }

@@ -5,6 +5,7 @@ import { h, patch, svg } from "./dom.js";
 import { bytes, count, counted, duration } from "./format.js";
 import { badge, card, checkbox, facts, field, table, textInput } from "./parts.js";
 import { href } from "./routes.js";
+import { problemBadge } from "./states.js";
 
 const SPAN = { node_stats_age: "3600", node_stats_incr: "30" };
 
@@ -24,21 +25,24 @@ function usage(used, limit, format, alarm = false) {
     );
 }
 
-/** `down` names the nodes known to be down: not reaching these is no fault of this one. */
-function state(node, down = []) {
+/**
+ * A node's problems, under the names that the Overview gives them.
+ *
+ * @param problems the rows of the list of problems
+ * @param down names the nodes known to be down: not reaching these is no fault of this one
+ */
+function state(node, problems, down = []) {
     if (!node.running) {
-        return badge("unreachable", "bad");
+        return problemBadge("node_absent");
     }
     const alarms = [
-        node.being_drained && "drained",
-        node.mem_alarm && "memory alarm",
-        node.disk_free_alarm && "disk alarm",
-        node.cluster?.quorum === false && "no quorum: refuses changes",
-        ...(node.cluster?.alarms ?? []),
-    ].filter(Boolean);
+        ...problems.filter(row => row.type === "node" && row.name === node.name).map(row => problemBadge(row.kind, row.severity)),
+        ...(node.cluster?.quorum === false ? [badge("no quorum: refuses changes", "bad")] : []),
+        ...(node.cluster?.alarms ?? []).map(alarm => badge(alarm, "bad")),
+    ];
     const cutOff = node.partitions.filter(name => !down.includes(name));
     return [
-        alarms.length > 0 ? alarms.map(alarm => badge(alarm, "bad")) : badge("running", "good"),
+        alarms.length > 0 ? alarms : badge("running", "good"),
         cutOff.length > 0 && badge(`cannot reach ${cutOff.join(", ")}`, "change"),
     ];
 }
@@ -62,7 +66,7 @@ const CLUSTER_COLUMNS = [
 ];
 
 /** All nodes, for those who may see them. */
-export async function nodesTable(view) {
+export async function nodesTable(view, problems) {
     if (!view.has("administrator", "monitoring")) {
         return h("p", { class: "empty" }, "Viewing nodes requires the “monitoring” tag.");
     }
@@ -70,7 +74,7 @@ export async function nodesTable(view) {
     const down = rows.filter(node => !node.running).map(node => node.name);
     const columns = [
         { title: "Name", cell: node => h("a", { href: href("nodes", node.name) }, node.name) },
-        { title: "State", cell: node => state(node, down) },
+        { title: "State", cell: node => state(node, problems, down) },
         ...COLUMNS,
         ...(rows.length > 1 ? CLUSTER_COLUMNS : []),
     ];
@@ -81,7 +85,7 @@ export function nodesPage(view) {
     const list = h("div");
     view.title("Nodes");
     view.add(card("All nodes", list));
-    view.live(async () => patch(list, await nodesTable(view)));
+    view.live(async () => patch(list, await nodesTable(view, (await view.get(["problems"])).problems)));
 }
 
 const MEMORY_COLUMNS = [
@@ -130,11 +134,15 @@ export function nodePage(view) {
         ...notes.map(part => part.element),
     );
     view.live(async () => {
-        const [node, kinds] = await Promise.all([view.get(["nodes", name], SPAN), view.get(["nodes", name, "memory"])]);
+        const [node, kinds, { problems }] = await Promise.all([
+            view.get(["nodes", name], SPAN),
+            view.get(["nodes", name, "memory"]),
+            view.get(["problems"]),
+        ]);
         patch(
             what,
             facts([
-                ["State", state(node)],
+                ["State", state(node, problems)],
                 ["Uptime", duration(node.uptime)],
                 ["Version", node.applications?.[0]?.version ?? "–"],
                 ["Role", node.cluster.role],

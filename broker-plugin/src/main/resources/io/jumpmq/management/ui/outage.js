@@ -5,7 +5,7 @@ import { percent, someOf } from "./format.js";
 import { badge } from "./parts.js";
 import { href } from "./routes.js";
 
-const KINDS = { running: "good", down: "bad", stopped: "bad" };
+const KINDS = { running: "good", down: "bad", stopped: "bad", paused: "plain" };
 
 export const isDown = item => item.state === "down";
 
@@ -16,7 +16,7 @@ export function stateBadge(state) {
 
 /** A red banner. Screen readers announce the headline only: the details change with every refresh. */
 export function outageBanner(key, headline, ...details) {
-    return h("p", { class: "banner outage", "data-key": key }, h("strong", { role: "alert" }, headline), " ", details);
+    return h("p", { class: "banner critical", "data-key": key }, h("strong", { role: "alert" }, headline), " ", details);
 }
 
 /** Names the first few destinations, and the nodes of all of them. */
@@ -80,10 +80,7 @@ export function routersBanner(routers) {
 
 /** Says which nodes and routers are missing from the counts beside it. */
 export function incomplete(unanswered) {
-    return (
-        unanswered.length > 0 &&
-        h("p", { class: "verdict" }, badge("incomplete", "change"), ` No response from ${someOf(unanswered)}: not counted.`)
-    );
+    return unanswered.length > 0 && h("p", { class: "verdict problem" }, `No response from ${someOf(unanswered)}: not counted.`);
 }
 
 /** Warns of a change that moves keys to destinations that are down. */

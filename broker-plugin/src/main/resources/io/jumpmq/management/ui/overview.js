@@ -78,7 +78,7 @@ export function overviewPage(view) {
         view.add(folded("Rename the cluster", renameForm(view)));
     }
     view.live(async () => {
-        const [overview, rings, routers] = await Promise.all([
+        const [overview, rings, routers, problemRows] = await Promise.all([
             view.get(["overview"], charts.query()),
             view.get(["rings"]),
             view.has("administrator", "monitoring") ? view.get(["routers"]) : [],
@@ -104,6 +104,6 @@ export function overviewPage(view) {
         charts.draw({ ...overview.queue_totals, message_stats: overview.message_stats });
         patch(churn, churnTable(overview.churn_rates));
         patch(listeners, table({ caption: "Listeners", columns: LISTENER_COLUMNS, rows: overview.listeners ?? [] }));
-        patch(nodes, await nodesTable(view));
+        patch(nodes, await nodesTable(view, problemRows));
     });
 }

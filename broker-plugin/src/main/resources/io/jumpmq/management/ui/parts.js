@@ -5,6 +5,8 @@ import { count } from "./format.js";
 
 // The style of `.short` has the same number.
 const SHORT_ROWS = 5;
+// The length of a UUID.
+const LONGEST_UNBROKEN = 36;
 
 /** A part of a page under a heading. */
 export function card(title, ...children) {
@@ -119,12 +121,20 @@ export function badge(text, kind = "plain") {
     return h("span", { class: `badge ${kind}` }, text);
 }
 
-/** The kind of badge for each severity of a problem. */
-export const SEVERITY_TONES = { critical: "bad", warning: "change", info: "plain" };
+/** A banner in the colour of a problem's severity. */
+export function banner(severity, key, headline, ...details) {
+    return h("p", { class: `banner ${severity}`, "data-key": key }, h("strong", null, headline), " ", details);
+}
 
 /** A banner about something that still works, but not as intended. */
-export function warning(key, headline, ...details) {
-    return h("p", { class: "banner warning", "data-key": key }, h("strong", null, headline), " ", details);
+export const warning = (...parts) => banner("warning", ...parts);
+
+/** The buttons that follow a banner's explanation. */
+export const buttonRow = (...buttons) => h("span", { class: "actions" }, buttons);
+
+/** A name that is not broken at its hyphens, unless it is too long for a phone's screen. */
+export function unbroken(name, content = name) {
+    return h("bdi", { class: name.length <= LONGEST_UNBROKEN && "unbroken" }, content);
 }
 
 /** A button that does something for the user, and tells what goes wrong. */
@@ -132,7 +142,7 @@ export function actionButton(text, run) {
     return h("button", { type: "button", "data-key": text, onclick: () => attempt(run) }, text);
 }
 
-/** The same for an action that destroys messages. */
+/** The same for an action that destroys messages or objects. */
 export function dangerButton(text, run) {
     const button = actionButton(text, run);
     button.className = "danger";
@@ -221,13 +231,6 @@ export function folded(title, ...children) {
     return h("details", { class: "card folded" }, h("summary", null, title), children);
 }
 
-/** Unfolds a form, and takes the user there. */
-export function reveal(details) {
-    details.open = true;
-    details.scrollIntoView();
-    details.querySelector("summary").focus({ preventScroll: true });
-}
-
 const MOST_NOTICES = 3;
 const NOTICE_MILLIS = { done: 6_000, problem: 30_000 };
 
@@ -283,9 +286,9 @@ export async function confirmByName({ title, text, name, button }) {
     return (await ask(title, asked, go)) && inert(input.value) === wanted;
 }
 
-/** Asks whether to do what is told. Resolves to whether to go on. */
-export function confirm({ title, told, button }) {
-    return ask(title, told, h("button", { class: "primary", value: "go" }, button));
+/** Asks whether to do what is told. Resolves to whether to go on. The `kind` is "danger" if that destroys something. */
+export function confirm({ title, told, button, kind = "primary" }) {
+    return ask(title, told, h("button", { class: kind, value: "go" }, button));
 }
 
 function ask(title, asked, go) {

@@ -2,7 +2,7 @@
 
 import { h } from "./dom.js";
 import { duration } from "./format.js";
-import { actionButton, choice, confirm, field, folded, form, notice, warning } from "./parts.js";
+import { actionButton, banner, buttonRow, choice, confirm, field, form, notice } from "./parts.js";
 
 const EFFECT = "Consumers get no more messages. Publishing continues.";
 const MINUTES = [5, 15, 60, 240, 1440];
@@ -41,7 +41,7 @@ export function pauseForm(view, vhost, name) {
     const time = durationField("Pause the queue for");
     const fields = [h("p", null, EFFECT), time.element];
     const submit = () => send(view, vhost, name, "pause", time.value());
-    return folded("Pause this queue", form({ button: "Pause the queue", fields, submit }));
+    return form({ button: "Pause the queue", fields, submit });
 }
 
 /** The banner of a paused queue, with the button that resumes it. */
@@ -49,12 +49,13 @@ export function pauseBanner(view, queue) {
     const left = queue.resumes_in_milliseconds;
     return (
         queue.state === "paused" &&
-        warning(
+        banner(
+            "info",
             "paused",
             "This queue is paused.",
             `It has delivered nothing for ${duration(queue.paused_milliseconds)}`,
-            left === null ? ". " : `, and resumes in ${duration(left)}. `,
-            actionButton("Resume the queue", () => send(view, queue.vhost, queue.name, "resume")),
+            left === null ? "." : `, and resumes in ${duration(left)}.`,
+            buttonRow(actionButton("Resume the queue", () => send(view, queue.vhost, queue.name, "resume"))),
         )
     );
 }

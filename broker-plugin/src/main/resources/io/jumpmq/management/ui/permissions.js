@@ -49,7 +49,7 @@ function section(view, kind, { owner, name, otherInput }) {
         { title: TITLES[other], cell: row => h("a", { href: href(`${other}s`, row[other]) }, row[other]) },
         ...(kind.hasExchange ? [{ title: "Exchange", cell: row => row.exchange }] : []),
         ...kind.patterns.map(pattern => ({ title: capitalized(pattern), cell: row => (row[pattern] === "" ? "–" : h("code", null, row[pattern])) })),
-        { title: "Actions", cell: row => h("button", { type: "button", onclick: () => clear(view, kind, row, row[other]) }, "Clear…") },
+        { title: "Actions", cell: row => h("button", { type: "button", class: "danger", onclick: () => clear(view, kind, row, row[other]) }, "Clear…") },
     ];
     const input = otherInput();
     const editor = permissionForm(view, kind, field(TITLES[other], input), () => ({ [owner]: name, [other]: input.value }));

@@ -71,7 +71,7 @@ function section(view, resource, title, addition, known, appliesTo, mayChange) {
                     "div",
                     { class: "actions" },
                     h("button", { type: "button", "aria-label": `Edit ${p.name}`, onclick: () => edit(p) }, "Edit"),
-                    h("button", { type: "button", "aria-label": `Delete ${p.name}…`, onclick: () => remove(p) }, "Delete…"),
+                    h("button", { type: "button", class: "danger", "aria-label": `Delete ${p.name}…`, onclick: () => remove(p) }, "Delete…"),
                 ),
         },
     ].filter(Boolean);

@@ -2,10 +2,12 @@
 
 import { h, patch } from "./dom.js";
 import { count, duration } from "./format.js";
-import { actionButton, badge, card, confirm, field, notice, SEVERITY_TONES, shortTable, textInput } from "./parts.js";
+import { helpFor } from "./help.js";
+import { actionButton, badge, card, confirm, field, notice, shortTable, textInput, unbroken } from "./parts.js";
 import { pauseAfterAsking } from "./pause.js";
 import { moveLateMessages, retire } from "./ring-retirements.js";
 import { exchangeHref, href } from "./routes.js";
+import { problemBadge, problemName } from "./states.js";
 
 const STUCK_KINDS = new Set(["hanging", "stuck_keys", "outage", "frequent_failures"]);
 
@@ -89,8 +91,8 @@ function details(view, row) {
 function subject(view, row) {
     const page = pageOf(view, row);
     return [
-        badge(row.kind.replaceAll("_", " "), SEVERITY_TONES[row.severity]),
-        h("div", null, page ? h("a", { href: page }, row.name) : row.name),
+        problemBadge(row.kind, row.severity),
+        h("div", null, page ? h("a", { href: page }, unbroken(row.name)) : unbroken(row.name)),
         row.type !== "vhost" && row.vhost !== null && row.vhost !== "/" && h("small", { class: "muted" }, `in ${row.vhost}`),
     ];
 }
@@ -98,12 +100,13 @@ function subject(view, row) {
 function problemsCard(view, { problems, omitted }) {
     const nextStep = row => [
         h("div", null, row.advice),
-        h("div", { class: "actions" }, row.permitted && remedy(view, row), details(view, row)),
         h("small", { class: "muted" }, h("code", null, row.command)),
+        h("div", { class: "actions" }, row.permitted && remedy(view, row), details(view, row)),
     ];
+    const explain = row => helpFor(problemName(row.kind), row.cause, row.advice, STUCK_KINDS.has(row.kind) ? "stuck key" : "");
     const columns = [
         { title: "Problem", cell: row => subject(view, row) },
-        { title: "Cause", cell: row => row.cause },
+        { title: "Cause", cell: row => [row.cause, explain(row)] },
         { title: "Age", numeric: true, cell: row => duration(row.age_milliseconds) },
         { title: "Next step", cell: nextStep },
     ];
@@ -115,11 +118,12 @@ function problemsCard(view, { problems, omitted }) {
     );
 }
 
-/** Fetches the problems and shows them in `host`. If the request fails, the old list goes, since it may be wrong by now. */
+/** Fetches the problems, shows them in `host`, and returns them. If the request fails, the old list goes, since it may be wrong by now. */
 export async function showProblems(view, host) {
     try {
         const list = await view.get(["problems"]);
         patch(host, list.problems.length === 0 ? h("p", { class: "verdict" }, badge("No problems", "good")) : problemsCard(view, list));
+        return list.problems;
     } catch (error) {
         patch(host);
         throw error;

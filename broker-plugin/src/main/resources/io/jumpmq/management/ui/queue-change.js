@@ -3,7 +3,7 @@
 import { argumentsEditor } from "./arguments.js";
 import { h } from "./dom.js";
 import { changeableArguments } from "./keys.js";
-import { attempt, confirm, folded, form, notice, table, warning } from "./parts.js";
+import { confirm, form, notice, table, warning } from "./parts.js";
 
 const shown = value => (value === null ? "none" : h("code", null, JSON.stringify(value)));
 
@@ -30,6 +30,7 @@ function effects({ changes, settings, notes, losses }) {
     ];
 }
 
+/** The form as `content`, and `onShow()`, which fills in the current arguments. */
 export function changeForm(view, vhost, name) {
     const path = ["queues", vhost, name];
     const editor = argumentsEditor("New arguments", changeableArguments(view));
@@ -44,7 +45,8 @@ export function changeForm(view, vhost, name) {
             throw new Error("Add, edit or remove an argument first.");
         }
         const preview = await view.send("PATCH", path, { body: { arguments: changed, dry_run: true } });
-        if (await confirm({ title: "Change this queue?", told: effects(preview), button: "Change the queue" })) {
+        const kind = preview.losses.length > 0 ? "danger" : "primary";
+        if (await confirm({ title: "Change this queue?", told: effects(preview), button: "Change the queue", kind })) {
             const result = await view.send("PATCH", path, { body: { arguments: changed, confirm: preview.losses.length > 0 } });
             fill(result.arguments);
             notice(`Queue ${name} changed.`);
@@ -52,9 +54,10 @@ export function changeForm(view, vhost, name) {
         }
     };
     const fields = [h("p", null, "The queue keeps its messages, bindings and consumers."), editor.element];
-    const part = folded("Change this queue", form({ button: "Preview the change…", fields, submit }));
-    part.addEventListener("toggle", () => part.open && attempt(async () => fill((await view.get(path, { columns: "arguments" })).arguments)));
-    return part;
+    return {
+        content: form({ button: "Preview the change…", fields, submit }),
+        onShow: async () => fill((await view.get(path, { columns: "arguments" })).arguments),
+    };
 }
 
 export const keyChangeBanner = queue => queue.key_change && warning("key-change", "A change is taking effect.", queue.key_change.summary);

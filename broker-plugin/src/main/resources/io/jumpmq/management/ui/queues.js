@@ -1,5 +1,6 @@
 // Queues: the list, and one of them.
 
+import { ActionMenu } from "./action-menu.js";
 import { argumentsEditor } from "./arguments.js";
 import { bindFrom, bindingsTable } from "./bindings.js";
 import { consumerKey, CONSUMERS_OF_QUEUE } from "./clients.js";
@@ -8,6 +9,7 @@ import { h, newId, patch } from "./dom.js";
 import { settingsCard } from "./effective-settings.js";
 import { ElasticMembers } from "./elastic.js";
 import { bytes, count, counted, duration, rate } from "./format.js";
+import { help } from "./help.js";
 import { autoAckNote, conflictNotes, ignoredNotes, limitNote } from "./ignored.js";
 import { Incident, ringsThatFeed, verdictBadge } from "./incident.js";
 import { keyBacklogForms } from "./key-backlog.js";
@@ -15,7 +17,7 @@ import { queueArguments } from "./keys.js";
 import { listing } from "./listing.js";
 import { peekForm, redriveForm, shownMessage, whyNoMessage } from "./messages.js";
 import { isDown, outageBanner } from "./outage.js";
-import { attempt, badges, checkbox, choice, confirmByName, facts, field, folded, form, notice, pairs, table, textInput } from "./parts.js";
+import { attempt, badges, checkbox, choice, confirmByName, facts, field, folded, form, notice, pairs, table, textInput, unbroken } from "./parts.js";
 import { pauseBanner, pauseForm } from "./pause.js";
 import { publishForm } from "./publish.js";
 import { changeForm, keyChangeBanner } from "./queue-change.js";
@@ -76,7 +78,7 @@ function banners(queue) {
 }
 
 const COLUMNS = [
-    { title: "Name", sort: "name", cell: q => h("a", { href: href("queues", q.vhost, q.name) }, q.name) },
+    { title: "Name", sort: "name", cell: q => h("a", { href: href("queues", q.vhost, q.name) }, unbroken(q.name)) },
     { title: "Virtual host", sort: "vhost", minor: true, cell: q => q.vhost },
     { title: "Node", sort: "node", extra: true, cell: q => q.node },
     { title: "Type", sort: "queue_type", wide: true, cell: typeOf },
@@ -104,14 +106,14 @@ function deduplicationFacts({ window: wanted, effective_window: effective, ids, 
     const span = millis => (millis < 60_000 ? `${count(millis)} ms` : duration(millis));
     const shortened = effective < wanted ? `, cut to ${span(effective)} by the limit on ids` : "";
     return [
-        ["Deduplication window", span(wanted) + shortened],
+        [["Deduplication window", help("deduplication window")], span(wanted) + shortened],
         ["Ids in the window", count(ids)],
         ["Duplicates discarded", count(duplicates)],
     ];
 }
 
 export function queuesPage(view) {
-    view.title("Queues");
+    view.title("Queues", help("elastic queue", "verdict", "stuck key", "replica"));
     listing(view, { resource: "queues", noun: "Queues", columns: COLUMNS, key: q => JSON.stringify([q.vhost, q.name]) });
     view.add(folded("Declare a queue", declareForm(view)));
 }
@@ -199,11 +201,25 @@ export function queuePage(view) {
     const bindings = h("div");
     const charts = chartsCard(view, QUEUED_MESSAGES, messageRates("publish", "deliver_get", "ack", "redeliver"), FAILURES);
     const summary = h("p", { class: "queue-summary" });
-    const forms = {
-        move: folded("Move messages to another exchange", moveForm(view, vhost, name)),
-        purge: folded("Purge or delete this queue", purgeForm(view, vhost, name), deleteForm(view, vhost, name)),
-    };
-    const incident = new Incident(view, { stuck, tenants, forms });
+    const menu = new ActionMenu({
+        Messages: {
+            publish: { title: "Publish a message", content: publishForm(view, vhost, "amq.default", name) },
+            peek: { title: "Peek at a message", content: peekForm(view, vhost, name, () => paused.hasChildNodes()) },
+            get: { title: "Get messages", content: getForm(view, vhost, name) },
+            redrive: { title: "Return dead letters to their origin", content: redriveForm(view, vhost, name) },
+            move: { title: "Move messages to another exchange", content: moveForm(view, vhost, name) },
+        },
+        Keys: {
+            backlog: { title: "List or drop a key’s messages", content: keyBacklogForms(view, vhost, name) },
+            pauseKey: { title: "Pause a key", content: stuck.pauseForm },
+        },
+        Queue: {
+            pause: { title: "Pause this queue", content: pauseForm(view, vhost, name) },
+            change: { title: "Change this queue", ...changeForm(view, vhost, name) },
+            purge: { title: "Purge or delete this queue", content: [purgeForm(view, vhost, name), deleteForm(view, vhost, name)] },
+        },
+    });
+    const incident = new Incident(view, { stuck, tenants, menu });
     const paused = h("div", { class: "banners" });
     incident.element.hidden = true;
     view.title(name, summary);
@@ -212,9 +228,9 @@ export function queuePage(view) {
         incident.element,
         warnings,
         members.banner,
+        tenants.element,
         stuck.element,
         charts.element,
-        tenants.element,
         members.element,
         h(
             "div",
@@ -222,37 +238,26 @@ export function queuePage(view) {
             folded("Details and settings", what, replicas, settings),
             folded("Consumers", consumers),
             folded("Bindings", bindings, folded("Bind to an exchange", bindFrom(view, vhost, name))),
-            members.assignment,
         ),
-        h(
-            "div",
-            { class: "card folds" },
-            folded("Publish a message", publishForm(view, vhost, "amq.default", name)),
-            folded("Peek at a message", peekForm(view, vhost, name, () => paused.hasChildNodes())),
-            folded("Get messages", getForm(view, vhost, name)),
-            changeForm(view, vhost, name),
-            pauseForm(view, vhost, name),
-            stuck.pauseForm,
-            keyBacklogForms(view, vhost, name),
-            folded("Return dead letters to their origin", redriveForm(view, vhost, name)),
-            forms.move,
-            forms.purge,
-        ),
+        menu.element,
     );
     view.live(async () => {
-        const [queue, bound] = await Promise.all([
+        const [reported, bound] = await Promise.all([
             view.get(["queues", vhost, name], charts.query()),
             view.get(["queues", vhost, name, "bindings"]),
         ]);
-        const known = current(queue);
-        const [stuckKeys, ofMembers, listedTenants, rings] = await Promise.all([
-            stuck.update(known),
-            members.update(queue.elastic && !isDown(queue), queue.consumer_details),
-            tenants.update(queue),
-            ringsThatFeed(view, known, bound),
+        const [stuckKeys, snapshot, listedTenants, rings] = await Promise.all([
+            stuck.update(current(reported)),
+            reported.elastic && !isDown(reported) ? members.fetch() : null,
+            tenants.update(reported),
+            ringsThatFeed(view, current(reported), bound),
         ]);
+        const queue = { ...reported, verdict: snapshot?.verdict?.kind ?? reported.verdict, stuck_keys: stuckKeys.total };
+        const known = current(queue);
+        const ofMembers = members.show(snapshot, queue, stuckKeys.holders);
         incident.update({ queue, members: ofMembers, stuck: stuckKeys, tenants: listedTenants, rings });
-        patch(summary, verdictBadge({ ...queue, verdict: ofMembers?.verdict?.kind, stuck_keys: stuckKeys.total }), !isDown(queue) && backlog(queue));
+        menu.offer("pauseKey", Boolean(queue.elastic));
+        patch(summary, verdictBadge(queue), !isDown(queue) && backlog(queue));
         patch(paused, pauseBanner(view, queue));
         patch(warnings, banners(queue));
         patch(replicas, replicasCard(queue));
@@ -291,11 +296,13 @@ export function queuePage(view) {
 }
 
 function getForm(view, vhost, name) {
-    const mode = choice([
+    const modes = [
         ["ack_requeue_true", "requeue (marked redelivered)"],
         ["ack_requeue_false", "acknowledge (remove from the queue)"],
         ["reject_requeue_false", "reject (dead-letter or drop)"],
-    ]);
+    ];
+    const markDanger = () => (mode.form.querySelector("button").className = mode.value === "ack_requeue_true" ? "primary" : "danger");
+    const mode = choice(modes, { onchange: markDanger });
     const amount = textInput({ type: "number", min: 1, max: 1000, value: "1", required: true });
     const encoding = choice([
         ["auto", "text where possible"],

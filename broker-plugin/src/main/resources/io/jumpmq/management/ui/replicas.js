@@ -2,6 +2,7 @@
 
 import { h } from "./dom.js";
 import { bytes, count, percent, someOf } from "./format.js";
+import { help } from "./help.js";
 import { isDown } from "./outage.js";
 import { badge, card, table, warning } from "./parts.js";
 import { href } from "./routes.js";
@@ -20,7 +21,7 @@ function progress(replica) {
 
 /** How many of the requested replicas are in sync and reachable. Takes a queue, or a ring's destination. */
 export function replicaCount({ replication }) {
-    return replication ? badge(`${replication.available} of ${replication.requested}`, replication.under_replicated ? "bad" : "good") : "–";
+    return replication ? badge(`${replication.available} of ${replication.requested}`, replication.under_replicated ? "change" : "good") : "–";
 }
 
 /** The warnings about a queue's replicas. */
@@ -57,6 +58,7 @@ export function replicasCard({ replication }) {
         replication &&
         card(
             "Replicas",
+            help("replica", "in sync"),
             h("p", { class: "muted" }, `Epoch ${replication.epoch}. A confirm waits for all replicas in sync, and needs at least ${replication.minimum}.`),
             table({ caption: "Replicas", columns, rows: replication.replicas, key: replica => replica.node }),
         )

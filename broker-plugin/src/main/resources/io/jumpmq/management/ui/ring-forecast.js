@@ -21,18 +21,18 @@ export function withMessages(change) {
 }
 
 /** The broker's warnings about a change. */
-export function warnings(preview) {
+function warnings(preview) {
     return preview.warnings.map(({ kind, message }) => warning(kind, "Warning:", `${message}.`));
 }
 
 /** The least possible movement, the warnings, the share of messages, the hot and paused keys that move, and an ordered ring's wait. */
-export function forecast(preview, { listsWarnings = true } = {}) {
+export function forecast(preview) {
     const { moved_message_share: share, moved_hot_keys: keys } = preview;
     return h(
         "div",
         null,
         h("p", null, "Minimum for these shares: ", h("b", { class: "whole" }, percent(preview.moved_minimum))),
-        listsWarnings && warnings(preview),
+        warnings(preview),
         share !== null &&
             h("p", null, "The keys that move carry about ", h("b", { class: "whole" }, percent(share)), " of the messages."),
         keys.length > 0 && table({ caption: "Hot keys that move", columns: COLUMNS, rows: keys.slice(0, ROWS) }),

@@ -2,7 +2,8 @@
 
 import { h } from "./dom.js";
 import { count, counted, dateTime, duration, someOf } from "./format.js";
-import { attempt, badge, card, confirm, notice, table, warning } from "./parts.js";
+import { help } from "./help.js";
+import { attempt, badge, banner, card, confirm, notice, table, warning } from "./parts.js";
 import { href } from "./routes.js";
 
 function timeout(millis) {
@@ -22,13 +23,15 @@ export function waitEstimate(wait) {
     return h("p", null, `${pause} for ${time}.`);
 }
 
-/** One warning for each ordered ring whose change a queue waits for. */
+/** One note for each ordered ring whose change a queue waits for. */
 export function waitNotes(queue) {
     return (queue.waits_for_rings ?? []).map(ring =>
-        warning(
+        banner(
+            "info",
             `ring ${ring}`,
             `Newer messages wait for a change of the ordered ring ${ring}.`,
             "This queue gained keys, and other queues must first settle their older messages.",
+            help("ordered ring", "settle"),
         ),
     );
 }
@@ -45,7 +48,7 @@ const CAUSES = {
 
 /** Marks a change of the history after which the ring gave up order. */
 export function lostOrderNote(lost) {
-    return lost !== null && [" ", badge("gave up order", "bad"), " ", h("small", null, CAUSES[lost.cause](lost.queue))];
+    return lost !== null && [" ", badge("gave up order", "change"), " ", h("small", null, CAUSES[lost.cause](lost.queue))];
 }
 
 /** A banner if the ring has given up order, and otherwise null. */
@@ -95,6 +98,7 @@ export function waitsCard(view, ring) {
     ];
     return card(
         "Waiting queues",
+        help("ordered ring", "settle", "epoch"),
         h(
             "p",
             null,

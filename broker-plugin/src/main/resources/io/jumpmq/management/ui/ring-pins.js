@@ -2,6 +2,7 @@
 
 import { h } from "./dom.js";
 import { count } from "./format.js";
+import { help } from "./help.js";
 import { actionButton, card, confirm, notice, table, warning } from "./parts.js";
 import { keyOf } from "./ring-figure.js";
 
@@ -37,6 +38,7 @@ export function pinsCard(view, ring) {
         ring.pins.length > 0 &&
         card(
             "Pinned weights",
+            help("pin"),
             h("p", { class: "muted" }, "A bind of these destinations succeeds, and gets the pinned weight. Weight 0 keeps a destination off the ring."),
             table({ caption: "Pinned weights", columns, rows: ring.pins, key: keyOf }),
         )

@@ -5,7 +5,7 @@ import { flowFigure } from "./flow-figure.js";
 import { count, counted, percent, someOf } from "./format.js";
 import { downWarning } from "./outage.js";
 import { badge, notice, table } from "./parts.js";
-import { forecast, warnings, withMessages } from "./ring-forecast.js";
+import { forecast, withMessages } from "./ring-forecast.js";
 import { acceptsPauses, movesPausedKeys } from "./ring-pauses.js";
 
 const ROWS = 100;
@@ -101,24 +101,22 @@ export class ChangePlan {
         this.element.classList.toggle("idle", idle);
         this.body.setAttribute("aria-busy", !this.#current);
         if (idle) {
-            patch(this.body, h("p", { class: "muted" }, "Change a weight to preview which keys would move."));
+            patch(this.body);
             return;
         }
         const warningCount = preview?.warnings.length ?? 0;
         const mayApply = preview !== null && this.#current && !this.#applying;
         patch(
             this.body,
-            h("div", { "data-key": "said" }, this.#said(), preview !== null && [forecast(preview, { listsWarnings: false }), downWarning(preview)]),
+            h("div", { "data-key": "said" }, this.#said(), preview !== null && [forecast(preview), downWarning(preview)]),
             h(
                 "div",
                 { class: "actions", "data-key": "actions" },
                 h("button", { type: "button", class: "primary", disabled: !mayApply, onclick: () => this.#apply(false) }, "Apply"),
                 h("button", { type: "button", disabled: !mayApply, title: "Later binds keep these weights", onclick: () => this.#apply(true) }, "Set and pin"),
                 h("button", { type: "button", disabled: this.#applying, onclick: this.#reset }, "Reset"),
-                warningCount > 0 && badge(counted(warningCount, "warning"), "bad"),
+                warningCount > 0 && badge(counted(warningCount, "warning"), "change"),
             ),
-            // Below the buttons, which must stay in sight on a small screen.
-            warningCount > 0 && h("div", { class: "banners", "data-key": "warnings" }, warnings(preview)),
             preview !== null &&
                 h(
                     "div",

@@ -2,8 +2,10 @@
 
 import { h } from "./dom.js";
 import { count, percent } from "./format.js";
+import { help } from "./help.js";
 import { attempt, badge, card, confirm, notice, table } from "./parts.js";
 import { href } from "./routes.js";
+import { problemBadge, unservedBadge } from "./states.js";
 
 const pathOf = ring => ["rings", ring.vhost, ring.exchange];
 
@@ -62,7 +64,7 @@ function button(label, queue, action) {
 export function retirementsCard(view, ring) {
     const abandoned = ring.destinations
         .filter(one => one.destination_type === "queue" && one.consumers === 0 && ring.destinations.length > 1)
-        .map(one => ({ queue: one.destination, messages: one.messages, isBound: true }));
+        .map(one => ({ ...one, queue: one.destination, isBound: true }));
     const stranded = (ring.stranded ?? []).map(one => ({ ...one, isStranded: true }));
     const rows = [...ring.retirements, ...stranded, ...abandoned];
     if (rows.length === 0) {
@@ -70,12 +72,12 @@ export function retirementsCard(view, ring) {
     }
     const state = row => {
         if (row.isBound) {
-            return "no consumers";
+            return unservedBadge(ring, row) || "no consumers";
         }
         if (row.isStranded) {
-            return [badge("stranded", "bad"), " retired, but has received messages and has no consumer"];
+            return [problemBadge("stranded"), " retired, but has received messages and has no consumer"];
         }
-        const move = row.obstacle === null ? [badge("moving", "change")] : [badge("waiting", "bad"), " ", row.obstacle];
+        const move = row.obstacle === null ? [badge("moving")] : [problemBadge("retirement_blocked"), " ", row.obstacle];
         return row.bind_deferred ? [...move, " (bound again; returns afterwards)"] : move;
     };
     const action = row => {
@@ -93,5 +95,6 @@ export function retirementsCard(view, ring) {
         { title: "Moved", numeric: true, cell: row => (row.isBound || row.isStranded ? "" : count(row.moved)) },
         { title: "Actions", cell: action },
     ];
-    return card("Retire queues", table({ caption: "Queues that are retiring or have no consumers", columns, rows, key: row => row.queue }));
+    const list = table({ caption: "Queues that are retiring or have no consumers", columns, rows, key: row => row.queue });
+    return card("Retire queues", help("retirement"), list);
 }

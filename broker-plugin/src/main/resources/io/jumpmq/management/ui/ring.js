@@ -2,9 +2,10 @@
 
 import { h, patch } from "./dom.js";
 import { count, counted, dateTime, decimal, percent, probability } from "./format.js";
+import { help } from "./help.js";
 import { ignoredNotes } from "./ignored.js";
 import { downWarning, incomplete, ringBanners, ringsBanner } from "./outage.js";
-import { attempt, badge, card, confirm, facts, notice, table } from "./parts.js";
+import { attempt, badge, card, confirm, facts, notice, table, unbroken } from "./parts.js";
 import { ringReplicaBanner, ringReplicasCard } from "./replicas.js";
 import { keyOf, ringFigure, Tones } from "./ring-figure.js";
 import { forecast, withMessages } from "./ring-forecast.js";
@@ -48,6 +49,7 @@ const AGREEMENT = {
     unknown: ["change", "Some nodes did not respond."],
     different: ["bad", "Nodes that have applied the same changes have different rings: they send keys to different queues."],
 };
+const WEIGHTS_HINT = "Change a weight to preview which keys would move.";
 const TOLD = 8;
 
 function told(changes) {
@@ -58,7 +60,7 @@ function told(changes) {
 export function ringsPage(view) {
     const list = h("div");
     const banner = h("div");
-    view.title("Rings");
+    view.title("Rings", help("ring", "destination", "bucket", "ordered ring", "epoch", "digest"));
     view.add(banner, card("Consistent-hash exchanges", list));
     view.live(async () => {
         const rings = await view.get(view.vhost === "" ? ["rings"] : ["rings", view.vhost]);
@@ -107,9 +109,14 @@ async function revert(view, path, change) {
 
 const VERDICTS = {
     uniform: ["good", "The key distribution matches the weights, within random variation."],
-    "not uniform": ["bad", "The key distribution differs significantly from the weights."],
+    "not uniform": ["change", "The key distribution differs significantly from the weights."],
     "too few keys": ["plain", "Too few distinct keys have been seen to test the distribution."],
 };
+
+function testResult({ verdict: found, alpha }) {
+    const text = { "uniform": `passes: at least ${alpha}`, "not uniform": `fails: below ${alpha}` }[found];
+    return text && h("small", null, ` (${text})`);
+}
 
 function verdict(u) {
     const [kind, text] = VERDICTS[u.verdict] ?? ["plain", ""];
@@ -120,14 +127,14 @@ function verdict(u) {
             h(
                 "p",
                 { class: "verdict" },
-                badge("uneven load", "bad"),
+                badge("uneven load", "change"),
                 ` ${u.load.busiest} gets ${percent(u.load.share)} of the messages, ${decimal(u.load.ratio)} times its share. See the hot keys.`,
             ),
         u.down_share > 0 &&
             h("p", { class: "verdict" }, badge("down", "bad"), ` ${percent(u.down_share)} of the keys reach no queue, though they count as routed.`),
         incomplete(u.unanswered_nodes),
         facts([
-            ["p-value", h("span", null, probability(u.p_value), h("small", null, ` (below ${u.alpha}: not uniform)`))],
+            ["p-value", [probability(u.p_value), testResult(u)]],
             ["Chi-squared", u.chi_squared === null ? "–" : `${decimal(u.chi_squared)}, ${counted(u.degrees_of_freedom, "degree")} of freedom`],
             ["Cramér's V", decimal(u.cramers_v, 4)],
             ["Max-to-mean ratio", decimal(u.max_to_mean, 3)],
@@ -190,7 +197,7 @@ export function ringPage(view) {
         draw();
     });
     const hotColumns = [
-        { title: "Key", cell: key => h("code", null, key.key) },
+        { title: "Key", cell: key => unbroken(key.key, h("code", null, key.key)) },
         { title: "Share of messages", numeric: true, cell: key => percent(key.share) },
         { title: "Destination", cell: key => key.destination ?? "(unroutable)" },
         {
@@ -218,19 +225,18 @@ export function ringPage(view) {
         h(
             "div",
             { class: "ring-page" },
-            card("Ring", figure),
-            card("Weights and shares", editor.element),
+            card("Ring", help("ring", "key", "bucket", "epoch", "digest", "ordered ring"), figure),
+            card("Weights and shares", help("destination", "weight", "pin"), h("p", { class: "muted" }, WEIGHTS_HINT), editor.element),
             plan.element,
+            h(
+                "div",
+                { class: "stack" },
+                pins,
+                retirements,
+                card("Uniformity", help("p-value"), judged),
+                h("div", { class: "columns" }, card("Where does a key go?", tester.element), card("Hot keys", help("hot key"), hot)),
+            ),
         ),
-        pins,
-        retirements,
-        h(
-            "div",
-            { class: "columns" },
-            card("Where does a key go?", tester.element),
-            card("Uniformity", judged),
-        ),
-        card("Hot keys", hot),
         replicas,
         nodes,
         card("Change history", history),

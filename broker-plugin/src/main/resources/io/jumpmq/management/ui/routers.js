@@ -2,6 +2,7 @@
 
 import { h, patch } from "./dom.js";
 import { count } from "./format.js";
+import { help } from "./help.js";
 import { badge, card, table } from "./parts.js";
 
 const TONES = { alive: "good", suspect: "change", down: "bad" };
@@ -29,6 +30,6 @@ function routersTable(rows) {
 export function routersPage(view) {
     const list = h("div");
     view.title("Routers");
-    view.add(card("All routers", list));
+    view.add(card("All routers", help("router"), list));
     view.live(async () => patch(list, routersTable(await view.get(["routers"]))));
 }

@@ -6,9 +6,10 @@ import { h } from "./dom.js";
 import { count } from "./format.js";
 import { listing } from "./listing.js";
 import { attempt, badge, choice, confirmByName, field, folded, form, notice, textInput } from "./parts.js";
+import { problemBadge } from "./states.js";
 import { vhostChoice } from "./vhosts.js";
 
-const STATES = { running: "good", flow: "change", blocked: "bad", terminated: "bad" };
+const PROBLEMS = { flow: "shovel_waiting", terminated: "shovel_stopped" };
 const ACK_MODES = [
     ["on-confirm", "on-confirm: loses no message"],
     ["on-publish", "on-publish: can lose messages"],
@@ -44,8 +45,8 @@ function end(status, side) {
 }
 
 const state = status => [
-    badge(status.state, STATES[status.state]),
-    [status.reason, status.warning].filter(Boolean).map(text => h("div", { class: "problem reason" }, text)),
+    PROBLEMS[status.state] ? problemBadge(PROBLEMS[status.state]) : badge(status.state, status.state === "running" ? "good" : "plain"),
+    [status.reason, status.warning].filter(Boolean).map(text => h("div", { class: "muted reason" }, text)),
 ];
 
 const STATUS_COLUMNS = [
@@ -86,7 +87,7 @@ export function shovelsPage(view) {
             "div",
             { class: "actions" },
             seesStatus && h("button", { type: "button", "aria-label": `Restart ${shovel.name}`, onclick: () => restart(shovel) }, "Restart"),
-            h("button", { type: "button", "aria-label": `Delete ${shovel.name}…`, onclick: () => remove(shovel) }, "Delete…"),
+            h("button", { type: "button", class: "danger", "aria-label": `Delete ${shovel.name}…`, onclick: () => remove(shovel) }, "Delete…"),
         );
     view.title("Shovels", !seesStatus && h("span", { class: "muted" }, "To see their status, you need the monitoring tag."));
     listing(view, {

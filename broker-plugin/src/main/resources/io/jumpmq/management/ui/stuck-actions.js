@@ -15,7 +15,7 @@ const VERBS = {
     retry: { text: "Retry", past: "Retried", done: "The key’s delay has ended." },
     pause: { text: "Pause", past: "Paused", done: "The key is paused." },
     resume: { text: "Resume", past: "Resumed", done: "The key is resumed." },
-    skip: { text: "Skip" },
+    skip: { text: "Skip", kind: "danger" },
 };
 
 export const lastOutcome = row => row.last_outcome?.replaceAll("_", " ");
@@ -36,7 +36,7 @@ function confirmKeys(verb, title, rows, total, remark) {
         total > rows.length && h("p", null, `These ${count(rows.length)} of ${count(total)} are the oldest.`),
         table({ caption: `Keys to ${verb}`, columns: PREVIEW_COLUMNS, rows }),
     ];
-    return confirm({ title, told, button: VERBS[verb].text });
+    return confirm({ title, told, button: VERBS[verb].text, kind: VERBS[verb].kind });
 }
 
 /** The actions on the keys of one queue. A row is a stuck key as the API lists it. */
@@ -114,7 +114,7 @@ export class KeyActions {
         await this.#sendSkips(rows, false, sent);
         const left = rows.filter((row, index) => results[index] === "no_dead_letter_target");
         const told = h("p", null, "No queue would receive their dead letters, so they will be lost.");
-        if (left.length > 0 && (await confirm({ title: `Drop ${counted(left.length, "message")}?`, told, button: "Drop" }))) {
+        if (left.length > 0 && (await confirm({ title: `Drop ${counted(left.length, "message")}?`, told, button: "Drop", kind: "danger" }))) {
             await this.#sendSkips(left, true, sent);
         }
         const number = kind => results.filter(result => result === kind).length;
@@ -154,7 +154,7 @@ export class KeyActions {
                 await this.#finish(`The message was ${result.dead_lettered ? "dead-lettered" : "dropped"}.`);
             }
         };
-        if (!(await confirm({ title: "Skip this message?", told: shownMessage(message), button: "Skip" }))) {
+        if (!(await confirm({ title: "Skip this message?", told: shownMessage(message), button: "Skip", kind: "danger" }))) {
             return;
         }
         try {
@@ -164,7 +164,7 @@ export class KeyActions {
                 throw error;
             }
             const told = h("p", null, "No queue would receive its dead letter, so it will be lost.");
-            if (await confirm({ title: "Drop this message?", told, button: "Drop" })) {
+            if (await confirm({ title: "Drop this message?", told, button: "Drop", kind: "danger" })) {
                 await send(true);
             }
         }

@@ -3,15 +3,16 @@
 import { ApiError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration } from "./format.js";
+import { help, helpFor } from "./help.js";
 import { keyFields, shownKey, shownMessage } from "./messages.js";
-import { actionButton as button, attempt, badge, card, dangerButton, field, folded, form, pager, table, textInput } from "./parts.js";
+import { actionButton as button, attempt, badge, card, dangerButton, field, form, pager, table, textInput, unbroken } from "./parts.js";
 import { durationField } from "./pause.js";
 import { KeyActions, lastOutcome } from "./stuck-actions.js";
 
 const PAGE_SIZE = 10;
 
 const idOf = row => `${row.hex} ${row.sequence}`;
-const note = text => text && h("div", { class: "muted" }, h("small", null, text));
+const detail = text => text && h("div", null, h("small", null, text));
 
 /** The part of a queue's page that lists its stuck keys. */
 export class StuckKeys {
@@ -26,7 +27,9 @@ export class StuckKeys {
     #bulk = h("div", { class: "actions" });
     #list = h("div", { class: "stuck" });
     #peeked = h("div", { "aria-live": "polite" });
-    element = card("Stuck keys", h("div", { class: "filter" }, field("Search keys", this.#search), this.#bulk), this.#list, this.#peeked);
+    #notes = h("div", { class: "notes" });
+    #filter = h("div", { class: "filter" }, field("Search keys", this.#search), this.#bulk);
+    element = card("Stuck keys", help("stuck key", "parked key", "holder", "skip", "settle"), this.#notes, this.#filter, this.#list, this.#peeked);
     actions;
     pauseForm;
 
@@ -39,12 +42,14 @@ export class StuckKeys {
         const key = keyFields("Key to pause", "Its messages wait, and the other keys continue.", { required: true });
         const time = durationField("Pause the key for");
         const submit = () => this.actions.onOne("pause", { ...key.value(), ...time.value() });
-        this.pauseForm = folded("Pause a key", form({ button: "Pause the key", fields: [key.elements, time.element], submit }));
+        this.pauseForm = form({ button: "Pause the key", fields: [key.elements, time.element], submit });
         this.element.hidden = true;
-        this.pauseForm.hidden = true;
     }
 
-    /** Shows the keys as they are now. Returns the `total` of all stuck keys, whatever is searched, and the `oldest`. */
+    /**
+     * Shows the keys as they are now. Returns the `total` of all stuck keys, whatever is searched, the `holders` of those that
+     * are listed, and the `oldest`. If a handler hangs, that is the oldest which a consumer holds.
+     */
     async update(queue) {
         this.#queue = queue;
         const isNarrowed = this.#search.value !== "" || this.#page > 1;
@@ -54,8 +59,8 @@ export class StuckKeys {
             this.#search.value = "";
         }
         this.element.hidden = total === 0;
-        this.pauseForm.hidden = !queue.elastic;
-        return { total, oldest: keys[0] };
+        const held = [...keys, ...page.keys].filter(row => row.state === "unacknowledged");
+        return { total, oldest: (queue.problem === "hanging" && held[0]) || keys[0], holders: held.map(row => row.holder) };
     }
 
     /** Takes the user to the list. */
@@ -101,13 +106,14 @@ export class StuckKeys {
 
     #draw() {
         const { total, keys, pages, problem } = this.#shown;
-        // In an outage, all rows have the same note.
-        const common = keys.length > 1 && keys.every(row => row.note === keys[0].note) && keys[0].note;
+        const notes = [...new Set(keys.map(row => row.note).filter(Boolean))];
+        const isCommon = keys.length > 1 && keys.every(row => row.note === notes[0]);
+        const label = note => (isCommon ? "Each key on this page" : `Note ${notes.indexOf(note) + 1}`);
+        patch(this.#notes, notes.map(note => h("p", null, h("b", null, `${label(note)}:`), " ", note, helpFor(note))));
         const summary = counted(total, this.#search.value === "" ? "stuck key" : "matching key");
         patch(
             this.#list,
-            table({ caption: "Stuck keys", columns: this.#columns(!common), rows: keys, key: idOf, empty: problem ?? "No stuck key matches." }),
-            common && note(`Each key on this page: ${common}`),
+            table({ caption: "Stuck keys", columns: this.#columns(row => !isCommon && row.note && label(row.note)), rows: keys, key: idOf, empty: problem ?? "No stuck key matches." }),
             keys.length > 0 && pager(this.#page, pages, page => this.#turnTo(page), summary),
         );
         for (const box of this.#list.querySelectorAll("input")) {
@@ -121,18 +127,18 @@ export class StuckKeys {
         this.#draw();
     }
 
-    #columns(hasNotes) {
+    #columns(noteLabel) {
         const box = row =>
             h("input", { type: "checkbox", "aria-label": `Select ${row.key ?? row.hex}`, onchange: event => this.#select([row], event.target.checked) });
         const waiting = row => [...new Set([row.messages_waiting, row.messages_waiting_at_most])].map(n => count(n)).join(" to ");
         return [
             { title: "Key", cell: row => h("label", { class: "selectable" }, box(row), h("span", null, shownKey(row))) },
-            { title: "State", cell: row => [badge(row.state, row.state === "paused" ? "change" : "bad"), hasNotes && note(row.note)] },
+            { title: "State", cell: row => [badge(row.state, "change"), detail(noteLabel(row))] },
             { title: "Last outcome", cell: row => lastOutcome(row) ?? "–" },
             { title: "Age", numeric: true, cell: row => duration(row.age_milliseconds) },
             { title: "Attempts", numeric: true, minor: true, cell: row => count(row.attempts) },
             { title: "Next attempt", numeric: true, minor: true, cell: row => duration(row.next_attempt_milliseconds) },
-            { title: "Holder", minor: true, cell: row => h("bdi", null, row.holder ?? "–") },
+            { title: "Holder", minor: true, cell: row => unbroken(row.holder ?? "–") },
             { title: "Waiting", numeric: true, minor: true, cell: waiting },
             { title: "Actions", cell: row => this.#buttons(row) },
         ];
@@ -168,11 +174,11 @@ export class StuckKeys {
 
     #buttonsForAll() {
         const search = this.#search.value;
-        const action = (text, verb) => button(`${text} all ${search === "" ? "keys" : "matches"}…`, () => this.actions.onAll(verb, search));
+        const action = (text, verb, create = button) => create(`${text} all ${search === "" ? "keys" : "matches"}…`, () => this.actions.onAll(verb, search));
         return [
             action("Retry", "retry"),
             this.#queue.elastic && action("Resume", "resume"),
-            action("Skip", "skip"),
+            action("Skip", "skip", dangerButton),
             button("Select this page", () => this.#select(this.#shown.keys, true)),
         ];
     }

@@ -3,18 +3,21 @@
 import { ApiError } from "./api.js";
 import { escaped, h, patch } from "./dom.js";
 import { count, counted, duration, rate } from "./format.js";
+import { help } from "./help.js";
 import { purgeAfterPreview } from "./key-backlog.js";
-import { actionButton as button, badge, card, dangerButton, field, folded, form, notice, shortTable, textInput } from "./parts.js";
+import { actionButton as button, badge, card, dangerButton, field, folded, form, notice, shortTable, textInput, unbroken } from "./parts.js";
 import { askForPause, durationField } from "./pause.js";
+import { problemBadge } from "./states.js";
 
 const MOST_ROWS = 100;
+/** The problem of a tenant that is held back, and the cause if that problem has several. */
 const HOLDS = {
-    pause: ["paused", "change"],
-    back_off: ["back-off", "change"],
-    outage: ["outage", "bad"],
-    trial: ["trial", "bad"],
-    rate: ["rate", "plain"],
-    max_unacked: ["max unacked", "plain"],
+    pause: ["tenant_paused"],
+    back_off: ["tenant_backing_off"],
+    outage: ["tenant_outage"],
+    trial: ["tenant_outage", "crashes workers"],
+    rate: ["tenant_limited", "by its rate"],
+    max_unacked: ["tenant_limited", "by max unacked"],
 };
 const RULES = {
     weight: ["Tenant weight", "A whole number, or a fraction below 1."],
@@ -25,16 +28,17 @@ const RULES = {
 
 /** A name as text. Characters that cannot be seen are shown as escapes. */
 const visible = name => name.replace(/\p{Cc}|^\s|\s$/gu, escaped);
-const shown = name => (name === "" ? h("i", null, "no tenant") : h("code", null, h("bdi", null, visible(name))));
+const shown = name => (name === "" ? h("i", null, "no tenant") : unbroken(visible(name), h("code", null, visible(name))));
 const rules = values => Object.entries(values).map(([name, value]) => `${name.replace("_", " ")} ${value}`).join(", ");
 
 function hold(row) {
-    const [text, kind] = HOLDS[row.held_by] ?? [];
+    const [kind, cause] = HOLDS[row.held_by] ?? [];
     const left = row.resumes_in_milliseconds ?? (row.back_off_milliseconds || null);
     return [
-        text ? badge(text, kind) : !row.full && "–",
+        kind && problemBadge(kind),
+        cause && h("div", null, h("small", null, cause)),
         left !== null && h("div", { class: "muted" }, h("small", null, `resumes in ${duration(left)}`)),
-        row.full && [" ", badge("full", "bad")],
+        row.full && [" ", badge("full", "change")],
     ];
 }
 
@@ -53,7 +57,7 @@ export class Tenants {
         const tenant = textInput({});
         const fields = field("Tenant", tenant, "Leave empty for the messages without a tenant.");
         const other = folded("Manage a tenant that is not listed", form({ button: "Manage…", fields, submit: () => this.manage(tenant.value) }));
-        this.element = card("Tenants", this.#list, this.#chosen, this.#result, other);
+        this.element = card("Tenants", help("tenant", "weight", "failure", "back-off", "outage"), this.#list, this.#chosen, this.#result, other);
         this.element.hidden = true;
     }
 
@@ -85,10 +89,10 @@ export class Tenants {
             { title: "Oldest", numeric: true, cell: row => duration(row.oldest_milliseconds) },
             { title: "Deliveries", numeric: true, cell: row => rate(row.deliveries_per_second) },
             { title: "Failures", numeric: true, cell: row => rate(row.failures_per_second) },
-            { title: "Held by", cell: hold },
-            { title: "Overrides", cell: row => rules(row.overrides) || "–" },
+            tenants.some(row => row.held_by || row.full) && { title: "State", cell: hold },
+            tenants.some(row => rules(row.overrides)) && { title: "Overrides", cell: row => rules(row.overrides) },
             { title: "Actions", cell: row => h("div", { class: "actions" }, actions(row)) },
-        ];
+        ].filter(Boolean);
         return [
             h("p", { class: "muted" }, `${counted(total, "tenant")} with messages, ${count(held_back)} held back. Defaults: ${rules(defaults)}.`),
             shortTable({ caption: "Tenants", columns, rows: tenants.slice(0, MOST_ROWS), key: row => row.tenant, empty: "No tenant has messages." }),

@@ -36,9 +36,9 @@ export const QUEUED_MESSAGES = {
     title: "Queued messages",
     format: count,
     series: object => [
-        { name: "Ready", tone: 0, points: levels(object.messages_ready_details) },
-        { name: "Unacknowledged", tone: 1, points: levels(object.messages_unacknowledged_details) },
-        { name: "Total", tone: 2, points: levels(object.messages_details) },
+        { name: "Ready", tone: 0, points: levels(object.messages_ready_details), now: object.messages_ready },
+        { name: "Unacknowledged", tone: 1, points: levels(object.messages_unacknowledged_details), now: object.messages_unacknowledged },
+        { name: "Total", tone: 9, points: levels(object.messages_details), now: object.messages, isArea: true },
     ],
 };
 
