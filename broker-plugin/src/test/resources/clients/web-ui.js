@@ -54,12 +54,12 @@ async function eventually(check) {
 
 /** A browser's window in which nothing may go wrong: errors and requests to other hosts are gathered. */
 class Window {
-  static async open(browser, {width = 1280, height = 900, colorScheme = 'light'} = {}) {
+  static async open(browser, {width = 1280, height = 900, colorScheme = 'light', hasTouch = false} = {}) {
     const window = new Window();
     window.faults = [];
     window.expected = new Set();
     window.unreachable = false;
-    window.context = await browser.newContext({viewport: {width, height}, colorScheme, acceptDownloads: true});
+    window.context = await browser.newContext({viewport: {width, height}, colorScheme, hasTouch, acceptDownloads: true});
     window.page = await window.context.newPage();
     window.page.setDefaultTimeout(60_000);
     window.page.on('pageerror', error => window.faults.push(`${error.stack}`));
@@ -109,11 +109,42 @@ async function unfold(page, summary) {
   return part(page, summary);
 }
 
+/** Chooses an action on a queue's page, and returns its form. */
+async function choose(page, title) {
+  await page.getByLabel('Action', {exact: true}).selectOption({label: title});
+  return page.getByRole('group', {name: title, exact: true});
+}
+
 const press = (where, name) => where.getByRole('button', {name, exact: true}).click();
+
+/** Presses a button that destroys something, which must look like one. */
+async function destroy(where, name) {
+  const button = where.getByRole('button', {name, exact: true});
+  assert.strictEqual(await button.getAttribute('class'), 'danger', `${name} looks harmless`);
+  await button.click();
+}
 
 async function confirmByName(page, name, button) {
   await page.getByRole('dialog').getByLabel('Name').fill(name);
-  await press(page.getByRole('dialog'), button);
+  await destroy(page.getByRole('dialog'), button);
+}
+
+/** Overwrites fields of the broker's answers, for states that are hard to reach or to hold. */
+function amend(page, url, fields) {
+  return page.route(url, async route => {
+    const json = await (await route.fetch()).json();
+    await route.fulfill({json: {...json, ...fields}});
+  });
+}
+
+/** Opens a page of the UI, and waits for its first answers. */
+async function openAt(browser, options, ...route) {
+  const window = await Window.open(browser, options);
+  await window.login();
+  await window.page.getByRole('heading', {name: 'Overview'}).waitFor();
+  await window.visit(...route);
+  await window.page.getByText('Loading…').waitFor({state: 'detached'});
+  return window;
 }
 
 const scenarios = {
@@ -197,7 +228,7 @@ const scenarios = {
     await page.getByRole('button', {name: `Retire ${destination}`}).click();
     await page.getByText("before that key's newer messages").waitFor();
     await page.getByRole('button', {name: 'Retire', exact: true}).click();
-    await page.getByText(`queue '${other}' is full`).waitFor();
+    await page.locator('td', {hasText: `queue '${other}' is full`}).locator('.badge.bad', {hasText: 'retirement blocked'}).waitFor();
     await page.screenshot({path: path.join(shots, 'retirement.png'), fullPage: true});
     await page.getByRole('button', {name: `Stop ${destination}`}).click();
     await page.getByRole('button', {name: 'Stop', exact: true}).click();
@@ -259,6 +290,11 @@ const scenarios = {
       assert.strictEqual(await page.locator('.located .destination').innerText(), expected.destination);
     }
     await page.locator('.pointer').waitFor();
+    const [figure, weights] = await Promise.all(['Ring', 'Weights and shares'].map(name => page.getByRole('region', {name, exact: true}).boundingBox()));
+    assert.strictEqual(figure.height, weights.height, 'an empty area beside the ring or the weights');
+    await amend(page, /api\/rings\/%2F\/orders$/, {verdict: 'uniform', p_value: 0.6437});
+    await page.getByText('0.6437 (passes: at least 0.001)').waitFor();
+    await page.unrouteAll({behavior: 'wait'});
 
     for (const width of [400, 600, 800, 950, 1000, 1210, 1280]) {
       await page.setViewportSize({width, height: 900});
@@ -400,14 +436,14 @@ const scenarios = {
     await banner('Keys are down: 50.0 % on orders');
     await page.getByText('No response from n3').waitFor();
     await page.getByRole('table', {name: 'Dropped messages'}).getByText('unreachable').waitFor();
-    await row('n3').locator('.badge.bad', {hasText: 'unreachable'}).waitFor();
+    await row('n3').locator('.badge.bad', {hasText: 'node absent'}).waitFor();
     assert.deepStrictEqual(await row('n1').locator('.badge').allInnerTexts(), ['running']);
 
     await window.visit('rings');
     await row('orders').locator('.badge.bad', {hasText: '50.0 %'}).waitFor();
     await window.visit('rings', '/', 'orders');
     await banner('50.0 % of the keys are down. They go to orders.region-europe.3 (on n3).');
-    assert.match(await row('orders.region-europe.1').innerText(), /running\s*n1\s+1\s+0 consumers/);
+    assert.match(await row('orders.region-europe.1').innerText(), /no consumers\s*n1\s+1\s+0 consumers/);
     await row('orders.region-europe.3').locator('.badge.bad', {hasText: 'down'}).waitFor();
     assert.strictEqual(await page.locator('.sector.down').count(), 1);
     await page.getByLabel('Weight of orders.region-europe.3', {exact: true}).fill('6');
@@ -505,7 +541,7 @@ const scenarios = {
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await window.visit('queues', '/', 'letters');
-    let form = await unfold(page, 'Publish a message');
+    let form = await choose(page, 'Publish a message');
     await form.getByLabel('Payload', {exact: true}).fill('Grüße');
     await form.getByRole('button', {name: 'Add a row'}).first().click();
     await form.getByLabel('Headers: name').fill('tenant');
@@ -524,11 +560,13 @@ const scenarios = {
     await form.getByRole('button', {name: 'Publish'}).click();
     await page.getByText('Published and routed.').waitFor();
     await eventually(async () => assert.strictEqual((await api('GET', ['queues', '/', 'letters'])).messages, 1));
-    form = await unfold(page, 'Get messages');
+    form = await choose(page, 'Get messages');
     await form.getByRole('button', {name: 'Get'}).click();
     await page.locator('.message pre', {hasText: /^Grüße$/}).waitFor();
     await page.locator('.message', {hasText: 'tenant7'}).waitFor();
     await page.locator('.queue-summary', {hasText: '1 ready'}).waitFor();
+    await form.getByLabel('Ack mode').selectOption('ack_requeue_false');
+    assert.strictEqual(await form.getByRole('button', {name: 'Get'}).getAttribute('class'), 'danger');
 
     // Moved, in their order; what no queue takes stays.
     await api('PUT', ['queues', '/', 'archive'], {durable: true});
@@ -540,7 +578,7 @@ const scenarios = {
         routing_key: key, payload: key, payload_encoding: 'string', properties: {},
       });
     }
-    form = await unfold(page, 'Move messages');
+    form = await choose(page, 'Move messages to another exchange');
     await form.getByLabel('To exchange').fill('sorting');
     await form.getByRole('button', {name: 'Move'}).click();
     await page.getByText('2 messages moved to sorting; stopped at the next one:').waitFor();
@@ -552,7 +590,7 @@ const scenarios = {
     const count = async queue => (await api('GET', ['queues', '/', queue])).messages;
     await eventually(async () => assert.deepStrictEqual([await count('letters'), await count('archive')], [1, 3]));
 
-    await unfold(page, 'Purge or delete');
+    await choose(page, 'Purge or delete this queue');
     const question = page.getByRole('dialog');
     const ask = async button => {
       await page.getByRole('button', {name: button}).click();
@@ -579,7 +617,7 @@ const scenarios = {
     await ask('Delete…');
     await page.goBack();
     await page.goForward();
-    await unfold(page, 'Purge or delete');
+    await choose(page, 'Purge or delete this queue');
     await question.waitFor({state: 'detached'});
     assert.strictEqual((await api('GET', ['queues', '/', 'letters'])).name, 'letters');
     await ask('Delete…');
@@ -839,11 +877,11 @@ const scenarios = {
     await page.getByLabel(`Weight of ${HOSTILE}`, {exact: true}).fill('5');
     await page.locator('.moved').waitFor();
     await harmless('queues', HOSTILE, HOSTILE);
-    const form = await unfold(page, 'Get messages');
+    const form = await choose(page, 'Get messages');
     await form.getByRole('button', {name: 'Get'}).click();
     assert.strictEqual(await page.locator('.message pre').innerText(), HOSTILE);
     await page.getByLabel('Virtual host', {exact: true}).first().selectOption(HOSTILE);
-    await unfold(page, 'Purge or delete');
+    await choose(page, 'Purge or delete this queue');
     await page.getByRole('button', {name: 'Delete…'}).click();
     await page.getByRole('dialog').getByLabel('Name').fill(HOSTILE);
     await page.getByRole('dialog').getByRole('button', {name: 'Delete the queue'}).click();
@@ -1015,7 +1053,7 @@ const scenarios = {
       await topics.getByText(exchange).waitFor();
     }
     // Clearing one exchange's topic permission must not lift the restriction on the other.
-    await press(topics.locator('tr', {hasText: 'events'}), 'Clear…');
+    await destroy(topics.locator('tr', {hasText: 'events'}), 'Clear…');
     await confirmByName(page, 'stage', 'Clear the topic permission');
     await topics.getByText('events').waitFor({state: 'detached'});
     assert.deepStrictEqual(await api('GET', ['topic-permissions']),
@@ -1078,11 +1116,12 @@ const scenarios = {
     await row('archive').locator('[data-label="Forwarded"]', {hasText: /^1$/}).waitFor();
     await save('refused', 'sesame');
     await row('refused').locator('.reason').waitFor();
+    await row('refused').locator('.badge.bad', {hasText: 'shovel stopped'}).waitFor();
     assert.strictEqual(await showsPassword(page), false);
     await page.screenshot({path: path.join(shots, 'shovels-1280.png'), fullPage: true});
     await Promise.all([page.waitForResponse(/archive\/restart$/), press(page, 'Restart archive')]);
     await page.getByText('Shovel archive is restarting.').waitFor();
-    await press(page, 'Delete refused…');
+    await destroy(page, 'Delete refused…');
     await confirmByName(page, 'refused', 'Delete the shovel');
     await row('refused').waitFor({state: 'detached'});
     await window.close();
@@ -1268,7 +1307,7 @@ const scenarios = {
       assert.strictEqual(await page.locator('.ring .sector').count(), 3);
       const waiting = await rows('Hand-overs that wait');
       assert.ok(waiting.length > 0 && waiting.every(row => /^(customer-\d+|\(none\))\s.*<img src=x/s.test(row)), `${waiting}`);
-      assert.match((await rows('Longest lines'))[0], /^\(none\)\s.*2,999$/s);
+      assert.match((await rows('Longest lines'))[0], /^\(none\)\s.*9\d\.\d %$/s);
       await page.getByLabel('Key', {exact: true}).fill('customer-1');
       await page.getByRole('button', {name: 'Locate'}).click();
       await page.locator('.located .bucket').waitFor();
@@ -1308,8 +1347,8 @@ const scenarios = {
     const dialog = page.locator('dialog[open]');
     await window.login();
     await page.locator('.problems').getByRole('link', {name: 'Show the stuck keys'}).click();
-    await page.locator('.badge.bad', {hasText: '3 stuck keys'}).waitFor();
-    await press(await unfold(page, 'Get messages'), 'Get');
+    await page.locator('.badge.change', {hasText: '3 stuck keys'}).waitFor();
+    await press(await choose(page, 'Get messages'), 'Get');
     await page.getByText('No message can be fetched now: all 30 that are ready').waitFor();
     await row('customer-13').getByText('rejected', {exact: true}).waitFor();
     await press(row('customer-13'), 'Peek');
@@ -1325,16 +1364,16 @@ const scenarios = {
 
     window.expected.add(409);
     await press(row('(none)'), 'Skip…');
-    await press(dialog, 'Skip');
-    await press(dialog, 'Drop');
+    await destroy(dialog, 'Skip');
+    await destroy(dialog, 'Drop');
     await page.getByText('The message was dropped.').waitFor();
     await api('PUT', ['queues', '/', 'dead'], {durable: true});
     await api('POST', ['bindings', '/', 'e', 'amq.fanout', 'q', 'dead'], {});
     await press(row('customer-13'), 'Skip…');
-    await press(dialog, 'Skip');
+    await destroy(dialog, 'Skip');
     await page.getByText('The message was dead-lettered.').waitFor();
     await press(row('<img'), 'Retry');
-    const pause = await unfold(page, 'Pause a key');
+    const pause = await choose(page, 'Pause a key');
     await pause.getByLabel('Key to pause').fill('customer-7');
     await press(pause, 'Pause the key');
     await press(row('customer-7'), 'Resume');
@@ -1349,9 +1388,9 @@ const scenarios = {
 
     await window.visit('queues', '/', 'dead');
     await page.getByRole('heading', {name: 'dead', exact: true}).waitFor();
-    await press(await unfold(page, 'Peek at a message'), 'Peek');
+    await press(await choose(page, 'Peek at a message'), 'Peek');
     await page.locator('.message', {hasText: 'x-death'}).waitFor();
-    await press(await unfold(page, 'Return dead letters'), 'Redrive…');
+    await press(await choose(page, 'Return dead letters to their origin'), 'Redrive…');
     await press(dialog, 'Return');
     await page.getByText('Returned 1 of 1 message.').waitFor();
     await eventually(async () => assert.strictEqual((await api('GET', ['queues', '/', 'orders'])).message_stats.ack, 29));
@@ -1370,7 +1409,7 @@ const scenarios = {
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await window.visit(...queue);
-    const form = await unfold(page, 'Change this queue');
+    const form = await choose(page, 'Change this queue');
     await form.getByLabel('New arguments: value').fill('elastic');
     await press(form, 'Add a row');
     await form.getByLabel('New arguments: name').last().fill('x-tenant-header');
@@ -1382,12 +1421,12 @@ const scenarios = {
     await page.getByText('Queue jobs changed.').waitFor();
     assert.deepStrictEqual((await api('GET', queue)).arguments, {'x-queue-type': 'elastic', 'x-tenant-header': HOSTILE});
 
-    await press(await unfold(page, 'Pause this queue'), 'Pause the queue');
+    await press(await choose(page, 'Pause this queue'), 'Pause the queue');
     await page.getByRole('button', {name: 'Resume the queue'}).first().waitFor();
-    const peek = await unfold(page, 'Peek at a message');
+    const peek = await choose(page, 'Peek at a message');
     await press(peek, 'Peek');
     await press(peek, 'Skip this message…');
-    await press(dialog, 'Skip the message');
+    await destroy(dialog, 'Skip the message');
     await page.getByText('The message was dropped.').waitFor();
     await press(peek, 'Peek');
     await page.locator('.message', {hasText: 'second'}).waitFor();
@@ -1401,19 +1440,19 @@ const scenarios = {
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await window.visit('queues', '/', 'orders');
-    const pause = await unfold(page, 'Pause this queue');
+    const pause = await choose(page, 'Pause this queue');
     await pause.getByLabel('Pause the queue for').selectOption('1 h');
     await press(pause, 'Pause the queue');
     const banner = page.locator('.banner', {hasText: 'and resumes in'});
     await banner.waitFor();
 
-    const backlog = await unfold(page, 'List or drop a key’s messages');
+    const backlog = await choose(page, 'List or drop a key’s messages');
     await backlog.getByLabel('Key to list').fill('a');
     await press(backlog, 'List');
     await page.getByText('The key has 10 messages.').waitFor();
     await backlog.getByLabel('Key to purge').fill('a');
     await press(backlog, 'Purge the key…');
-    await press(dialog, 'Purge');
+    await destroy(dialog, 'Purge');
     await page.getByText('Dropped 10 messages.').waitFor();
     for (const width of [390, 1280]) {
       await page.setViewportSize({width, height: 900});
@@ -1425,9 +1464,9 @@ const scenarios = {
     await press(page, 'Retry all keys…');
     await press(dialog, 'Retry');
     await page.getByText('Retried 2 keys.').waitFor();
-    await press(page, 'Skip all keys…');
-    await press(dialog, 'Skip');
-    await press(dialog, 'Drop');
+    await destroy(page, 'Skip all keys…');
+    await destroy(dialog, 'Skip');
+    await destroy(dialog, 'Drop');
     await page.getByText('Of 2 messages: 0 dead-lettered, 2 dropped.').waitFor();
     await press(banner, 'Resume the queue');
     await page.locator('.queue-summary .badge', {hasText: 'no consumers'}).waitFor();
@@ -1442,11 +1481,11 @@ const scenarios = {
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await window.visit('queues', '/', 'orders');
     window.expected.add(409);
-    await press(page, 'Skip its message…');
-    await press(dialog, 'Skip');
+    await destroy(page, 'Skip its message…');
+    await destroy(dialog, 'Skip');
     await page.getByText('The message was skipped. The queue still holds 1 dead letter ').waitFor();
-    await press(page, 'Skip all keys…');
-    await press(dialog, 'Skip');
+    await destroy(page, 'Skip all keys…');
+    await destroy(dialog, 'Skip');
     await page.getByText('Of 1 message: 1 skipped, 0 dropped. The queue still holds 2 dead letters ').waitFor();
     await window.close();
   },
@@ -1502,9 +1541,9 @@ const scenarios = {
 
     await card.getByLabel('Search keys').fill('customer-1');
     await card.getByText('11 matching keys').waitFor();
-    await press(card, 'Skip all matches…');
-    await press(dialog, 'Skip');
-    await press(dialog, 'Drop');
+    await destroy(card, 'Skip all matches…');
+    await destroy(dialog, 'Skip');
+    await destroy(dialog, 'Drop');
     await page.getByText('Of 11 messages: 0 dead-lettered, 11 dropped.').waitFor();
     await card.getByText('No stuck key matches.').waitFor();
     assert.strictEqual((await api('GET', ['queues', '/', 'orders'])).messages, 14);
@@ -1530,6 +1569,7 @@ const scenarios = {
         await page.setViewportSize({width, height});
         const box = await button.boundingBox();
         assert.ok(box.y + box.height <= height, `${name} ends at ${box.y + box.height} of ${height} pixels`);
+        assert.ok(await button.evaluate(one => one.parentElement === one.closest('.banner').lastChild), `${name} precedes its explanation`);
         assert.deepStrictEqual(await page.evaluate(inaccessible), []);
         await page.screenshot({path: path.join(shots, `incident-${queue}-${width}.png`), fullPage: true});
         assert.deepStrictEqual(await page.evaluate(clipped), []);
@@ -1545,7 +1585,7 @@ const scenarios = {
 
     await pressOnFirstScreen('flood', 'Purge its messages…');
     await dialog.getByText('Purge the tenant acme?').waitFor();
-    await press(dialog, 'Purge');
+    await destroy(dialog, 'Purge');
     await incident.getByText(/^Dropped [\d,]+ messages/).waitFor();
 
     window.expected.add(409);
@@ -1555,8 +1595,9 @@ const scenarios = {
     await incident.getByText('restart it after the skip').waitFor();
     const card = page.getByRole('region', {name: 'Stuck keys'});
     const skips = page.getByRole('button', {name: /^Skip( its message| selected)?…$/});
-    const onlyWaits = card.locator('tr', {hasText: 'customer-14'}).getByText('may be healthy');
+    const onlyWaits = card.locator('tr', {hasText: 'customer-14'}).getByText('Note 1');
     await onlyWaits.waitFor();
+    await card.getByText(/^Note 1: .*may be healthy/).waitFor();
     assert.strictEqual(await skips.count(), 2, 'only the banner and the first row offer a skip');
     await card.getByLabel('Search keys').fill('customer-14');
     await card.getByText('1 matching key').waitFor();
@@ -1564,19 +1605,19 @@ const scenarios = {
     await card.getByRole('button', {name: 'Select none'}).waitFor();
     assert.strictEqual(await skips.count(), 1, 'only the banner offers a skip');
     await press(card, 'Select none');
-    await press(card, 'Skip all matches…');
+    await destroy(card, 'Skip all matches…');
     await page.getByText('There is no key to skip.').waitFor();
     await card.getByLabel('Search keys').fill('');
     await card.getByText('2 stuck keys').waitFor();
     await press(card, 'Select this page');
-    await press(card, 'Skip selected…');
+    await destroy(card, 'Skip selected…');
     await dialog.getByText('The skip leaves out 1 key.').waitFor();
     await press(dialog, 'Cancel');
     await press(card, 'Select none');
-    await press(card, 'Skip all keys…');
+    await destroy(card, 'Skip all keys…');
     await dialog.getByText('Skip the first message of 1 key?').waitFor();
-    await press(dialog, 'Skip');
-    await press(dialog, 'Drop');
+    await destroy(dialog, 'Skip');
+    await destroy(dialog, 'Drop');
     await page.getByText('Of 1 message: 0 dead-lettered, 1 dropped.').waitFor();
     await page.reload();
     await incident.getByText('customer-14').waitFor();
@@ -1588,6 +1629,84 @@ const scenarios = {
     await pressOnFirstScreen(destination, 'Retire from shards…');
     await press(dialog, 'Retire');
     await incident.waitFor({state: 'hidden'});
+    await window.close();
+  },
+
+  async terms(browser) {
+    await declareRing('orders', {q1: 1});
+    const window = await openAt(browser, {width: 390, height: 667, hasTouch: true}, 'rings', '/', 'orders');
+    const {page} = window;
+    const box = page.locator('#explanation');
+    const button = page.getByRole('button', {name: 'Explain: destination, weight, pin'});
+    await button.tap();
+    assert.deepStrictEqual(await box.locator('dt').allInnerTexts(), ['destination', 'weight', 'pin']);
+    const {y, height} = await box.boundingBox();
+    const isInside = y >= 0 && y + height <= 668 && await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth);
+    assert.ok(isInside, 'the explanation is off the screen');
+    assert.deepStrictEqual(await page.evaluate(inaccessible), []);
+    await page.getByRole('heading', {name: 'Weights and shares'}).tap();
+    assert.strictEqual(await box.innerText(), '', 'a tap elsewhere leaves it open');
+    for (const key of ['Escape', 'Tab', 'Enter']) {
+      await button.press('Enter');
+      await box.getByText('A queue or exchange that is bound to a ring.').waitFor();
+      await page.keyboard.press(key);
+      assert.strictEqual(await box.innerText(), '', `${key} leaves it open`);
+    }
+    await window.close();
+  },
+
+  /** The queue has tenants, and a member that holds the messages of three keys with long names. */
+  async queuePage(browser) {
+    const window = await openAt(browser, {}, 'queues', '/', 'orders');
+    const {page} = window;
+    const card = name => page.getByRole('region', {name, exact: true});
+    await card('Stuck keys').getByText('3 stuck keys').waitFor();
+    assert.strictEqual(await card('Stuck keys').getByText('may be healthy').count(), 1, 'a note is repeated');
+    assert.strictEqual(await card('Stuck keys').locator('[data-stacked]').count(), 0, 'the table does not fit');
+    const lines = await card('Stuck keys').locator('td bdi').evaluateAll(all => all.map(name => name.getClientRects().length));
+    assert.deepStrictEqual(lines, [1, 1, 1, 1, 1, 1], 'a key or a member is broken');
+    assert.strictEqual(await page.locator('#content > .folds summary').filter({visible: true}).count(), 3);
+
+    await page.setViewportSize({width: 390, height: 844});
+    assert.ok((await page.locator('header').boundingBox()).height < 60, 'the header has several rows');
+    assert.ok((await card('Tenants').boundingBox()).y < (await card('Stuck keys').boundingBox()).y, 'the tenants come late');
+
+    await amend(page, /api\/queues\/%2F\/orders\?/, {messages_ready: 666, problem: 'hanging', problem_severity: 'critical'});
+    await page.locator('.queue-summary', {hasText: '666 ready'}).waitFor();
+    assert.strictEqual(await page.locator('.legend li', {hasText: 'Ready'}).locator('b').innerText(), '666');
+    assert.strictEqual(await card('Members').locator('[data-label="Backlog"]').innerText(), '100.0 %');
+    assert.strictEqual(await card('Members').locator('.badge.bad').innerText(), 'hanging');
+    const {members: [member]} = await api('GET', ['queues', '/', 'orders', 'members']);
+    await amend(page, /orders\/members$/, {members: [{...member, id: 'other', state: 'standby'}]});
+    await card('Members').locator('.badge', {hasText: 'hand-over'}).waitFor();
+    await page.locator('.chart .area').waitFor({state: 'attached'});
+    await page.unrouteAll({behavior: 'wait'});
+    await window.close();
+  },
+
+  async severities(browser) {
+    await api('PUT', ['queues', '/', 'orders'], {durable: true, arguments: {'x-queue-type': 'elastic'}});
+    const [node] = await api('GET', ['nodes']);
+    const window = await openAt(browser, {}, 'queues', '/', 'orders');
+    const {page} = window;
+    for (const [severity, tone] of [['info', 'plain'], ['warning', 'change'], ['critical', 'bad']]) {
+      await amend(page, /api\/queues\/%2F\/orders\?/, {problem: 'new_kind', problem_severity: severity});
+      await amend(page, /orders\/members$/, {verdict: {kind: 'new_kind', summary: 'A bucket waits.', advice: 'Wait.'}});
+      await page.reload();
+      await page.locator(`.queue-summary .badge.${tone}`, {hasText: 'new kind'}).waitFor();
+      const banner = page.locator(`.incident .banner.${severity}`, {hasText: 'A bucket waits. Wait.'});
+      assert.deepStrictEqual(await banner.getByRole('button').evaluateAll(all => all.map(one => one.ariaLabel)), ['Explain: bucket, verdict']);
+    }
+    await amend(page, /orders\/members$/, {});
+    await page.locator('.incident .banner.critical', {hasText: 'The queue has the problem “new kind”.'}).waitFor();
+
+    for (const [severity, tone] of [['warning', 'change'], ['critical', 'bad']]) {
+      await amend(page, /api\/problems$/, {problems: [{type: 'node', name: node.name, kind: 'out_of_service', severity}]});
+      await window.visit('nodes');
+      await page.locator(`.nodes .badge.${tone}`, {hasText: 'out of service'}).waitFor();
+      assert.strictEqual(await page.locator('.nodes .badge').count(), 1);
+    }
+    await page.unrouteAll({behavior: 'wait'});
     await window.close();
   },
 
@@ -1607,7 +1726,7 @@ const scenarios = {
       await page.locator('#content').getByText(shown).first().waitFor();
       assert.doesNotMatch(await page.locator('html').textContent(), /\p{Bidi_Control}/u, route[0]);
     }
-    await press(await unfold(page, 'Purge or delete'), 'Purge…');
+    await press(await choose(page, 'Purge or delete this queue'), 'Purge…');
     await confirmByName(page, shown, 'Purge the queue');
     await page.getByText(`Queue ${shown} purged.`).waitFor();
 
@@ -1642,6 +1761,7 @@ const scenarios = {
     await card.getByLabel('Pause the tenant for').selectOption('1 h');
     await press(card, 'Pause the tenant');
     await page.locator('.banner', {hasText: 'Tenant \'acme\' is paused'}).getByRole('button', {name: 'Resume the tenant'}).waitFor();
+    await row('acme').locator('.badge.plain', {hasText: 'tenant paused'}).waitFor();
     for (const width of [390, 1280]) {
       await page.setViewportSize({width, height: 900});
       assert.deepStrictEqual(await page.evaluate(inaccessible), []);
@@ -1650,7 +1770,7 @@ const scenarios = {
     }
 
     await press(card, 'Purge the tenant…');
-    await press(page.locator('dialog[open]'), 'Purge');
+    await destroy(page.locator('dialog[open]'), 'Purge');
     await card.getByText(/Dropped \d+ messages/).waitFor();
     await press(row('acme'), 'Resume');
     await card.locator('.badge', {hasText: 'paused'}).waitFor({state: 'detached'});
@@ -1691,7 +1811,7 @@ const scenarios = {
 
     await api('PUT', ['vhost-limits', '/', 'max-queues'], {value: 9});
     await window.visit('limits');
-    await page.locator('tr', {hasText: 'max-queues'}).getByRole('button', {name: 'Remove'}).click();
+    await destroy(page.locator('tr', {hasText: 'max-queues'}), 'Remove');
     form = await unfold(page, 'Set a user limit');
     await form.getByLabel('User').fill('guest');
     await form.getByLabel('Value').fill('7');
@@ -1704,7 +1824,7 @@ const scenarios = {
     await api('POST', ['exchanges', '/', 'later', 'publish'], message);
     await window.visit('exchanges', '/', 'later');
     await page.getByRole('link', {name: 'peek with due times'}).click();
-    await (await unfold(page, 'Peek at a message')).getByRole('button', {name: 'Peek'}).click();
+    await (await choose(page, 'Peek at a message')).getByRole('button', {name: 'Peek'}).click();
     await page.locator('.message', {hasText: /Due\d/}).waitFor();
     await window.close();
   },
@@ -1769,11 +1889,11 @@ const scenarios = {
     await messages(2);
 
     const interval = page.getByLabel('Refresh');
-    const choose = async text => {
+    const refreshEvery = async text => {
       await Promise.all([page.waitForResponse(/\/bindings$/), interval.selectOption(text)]);
       await page.waitForLoadState('networkidle');
     };
-    await choose('Refresh: off');
+    await refreshEvery('Refresh: off');
     await page.reload();
     await messages(2);
     assert.strictEqual(await interval.inputValue(), 'off');
@@ -1784,7 +1904,7 @@ const scenarios = {
     await page.clock.runFor(60_000);
     await api('GET', ['overview']);
     assert.strictEqual(asked, 0, 'the page refreshes although refreshing is off');
-    await choose('Refresh: 3 s');
+    await refreshEvery('Refresh: 3 s');
     await messages(3);
 
     // A broker that is gone is told of, and so is its return.
@@ -1836,6 +1956,7 @@ const scenarios = {
     await page.getByRole('button', {name: 'Apply'}).press('Enter');
     await eventually(async () =>
       assert.strictEqual((await api('GET', ['rings', '/', 'keys'])).destinations[0].weight, 4));
+    await menu.press('Enter');
     const theme = page.getByRole('button', {name: /^Theme/});
     const background = () => page.evaluate(() => getComputedStyle(document.documentElement).backgroundColor);
     const light = await background();

@@ -11,16 +11,20 @@ import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.DeliverCallback;
 import io.jumpmq.config.Settings;
 import io.jumpmq.management.ElasticScene;
+import io.jumpmq.management.api.ProblemKind;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -43,6 +47,7 @@ class WebUiIT {
     private static final Path MODULES = Path.of(System.getProperty("clients.node.modules", "target/node_modules"))
             .toAbsolutePath();
     private static final Path PROGRAM = Path.of("src", "test", "resources", "clients", "web-ui.js");
+    private static final Path SCRIPTS = Path.of("src/main/resources/io/jumpmq/management/ui");
     private static final Path SCREENSHOTS = Path.of("target", "screenshots").toAbsolutePath();
 
     @TempDir
@@ -364,6 +369,45 @@ class WebUiIT {
             hanging.publish(1, "customer-13", "customer-14");
             play("incidents", broker);
         }
+    }
+
+    @Test
+    void explainsTermsByTouchAndByKeyboard() throws Exception {
+        play("terms");
+    }
+
+    @Test
+    void showsOneCountAndEachNoteOnceAndKeepsNamesWhole() throws Exception {
+        try (JumpMq broker =
+                        JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+                ElasticScene scene = new ElasticScene(broker, "orders", Map.of("x-tenant-word", 1));
+                Connection connection = connect(broker)) {
+            Channel channel = connection.createChannel();
+            channel.basicQos(3);
+            scene.publish(1, "acme-corp.order-10001", "acme-corp.order-10002", "acme-corp.order-10003");
+            scene.publish(5, "acme-corp.order-10001");
+            channel.basicConsume("orders", false, Map.of("x-member-id", "mail-worker-0"), new DefaultConsumer(channel));
+            play("queuePage", broker);
+        }
+    }
+
+    @Test
+    void showsAnyKindOfProblemWithTheSeverityThatTheBrokerGivesIt() throws Exception {
+        play("severities");
+    }
+
+    @Test
+    void derivedProblemsHaveTheSeveritiesOfTheBrokersTable() throws Exception {
+        List<MatchResult> entries = Pattern.compile("(?m)^ +(\\w+): \"(\\w+)\",$")
+                .matcher(Files.readString(SCRIPTS.resolve("states.js")))
+                .results()
+                .toList();
+        assertThat(entries).isNotEmpty().allSatisfy(entry -> {
+            ProblemKind kind = ProblemKind.valueOf(entry.group(1).toUpperCase(Locale.ROOT));
+            assertThat(entry.group(2))
+                    .as(kind.text())
+                    .isEqualTo(kind.severity(true).text());
+        });
     }
 
     @Test

@@ -97,7 +97,7 @@ export class ElasticMembers {
             card("Hand-overs that wait", help("hand-over", "owner", "holder", "settle"), this.#handOvers),
         );
         const weights = folded("Set a member’s weight", memberWeightForm(view, this.#path));
-        const terms = help("member", "bucket", "weight", "balance", "standby", "absent", "hand-over");
+        const terms = help("member", "bucket", "weight", "balance", "delivery window", "standby", "absent", "hand-over");
         this.element.append(card("Members", terms, this.#members, weights, assignment), h("div", { class: "columns" }, this.#linesCard, this.#hotKeysCard));
         this.element.hidden = true;
     }

@@ -98,9 +98,10 @@ export class Incident {
         const severity = problem?.severity ?? "info";
         const isPlain = !verdict && queue.state === "running";
         const isAboutKeys = ["stuck_keys", "hanging"].includes(problem?.kind);
+        // A queue can keep up and still have a problem, such as dead letters that wait.
+        const missesProblem = problem && verdict?.kind === "keeps_up" && ofTenant.length === 0;
         const told = [
-            verdict && !isToldByKey && (verdict.kind !== "keeps_up" || !problem || ofTenant.length > 0) &&
-                this.#verdict(verdict, problem, [...this.#remedies(queue, members, rings), ...ofTenant], members.connection),
+            verdict && !isToldByKey && !missesProblem && this.#verdict(verdict, problem, [...this.#remedies(queue, members, rings), ...ofTenant], members.connection),
             isPlain && lacksConsumers(queue) && this.#abandoned(queue, severity, rings),
             namesKey && this.#stuckKey(stuck, isAboutKeys ? severity : "warning"),
             !verdict && queue.back_off_milliseconds !== undefined && this.#backOff(queue),
