@@ -80,10 +80,11 @@ public class Worker {
             if (!ended.isDone()) {
                 channel.basicCancel(consumer);
                 ended.join();
+                pool.shutdown();
+                pool.awaitTermination(1, TimeUnit.HOURS); // The running jobs finish, and are acknowledged.
             }
         } finally {
-            pool.shutdown();
-            pool.awaitTermination(1, TimeUnit.HOURS); // The running jobs finish, and are acknowledged.
+            pool.shutdownNow(); // Do not wait after a cancel by the broker: a handler may hang.
         }
     }
 

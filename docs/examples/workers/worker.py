@@ -62,8 +62,8 @@ def work(connection, pool):
 nodes = [pika.URLParameters(uri) for uri in os.environ.get('AMQP_URI', 'amqp://localhost').split(',')]
 while not stopping:
     try:
-        with ThreadPoolExecutor(HANDLERS) as pool, pika.BlockingConnection(nodes) as connection:
-            work(connection, pool)
+        with pika.BlockingConnection(nodes) as connection:
+            work(connection, ThreadPoolExecutor(HANDLERS))  # A new pool, because a handler of the last one may hang.
     except (pika.exceptions.AMQPError, OSError) as error:
         print(f'{error!r}; connecting again in 1 s', file=sys.stderr)
         time.sleep(1)

@@ -437,7 +437,7 @@ assertThat(awaitRow("stuck_keys").path("cause").asText()).startsWith("Messages w
                         .asString()
                         .contains("critical", "has stopped acknowledging", "restart its consumer once"));
         assertThat(awaitRow("hanging").path("command").asText()).isEqualTo("jumpmq queues stuck work");
-        assertThat(run("queues", "members", "work").out()).contains("stalled", "': 127.0.0.1:");
+        assertThat(run("queues", "members", "work").out()).contains(" hanging ", "': 127.0.0.1:");
 
         assertThat(run("queues", "skip", "work", "--stuck-keys", "--yes").code())
                 .isZero();

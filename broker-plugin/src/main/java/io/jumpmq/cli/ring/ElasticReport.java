@@ -29,6 +29,7 @@ final class ElasticReport {
                 queue.path("bucket_count").asInt(),
                 printable(queue.path("hash_on").asText()),
                 queue.path("balance").asText("keys")));
+        String kind = queue.path("verdict").path("kind").asText();
         if (queue.has("verdict")) {
             JsonNode verdict = queue.path("verdict");
             String sentences = verdict.path("summary").asText() + " "
@@ -38,7 +39,7 @@ final class ElasticReport {
         if (queue.has("key_change")) {
             text.append(printable(queue.path("key_change").path("summary").asText()) + "\n");
         }
-        if (queue.path("skewed").asBoolean()) {
+        if (queue.path("skewed").asBoolean() && !kind.equals("no_key")) {
             text.append("WARNING: nearly all messages fall into one bucket, so one consumer gets them all."
                     + " Check that publishers set the key.\n");
         }

@@ -108,16 +108,17 @@ final class RetirementResources {
         map.put("detour", retirement.hasDetour());
         map.put("bind_deferred", !retirement.binds().isEmpty());
         map.putAll(
-                reported == null ? counts(null, null, "the queue's leader has not reported") : Listing.map(reported));
+                reported == null ? counts(null, null, "the queue's leader has not reported", false) : Listing.map(reported));
         return map;
     }
 
     private static Map<String, @Nullable Object> counts(
-            @Nullable Long moved, @Nullable Long messages, @Nullable String obstacle) {
+            @Nullable Long moved, @Nullable Long messages, @Nullable String obstacle, boolean isBlocked) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("moved", moved);
         map.put("messages", messages);
         map.put("obstacle", obstacle);
+map.put("blocked", isBlocked);
         return map;
     }
 
@@ -128,7 +129,7 @@ final class RetirementResources {
             QueueLeader leader = localLeader(call, retirement);
             RetirementProgress own = leader == null ? null : leader.retirementProgress();
             if (own != null) {
-                byQueue.put(retirement.queue(), counts(own.moved(), own.left(), own.obstacle()));
+                byQueue.put(retirement.queue(), counts(own.moved(), own.left(), own.obstacle(), own.isBlocked()));
             }
         }
         return Answer.of(byQueue);

@@ -12,7 +12,7 @@ import { KeyTester } from "./ring-keys.js";
 import { href } from "./routes.js";
 import { problemBadge } from "./states.js";
 
-const STATES = { active: "good", absent: "change" };
+const STATES = { active: "good", absent: "change", hanging: "change" };
 const MOST_ROWS = 200;
 const MOST_HAND_OVERS = 10;
 const UNAVAILABLE = 503;
@@ -40,9 +40,10 @@ function asRing({ members, bucket_count }) {
 /** A bucket by the key that stands for it. There is none if its messages are on disk, or the user may not read them. */
 const bucketName = row => (typeof row.hex === "string" ? shownKey(row) : h("span", { class: "muted" }, `a key in bucket ${row.bucket}`));
 
-function skewWarning({ skewed, hash_on, messages_without_key }) {
+function skewWarning({ skewed, hash_on, messages_without_key, verdict }) {
     return (
         skewed &&
+        verdict?.kind !== "no_key" &&
         warning(
             "skewed",
             "Nearly all messages fall into one bucket.",

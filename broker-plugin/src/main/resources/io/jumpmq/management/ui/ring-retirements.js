@@ -77,7 +77,7 @@ export function retirementsCard(view, ring) {
         if (row.isStranded) {
             return [problemBadge("stranded"), " retired, but has received messages and has no consumer"];
         }
-        const move = row.obstacle === null ? [badge("moving")] : [problemBadge("retirement_blocked"), " ", row.obstacle];
+        const move = row.obstacle === null ? [badge("moving")] : [row.blocked ? problemBadge("retirement_blocked") : badge("waiting"), " ", row.obstacle];
         return row.bind_deferred ? [...move, " (bound again; returns afterwards)"] : move;
     };
     const action = row => {

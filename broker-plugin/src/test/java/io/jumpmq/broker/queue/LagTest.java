@@ -384,7 +384,7 @@ class LagTest {
         assertThat(verdict().stalledMembers()).isZero();
         idle(10);
         assertThat(verdict().isStall()).isTrue();
-        assertThat(snapshot().members().get(0).state()).isEqualTo(ElasticSnapshot.State.STALLED);
+        assertThat(snapshot().members().get(0).state()).isEqualTo(ElasticSnapshot.State.HANGING);
     }
 
     @Test

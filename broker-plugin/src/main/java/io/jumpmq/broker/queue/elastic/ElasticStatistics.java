@@ -190,7 +190,7 @@ public final class ElasticStatistics {
                 ? 0
                 : parts.members().roster().assignment().bucketsOf(member.id());
         State healthy = buckets == 0 && !parts.buckets().isFree() ? State.STANDBY : State.ACTIVE;
-        State connected = present != null && present.hangs() ? State.STALLED : healthy;
+        State connected = present != null && present.hangs() ? State.HANGING : healthy;
         return new ElasticSnapshot.Member(
                 member.id(),
                 member.named(),

@@ -44,7 +44,7 @@ public record ElasticSnapshot(
         /** It has a consumer, but its weight gives it no bucket. */
         STANDBY,
         /** Its consumer has stopped acknowledging. */
-        STALLED,
+        HANGING,
         /**
          * It has no consumer. It still owns its buckets for a short time after its last consumer has left (the grace
          * period).
