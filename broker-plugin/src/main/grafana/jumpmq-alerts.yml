@@ -168,14 +168,12 @@ groups:
   - name: jumpmq-elastic-queues
     rules:
       - alert: JumpMqElasticQueueHasNoMembers
-        expr: |
-          max by (job, vhost, queue) (jumpmq_elastic_ready_messages)
-            and on (job, vhost, queue) jumpmq_queue_problem{kind="no_consumers", severity="critical"}
+        expr: max by (job, vhost, queue) (jumpmq_queue_problem{kind="no_consumers", severity="critical"})
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has {{ $value | humanize }} ready messages and no members"
+          summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has ready messages and no consumer"
           description: "Start its consumers."
           problems: no_consumers
       - alert: JumpMqConsumerHasNoPrefetchLimit

@@ -199,8 +199,6 @@ tests:
         values: 1x10 stale
       - series: jumpmq_queue_problem{job="mq", instance="n1", vhost="/", queue="q", kind="no_consumers", severity="critical"}
         values: _x11 1x9
-      - series: jumpmq_elastic_ready_messages{job="mq", instance="n1", vhost="/", queue="q"}
-        values: 7x20
     promql_expr_test:
       - expr: *firing
         eval_time: 10m

@@ -100,8 +100,8 @@ class WorkersPageTest {
     @ValueSource(strings = {"worker.py", "Worker.java", "SpringWorker.java", "work.js"})
     void aWorkerBacksOffExtendsALongJobAndFinishesItOnSigterm(String program) throws Exception {
         Process worker = start(program, TIMEOUT_MILLIS);
-Channel channel = connect();
-String exchange = exchangeOf(program);
+        Channel channel = connect();
+        String exchange = exchangeOf(program);
 
         channel.basicPublish(exchange, "a.1", null, "refused".getBytes(UTF_8));
         await().until(() -> calls.contains("refused"));
@@ -127,35 +127,35 @@ String exchange = exchangeOf(program);
     }
 
     @Tag("slow")
-@ParameterizedTest
-@ValueSource(strings = {"worker.py", "Worker.java", "SpringWorker.java", "work.js"})
-void aWorkerContinuesAfterTheBrokerHasCancelledItForAHang(String program) throws Exception {
-start(program, "600000"); // The job times out before its first extension.
+    @ParameterizedTest
+    @ValueSource(strings = {"worker.py", "Worker.java", "SpringWorker.java", "work.js"})
+    void aWorkerContinuesAfterTheBrokerHasCancelledItForAHang(String program) throws Exception {
+        start(program, "600000"); // The job times out before its first extension.
 
-connect().basicPublish(exchangeOf(program), "a.1", null, "hangs".getBytes(UTF_8));
+        connect().basicPublish(exchangeOf(program), "a.1", null, "hangs".getBytes(UTF_8));
 
-await().atMost(Duration.ofMinutes(1)).until(() -> calls.size() == 2);
-await().until(() -> api.get("queues/%2F/jobs").json().get("messages").asInt() == 0);
-}
+        await().atMost(Duration.ofMinutes(1)).until(() -> calls.size() == 2);
+        await().until(() -> api.get("queues/%2F/jobs").json().get("messages").asInt() == 0);
+    }
 
-private static String exchangeOf(String program) {
-return program.endsWith(".js") ? "jobs" : "amq.topic";
-}
+    private static String exchangeOf(String program) {
+        return program.endsWith(".js") ? "jobs" : "amq.topic";
+    }
 
-private Channel connect() throws Exception {
-ConnectionFactory factory = new ConnectionFactory();
-factory.setUri(broker.uri());
-Connection connection = factory.newConnection();
-opened.add(connection::abort);
-return connection.createChannel();
-}
+    private Channel connect() throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        Connection connection = factory.newConnection();
+        opened.add(connection::abort);
+        return connection.createChannel();
+    }
 
-private void answer(HttpExchange call) throws IOException {
+    private void answer(HttpExchange call) throws IOException {
         String job = new String(call.getRequestBody().readAllBytes(), UTF_8);
         boolean isRefused = job.equals("refused") && !calls.contains(job);
         boolean hangs = job.equals("hangs") && !calls.contains(job);
-calls.add(job);
-if (hangs || job.equals("long")) {
+        calls.add(job);
+        if (hangs || job.equals("long")) {
             longJobMayEnd.join();
         }
         call.getResponseHeaders().add("Retry-After", "300");
@@ -164,8 +164,11 @@ if (hangs || job.equals("long")) {
     }
 
     /** Starts a worker under a short consumer timeout, and waits until it consumes. */
-private Process start(String program, String leaseMillis) throws Exception {
-api.put("policies/%2F/short", "{\"pattern\": \".\", \"definition\": {\"consumer-timeout\": " + TIMEOUT_MILLIS + "}}").expect(201);
+    private Process start(String program, String leaseMillis) throws Exception {
+        api.put(
+                        "policies/%2F/short",
+                        "{\"pattern\": \".\", \"definition\": {\"consumer-timeout\": " + TIMEOUT_MILLIS + "}}")
+                .expect(201);
         HttpServer service = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         service.createContext("/", this::answer);
         service.setExecutor(threads);
@@ -191,11 +194,12 @@ api.put("policies/%2F/short", "{\"pattern\": \".\", \"definition\": {\"consumer-
                         "http://127.0.0.1:" + service.getAddress().getPort() + "/",
                         "HANDLER_TIMEOUT_MS",
                         "600000",
-                        "LEASE_MS", leaseMillis));
+                        "LEASE_MS",
+                        leaseMillis));
         Process process = builder.start();
         opened.add(0, () -> process.destroyForcibly().onExit().join());
-await().until(() -> !api.get("consumers").json().isEmpty());
-return process;
+        await().until(() -> !api.get("consumers").json().isEmpty());
+        return process;
     }
 
     private static List<String> command(String program) throws InterruptedException {

@@ -120,15 +120,11 @@ class ProblemsTest extends KeyScenario {
     void anElasticDeadLetterQueueWithoutConsumersIsOnlyAWarning() throws Exception {
         declare("failed", ELASTIC);
         declare("work", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "failed"));
-        publish("", "failed", Map.of(), "m");
-        assertThat(awaitRow("no_consumers").path("severity").asText())
-                .as("while the other queue may only delay messages")
-                .isEqualTo("critical");
+        publish("", "work", Map.of(), "m");
+        channel.basicReject(channel.basicGet("work", false).getEnvelope().getDeliveryTag(), false);
 
-        consume("work", 1);
-        await().untilAsserted(
-                        () -> assertThat(awaitRow("no_consumers").path("cause").asText())
-                                .startsWith("This dead-letter queue has 1 message"));
+        await().untilAsserted(() ->
+                assertThat(awaitRow("no_consumers").path("cause").asText()).contains("is a dead letter"));
         assertThat(api.get("queues/%2F/failed").json().path("problem_severity").asText())
                 .isEqualTo("warning");
         paste("queues peek");
@@ -189,24 +185,28 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
-void aKeyThatIsBlockedHasARowBeforeItIsListed() throws Exception {
-declare("work", ELASTIC);
-Channel worker = connection.createChannel();
-worker.basicConsume("work", false, (tag, delivery) -> {
-if (delivery.getBody().length == 0) {
-worker.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
-}
-}, tag -> {});
-publish("", "work", Map.of("customer", "blocked"), "hangs");
-publish("", "work", Map.of("customer", "blocked"), "waits");
-for (int key = 0; key < 100; key++) {
-publish("", "work", Map.of("customer", "k" + key), "");
-}
+    void aKeyThatIsBlockedHasARowBeforeItIsListed() throws Exception {
+        declare("work", ELASTIC);
+        Channel worker = connection.createChannel();
+        worker.basicConsume(
+                "work",
+                false,
+                (tag, delivery) -> {
+                    if (delivery.getBody().length == 0) {
+                        worker.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+                    }
+                },
+                tag -> {});
+        publish("", "work", Map.of("customer", "blocked"), "hangs");
+        publish("", "work", Map.of("customer", "blocked"), "waits");
+        for (int key = 0; key < 100; key++) {
+            publish("", "work", Map.of("customer", "k" + key), "");
+        }
 
-assertThat(awaitRow("stuck_keys").path("cause").asText()).startsWith("Messages wait behind a delivery");
-}
+        assertThat(awaitRow("stuck_keys").path("cause").asText()).startsWith("Messages wait behind a delivery");
+    }
 
-@Test
+    @Test
     void theConsumerCapacityFallsWhileMessagesWait() throws Exception {
         declare("work", Map.of());
         consume("work", 1);
@@ -437,6 +437,7 @@ assertThat(awaitRow("stuck_keys").path("cause").asText()).startsWith("Messages w
                         .asString()
                         .contains("critical", "has stopped acknowledging", "restart its consumer once"));
         assertThat(awaitRow("hanging").path("command").asText()).isEqualTo("jumpmq queues stuck work");
+        assertThat(api.get("queues/%2F/work").json().path("verdict").asText()).isEqualTo("hanging");
         assertThat(run("queues", "members", "work").out()).contains(" hanging ", "': 127.0.0.1:");
 
         assertThat(run("queues", "skip", "work", "--stuck-keys", "--yes").code())

@@ -59,7 +59,8 @@ class UnprotectedLimitTest extends KeyScenario {
 
     @Test
     void replacingAPolicyNamesTheKeysThatItLoses() {
-        assertThat(set("set_policy", "{\"dead-letter-exchange\": \"\", \"max-length\": 5}")).isEmpty();
+        assertThat(set("set_policy", "{\"dead-letter-exchange\": \"\", \"max-length\": 5}"))
+                .isEmpty();
         assertThat(set("set_policy", "{\"max-length\": 6}")).contains("no longer sets dead-letter-exchange.");
     }
 

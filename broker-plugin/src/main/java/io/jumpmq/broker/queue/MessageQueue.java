@@ -61,6 +61,7 @@ public final class MessageQueue {
     private final Consumers consumers;
     private final Lease lease;
     private final QueueLifecycle lifecycle;
+    private final KeptDeadLetters keptDeadLetters;
 
     // A change of the key or tenant replaces these.
     private volatile QueueParts parts;
@@ -80,6 +81,7 @@ public final class MessageQueue {
         this.consumers = assembly.parts().consumers();
         this.lease = assembly.parts().lease();
         this.lifecycle = new QueueLifecycle(name, settings, assembly);
+        this.keptDeadLetters = new KeptDeadLetters(name);
         takeParts();
     }
 
@@ -237,6 +239,7 @@ public final class MessageQueue {
     /** Looks for consumers that hang, or whose settings limit an elastic queue. It is called periodically. */
     public void reviewConsumers(long nowMillis) {
         deliveries.noteBacklog(nowMillis); // A purge has no time at which to note it.
+        keptDeadLetters.review(parts);
         parts.overdue().review(nowMillis);
         statistics().reviewConsumers(nowMillis);
     }
@@ -622,6 +625,11 @@ public final class MessageQueue {
     /** The single active or the exclusive consumer, if there is one. */
     public @Nullable QueueConsumer activeConsumer() {
         return consumers.active();
+    }
+
+    /** See {@link KeptDeadLetters}. Any thread may call it. */
+    public boolean keepsDeadLetters() {
+        return keptDeadLetters.arePresent();
     }
 
     /** See {@link Deliveries#consumerCapacity}. */

@@ -42,28 +42,34 @@ final class PolicyVerbs {
         policy.put("apply-to", ctl.applyTo);
         String path = ManagementClient.path(operator ? "operator-policies" : "policies", ctl.vhost, arguments.get(0));
         JsonNode before = definitionAt(ctl, path);
-ctl.client().put(path, policy);
-printWarnings(ctl, path, before);
-}
+        ctl.client().put(path, policy);
+        printWarnings(ctl, path, before);
+    }
 
-/** Missing if there is no such policy yet, or the node does not tell. */
-private static JsonNode definitionAt(CtlCommand ctl, String path) {
-try {
-return ctl.client().get(path).path("definition");
-} catch (ManagementException e) { // The request that sets the policy reports what matters.
-return MissingNode.getInstance();
-}
-}
+    /** Missing if there is no such policy yet, or the node does not tell. */
+    private static JsonNode definitionAt(CtlCommand ctl, String path) {
+        try {
+            return ctl.client().get(path).path("definition");
+        } catch (ManagementException e) { // The request that sets the policy reports what matters.
+            return MissingNode.getInstance();
+        }
+    }
 
     private static void printWarnings(CtlCommand ctl, String path, JsonNode before) {
         ctl.console().flush();
         try {
             JsonNode policy = ctl.client().get(path);
-            List<String> removed = before.propertyStream().map(Map.Entry::getKey).filter(key -> !policy.path("definition").has(key)).sorted().toList();
-if (!removed.isEmpty()) {
-ctl.console().printError("Warning: this has replaced the whole policy, which no longer sets " + String.join(", ", removed) + ".");
-}
-if (policy.has("warning")) {
+            List<String> removed = before.propertyStream()
+                    .map(Map.Entry::getKey)
+                    .filter(key -> !policy.path("definition").has(key))
+                    .sorted()
+                    .toList();
+            if (!removed.isEmpty()) {
+                ctl.console()
+                        .printError("Warning: this has replaced the whole policy, which no longer sets "
+                                + String.join(", ", removed) + ".");
+            }
+            if (policy.has("warning")) {
                 ctl.console().printError("Warning: " + policy.path("warning").asText());
             }
             for (JsonNode conflict : policy.path("policy_conflicts")) {

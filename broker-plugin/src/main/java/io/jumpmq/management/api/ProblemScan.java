@@ -1,8 +1,5 @@
 package io.jumpmq.management.api;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
@@ -10,14 +7,10 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.RingQueue;
 import io.jumpmq.security.Permission.Operation;
-import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
@@ -28,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class ProblemScan {
     private final Node node;
     private final long nowMillis;
-    private final Map<String, Set<QueueRecord>> deadLetterQueues = new HashMap<>();
 
     ProblemScan(Node node) {
         this.node = node;
@@ -54,10 +46,19 @@ final class ProblemScan {
         return rows;
     }
 
-    /** Adds the kind and the severity of a queue's most serious problem to its document. */
+    /**
+     * Adds the kind and the severity of a queue's most serious problem to its document. A ring's queue without consumers has
+     * {@code no_consumers}, because a more exact kind needs the reports of all nodes.
+     */
     void addWorst(Map<String, @Nullable Object> document, QueueRecord queue, boolean isUnserved) {
+        if (isUnserved) {
+            document.put("problem", ProblemKind.NO_CONSUMERS.text());
+            document.put(
+                    "problem_severity", ProblemKind.NO_CONSUMERS.severity(true).text());
+            return;
+        }
         Stream.ofNullable(node.broker().catalog().vhost(queue.vhost()))
-                .flatMap(vhost -> rows(vhost, queue, () -> false, isUnserved).stream())
+                .flatMap(vhost -> rows(vhost, queue, () -> false, false).stream())
                 .min(Problem.ORDER)
                 .ifPresent(row -> {
                     document.put("problem", row.get("kind"));
@@ -70,34 +71,6 @@ final class ProblemScan {
         QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
         return leader == null
                 ? List.of()
-                : new QueueProblems(vhost, queue, leader, mayRead, nowMillis)
-                        .rows(
-                                isUnserved,
-                                () -> deadLetterQueues
-                                        .computeIfAbsent(vhost.name(), name -> deadLetterQueuesOf(vhost))
-                                        .contains(queue));
-    }
-
-    /**
-     * The queues that get the dead letters of a queue with consumers. A queue without consumers may only delay its messages,
-     * so its target may be a work queue. Dead letters that keep their routing key are taken to have their queue's name.
-     */
-    private Set<QueueRecord> deadLetterQueuesOf(VirtualHost vhost) {
-        Set<QueueRecord> targets = new HashSet<>();
-        vhost.ordinaryQueues().forEach(source -> {
-            String name = source.settings().deadLetterExchange();
-            ExchangeRecord exchange = name == null ? null : vhost.exchange(name);
-            if (exchange != null && source.port().figures().consumers() > 0) {
-                byte[] key = Objects.requireNonNullElse(source.settings().deadLetterRoutingKey(), source.name())
-                        .getBytes(UTF_8);
-                VirtualHost.Routing routing = VirtualHost.Routing.uncounted();
-                vhost.routeOrDrop(
-                        exchange,
-                        node.format().message(exchange.name(), key, MessageProperties.NONE, new byte[0]),
-                        routing);
-                routing.queueStream().forEach(targets::add);
-            }
-        });
-        return targets;
+                : new QueueProblems(vhost, queue, leader, mayRead, nowMillis).rows(isUnserved);
     }
 }

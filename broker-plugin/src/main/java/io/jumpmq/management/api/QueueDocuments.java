@@ -273,7 +273,7 @@ final class QueueDocuments {
                     "verdict",
                     Explanation.insteadOf(elastic.verdict(), node, queue)
                             .map(state -> state.kind().text())
-                            .orElse(elastic.verdict().kind().text()));
+                            .orElseGet(() -> VerdictDocument.kind(elastic.verdict(), node, queue)));
             if (figures.ready() + figures.unacknowledged() > 0) {
                 map.put("oldest_message_milliseconds", elastic.oldestMillis());
             }

@@ -108,7 +108,9 @@ final class RetirementResources {
         map.put("detour", retirement.hasDetour());
         map.put("bind_deferred", !retirement.binds().isEmpty());
         map.putAll(
-                reported == null ? counts(null, null, "the queue's leader has not reported", false) : Listing.map(reported));
+                reported == null
+                        ? counts(null, null, "the queue's leader has not reported", false)
+                        : Listing.map(reported));
         return map;
     }
 
@@ -118,7 +120,7 @@ final class RetirementResources {
         map.put("moved", moved);
         map.put("messages", messages);
         map.put("obstacle", obstacle);
-map.put("blocked", isBlocked);
+        map.put("blocked", isBlocked);
         return map;
     }
 

@@ -2,14 +2,18 @@ package io.jumpmq.management.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
+import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
+import io.jumpmq.management.node.Node;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
@@ -43,7 +47,7 @@ final class VerdictDocument {
             "Deliveries resume by themselves, and start gradually; more consumers would not help.";
 
     private static final String UNORDERED_ADVICE =
-            "If the messages need no order, give each a message_id, and change the queue to x-hash-property=message_id.";
+            "If the messages need no order, give each a message_id, and change the queue to x-hash-property=message_id, without an x-hash-header.";
 
     private static final String TENANTS_ADVICE =
             " If one customer's messages delay all others, let them take turns: add"
@@ -67,6 +71,19 @@ final class VerdictDocument {
         map.put("outage_milliseconds", outage == null ? null : outage.durationMillis());
         map.put("failures_per_second", outage == null ? null : outage.failuresPerSecond());
         return map;
+    }
+
+    /** Whether the row {@code hanging} describes the same state as the verdict, which then takes its name. */
+    static boolean isHang(Verdict verdict, StuckFigures stuck) {
+        return stuck.overdueKeys() > 0 && (verdict.isStall() || verdict.kind() == Verdict.Kind.STUCK_KEYS);
+    }
+
+    /** The name of a verdict. Call it on the queue's leader. */
+    static String kind(Verdict verdict, Node node, QueueRecord queue) {
+        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
+        return leader != null && isHang(verdict, leader.keys().figures())
+                ? ProblemKind.HANGING.text()
+                : verdict.kind().text();
     }
 
     static String time(long millis) {
@@ -193,7 +210,10 @@ final class VerdictDocument {
             case HOT_KEY ->
                 "A key is never split: use a finer key or a faster consumer" + useAuto + ". " + UNORDERED_ADVICE;
             case NO_KEY ->
-                "More consumers would not help. Publish each message with its key as the routing key, which the default exchange cannot do, or in the header that x-hash-header names. "
+                (figures.tenants() == null
+                                ? "More consumers would not help."
+                                : "A tenant can then use only one consumer.")
+                        + " Publish each message with its key as the routing key, which the default exchange cannot do, or in the header that x-hash-header names. "
                         + UNORDERED_ADVICE;
             case SLOW_MEMBER ->
                 "Check its consumer" + useAuto + "." + (verdict.isStall() ? " " + HANG_ADVICE : "")

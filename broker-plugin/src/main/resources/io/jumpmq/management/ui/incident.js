@@ -18,7 +18,7 @@ import { lastOutcome, WAITING_ADVICE } from "./stuck-actions.js";
 const WIDESPREAD = ["outage", "recovering", "frequent_failures", "failing_member"];
 
 /** The verdicts that end if one member's connection is closed. */
-const OF_ONE_CONSUMER = ["slow_member", "failing_member", "no_prefetch_limit", "high_prefetch"];
+const OF_ONE_CONSUMER = ["hanging", "slow_member", "failing_member", "no_prefetch_limit", "high_prefetch"];
 
 const link = (text, ...target) => h("a", { class: "button", href: href(...target) }, text);
 

@@ -291,6 +291,12 @@ public final class ElasticFeed implements Feed {
                         || buckets.unsorted().maySort());
     }
 
+    @Override
+    public void loadOldest() {
+        loads.supplyOldest(true);
+        startLoad();
+    }
+
     // Gets.
 
     @Override

@@ -71,6 +71,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** See {@code Deliveries.consumerCapacity}. Any thread may call it. */
     double consumerCapacity(long nowMillis);
 
+    /** See {@code KeptDeadLetters}. Any thread may call it. */
+    boolean keepsDeadLetters();
+
     /** Null unless an operator has paused the queue. Any thread may call it. */
     @Nullable PausePeriod pausePeriod();
 
