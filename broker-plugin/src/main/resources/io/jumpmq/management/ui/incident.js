@@ -93,7 +93,7 @@ export class Incident {
         const verdict = members?.verdict?.kind === "paused" ? null : members?.verdict;
         const namesKey = stuck.oldest && queue.state !== "paused" && !WIDESPREAD.includes(verdict?.kind) && typeof verdict?.failing_tenant !== "string";
         const ofTenant = this.#tenantButtons(verdict, tenants);
-        const isToldByKey = namesKey && ["keeps_up", "stuck_keys"].includes(verdict?.kind) && ofTenant.length === 0;
+        const isToldByKey = namesKey && ["keeps_up", "stuck_keys", "hanging"].includes(verdict?.kind) && !verdict.member && ofTenant.length === 0;
         const problem = queueProblem(queue);
         const severity = problem?.severity ?? "info";
         const isPlain = !verdict && queue.state === "running";
