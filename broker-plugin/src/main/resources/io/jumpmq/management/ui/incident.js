@@ -93,7 +93,7 @@ export class Incident {
         const verdict = members?.verdict?.kind === "paused" ? null : members?.verdict;
         const namesKey = stuck.oldest && queue.state !== "paused" && !WIDESPREAD.includes(verdict?.kind) && typeof verdict?.failing_tenant !== "string";
         const ofTenant = this.#tenantButtons(verdict, tenants);
-        const isToldByKey = namesKey && ["keeps_up", "stuck_keys", "hanging"].includes(verdict?.kind) && !verdict.member && ofTenant.length === 0;
+        const isToldByKey = namesKey && ["keeps_up", "stuck_keys", "hanging"].includes(verdict?.kind) && ofTenant.length === 0;
         const problem = queueProblem(queue);
         const severity = problem?.severity ?? "info";
         const isPlain = !verdict && queue.state === "running";
@@ -103,7 +103,7 @@ export class Incident {
         const told = [
             verdict && !isToldByKey && !missesProblem && this.#verdict(verdict, problem, [...this.#remedies(queue, members, rings), ...ofTenant], members.connection),
             isPlain && lacksConsumers(queue) && this.#abandoned(queue, severity, rings),
-            namesKey && this.#stuckKey(stuck, isAboutKeys ? severity : "warning"),
+            namesKey && this.#stuckKey(stuck, isAboutKeys ? severity : "warning", isToldByKey && members.connection),
             !verdict && queue.back_off_milliseconds !== undefined && this.#backOff(queue),
         ].filter(Boolean);
         patch(
@@ -136,7 +136,8 @@ export class Incident {
         return banner("info", "back-off", "The queue backs off at a consumer’s request.", "Deliveries resume by themselves.", help("back-off"), resume);
     }
 
-    #stuckKey({ total, oldest }, severity) {
+    /** @param connection that of a consumer that has stopped acknowledging, if it is known */
+    #stuckKey({ total, oldest }, severity, connection) {
         const { actions } = this.#stuck;
         const act = (text, verb) => button(text, () => actions.onOne(verb, { hex: oldest.hex }));
         const outcome = lastOutcome(oldest);
@@ -153,6 +154,7 @@ export class Incident {
             oldest.may_be_healthy && `The message may be healthy. ${WAITING_ADVICE}`,
             help("stuck key", "parked key", "skip"),
             buttonRow(
+                connection && dangerButton("Close its connection…", () => this.#close(connection)),
                 offersSkip && dangerButton("Skip its message…", () => actions.skip(oldest)),
                 isPaused && act("Resume the key", "resume"),
                 oldest.state === "retrying" && act("Retry it now", "retry"),
