@@ -446,6 +446,8 @@
             <parseSurefireConfig>false</parseSurefireConfig>
             <excludedGroups>slow,sweep,long</excludedGroups>
             <excludedMethods>toString</excludedMethods>
+            <!-- The default mutators remove no assignment to a field, such as one that resets a flag. -->
+            <mutators>DEFAULTS,EXPERIMENTAL_MEMBER_VARIABLE</mutators>
             <jvmArgs>-Xmx768m,-XX:+UseSerialGC,-XX:TieredStopAtLevel=1</jvmArgs>
             <threads>2</threads>
             <!-- A timeout counts as a killed mutant, so a JVM that is still loading its classes must not reach it. -->

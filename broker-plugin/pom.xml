@@ -943,7 +943,7 @@
                   </targetClasses>
                   <targetTests>
                     <param>~io.jumpmq.broker.queue.(KeyPause|LastOutcome|OutageRules|RetryMemory|RetryRules|RunningTrial|SlowRestart|TenantOutageRules)Test</param>
-                    <param>~io.jumpmq.broker.queue.(TenantTrial|Trial|WaitingSuspect)Test</param>
+                    <param>~io.jumpmq.broker.queue.(TenantTrial|Trial|WaitingSuspect|WorkerRequests)Test</param>
                     <param>io.jumpmq.broker.queue.retry.*Test</param>
                   </targetTests>
                 </configuration>
@@ -957,15 +957,51 @@
                     <param>~io.jumpmq.broker.queue.delivery.(Consumers|Deliveries|DeliveryControl|HeadFeed|Relays|RoundRobinDispatcher)\b.*</param>
                     <param>~io.jumpmq.broker.queue.delivery.SingleActiveDispatcher\b.*</param>
                     <param>~io.jumpmq.broker.queue.elastic.(DeliveryRule|ElasticFeed|members.(DeliveryWindow|ElasticMembers|Roster)|turns.\w+)\b.*</param>
-                    <param>~io.jumpmq.broker.queue.elastic.lines.(BucketLine|Buckets|FetchTurns|KeyLines|OrderRule|ParkedKeys|SharedLine|UnsortedLines)\b.*</param>
                   </targetClasses>
                   <targetTests>
                     <param>~io.jumpmq.broker.queue.(AssignmentHeaders|BucketHandOver|BucketTurns|ChannelLimit|Claims|ConsumerTakeover|DeliveryMemory)Test</param>
                     <param>~io.jumpmq.broker.queue.(DeliveryOrder|DeliveryWindows|ElasticDrops|ExclusiveConsumer|Expiry|FairDispatch|HeadLoads|KeyOrder)Test</param>
                     <param>~io.jumpmq.broker.queue.(BoundedOvertaking|LateAcknowledgement|LengthLimit|LifeCycle|LineLimit|LoadWaits|ProbeDelivery|QuorumPriority|Relay)Test</param>
-                    <param>~io.jumpmq.broker.queue.(SingleActiveConsumer|TenantLimits|TenantTurns|UnsettledDeliveries|WaitingDeadLetters|WaitingSuspect)Test</param>
+                    <param>~io.jumpmq.broker.queue.(SingleActiveConsumer|TenantLimits|TenantTurns|UnsettledDeliveries|WaitingDeadLetters|WaitingSuspect|WorkerRequests)Test</param>
                     <param>io.jumpmq.broker.queue.delivery.*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.*Test</param>
+                  </targetTests>
+                </configuration>
+              </execution>
+              <execution>
+                <id>lines</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/lines</reportsDirectory>
+                  <targetClasses>
+                    <param>~io.jumpmq.broker.queue.(backlog.Pager|elastic.index.PositionLine)\b.*</param>
+                    <param>io.jumpmq.broker.queue.elastic.lines.*</param>
+                    <param>io.jumpmq.broker.queue.elastic.paging.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>~io.jumpmq.broker.queue.(BucketHandOver|BucketLoads|BucketPaging|BucketTurns|Claims|ConsumerTakeover|ElasticDrops|ElasticQueue|EntrySource)Test</param>
+                    <param>~io.jumpmq.broker.queue.(FairDispatch|KeyChange|KeyOrder|KeyPause|LineLimit|LoadWaits|Pager|ParkedKeys|RetryRules|TenantLimits)Test</param>
+                    <param>~io.jumpmq.broker.queue.(TenantTrial|TenantTurns|Trial|WorkerRequests)Test</param>
+                    <param>io.jumpmq.broker.queue.elastic.index.PositionLine*Test</param>
+                    <param>io.jumpmq.broker.queue.elastic.lines.*Test</param>
+                    <param>io.jumpmq.broker.queue.elastic.paging.*Test</param>
+                  </targetTests>
+                </configuration>
+              </execution>
+              <execution>
+                <id>limits</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/limits</reportsDirectory>
+                  <targetClasses>
+                    <param>~io.jumpmq.broker.queue.(BackOffs|WorkerRequests)\b.*</param>
+                    <param>io.jumpmq.broker.queue.limit.*</param>
+                    <param>io.jumpmq.broker.queue.tenant.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>~io.jumpmq.broker.queue.(BackOffLifeCycle|FairDispatch|LineLimit|TenantLimits|TenantOutageRules|TenantTurns|WorkerRequests)Test</param>
+                    <param>io.jumpmq.broker.queue.limit.*Test</param>
+                    <param>io.jumpmq.broker.queue.tenant.*Test</param>
                   </targetTests>
                 </configuration>
               </execution>

@@ -24,6 +24,7 @@ final class RecordingOutput implements QueueOutput {
     boolean hasCredit = true;
     boolean hasMemory = true;
     int wakes;
+    long lastOutstandingBytes;
     long idBytes;
     long maxIdBytes = Long.MAX_VALUE;
 
@@ -48,6 +49,7 @@ final class RecordingOutput implements QueueOutput {
 
     @Override
     public boolean reserve(long bytes, long outstandingBytes) {
+        lastOutstandingBytes = outstandingBytes;
         return hasMemory || outstandingBytes == 0;
     }
 

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.broker.queue.elastic.paging;
+
+import org.jspecify.annotations.NullMarked;

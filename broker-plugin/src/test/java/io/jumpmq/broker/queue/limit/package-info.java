@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.broker.queue.limit;
+
+import org.jspecify.annotations.NullMarked;
