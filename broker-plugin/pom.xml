@@ -943,7 +943,7 @@
                   </targetClasses>
                   <targetTests>
                     <param>~io.jumpmq.broker.queue.(KeyPause|LastOutcome|OutageRules|RetryMemory|RetryRules|RunningTrial|SlowRestart|TenantOutageRules)Test</param>
-                    <param>~io.jumpmq.broker.queue.(TenantTrial|Trial|WaitingSuspect|WorkerRequests)Test</param>
+                    <param>~io.jumpmq.broker.queue.(BatchFailure|DelayedRetry|HungHandler|ParkedKeys|RetryEdges|TenantTrial|Trial|WaitingSuspect|WorkerRequests)Test</param>
                     <param>io.jumpmq.broker.queue.retry.*Test</param>
                   </targetTests>
                 </configuration>
@@ -956,13 +956,15 @@
                   <targetClasses>
                     <param>~io.jumpmq.broker.queue.delivery.(Consumers|Deliveries|DeliveryControl|HeadFeed|Relays|RoundRobinDispatcher)\b.*</param>
                     <param>~io.jumpmq.broker.queue.delivery.SingleActiveDispatcher\b.*</param>
-                    <param>~io.jumpmq.broker.queue.elastic.(DeliveryRule|ElasticFeed|members.(DeliveryWindow|ElasticMembers|Roster)|turns.\w+)\b.*</param>
+                    <param>~io.jumpmq.broker.queue.elastic.(DeliveryRule|ElasticFeed|members.(DeliveryWindow|ElasticMembers|Roster))\b.*</param>
+                    <param>io.jumpmq.broker.queue.elastic.turns.*</param>
                   </targetClasses>
                   <targetTests>
                     <param>~io.jumpmq.broker.queue.(AssignmentHeaders|BucketHandOver|BucketTurns|ChannelLimit|Claims|ConsumerTakeover|DeliveryMemory)Test</param>
                     <param>~io.jumpmq.broker.queue.(DeliveryOrder|DeliveryWindows|ElasticDrops|ExclusiveConsumer|Expiry|FairDispatch|HeadLoads|KeyOrder)Test</param>
-                    <param>~io.jumpmq.broker.queue.(BoundedOvertaking|LateAcknowledgement|LengthLimit|LifeCycle|LineLimit|LoadWaits|ProbeDelivery|QuorumPriority|Relay)Test</param>
+                    <param>~io.jumpmq.broker.queue.(BoundedOvertaking|BucketLoads|LateAcknowledgement|LengthLimit|LifeCycle|LineLimit|LoadWaits|ProbeDelivery|QuorumPriority|Relay)Test</param>
                     <param>~io.jumpmq.broker.queue.(SingleActiveConsumer|TenantLimits|TenantTurns|UnsettledDeliveries|WaitingDeadLetters|WaitingSuspect|WorkerRequests)Test</param>
+                    <param>~io.jumpmq.broker.queue.(DeepPrefetch|DispatchEdges|ElasticQueue|KeyChange|Lag|ParkedKeys|RetryEdges|RetryRules)Test</param>
                     <param>io.jumpmq.broker.queue.delivery.*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.*Test</param>
                   </targetTests>

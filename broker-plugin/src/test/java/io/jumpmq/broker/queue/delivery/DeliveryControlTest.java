@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.delivery.DeliveryControl.Pause;
+import io.jumpmq.broker.queue.limit.BackOff;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.Rate;
@@ -163,5 +164,32 @@ class DeliveryControlTest {
 
         assertThat(control.isAtLimit(2_040)).isTrue();
         assertThat(control.isAtLimit(60_000)).isFalse();
+    }
+
+    @Test
+    void aBackOffIsReportedDuringItsWaitAndForASecondAfterItHasHeldAMessageBack() {
+        assertThat(control.backOffMillis(0)).isEmpty();
+        control.setBackOff(new BackOff(5_000));
+        assertThat(control.isRestricted()).isTrue();
+        assertThat(control.backOffMillis(4_999)).hasValue(1);
+        assertThat(control.backOffMillis(5_000)).isEmpty();
+
+        assertThat(control.mayDeliver(4_000)).isFalse();
+
+        assertThat(control.backOffMillis(5_999)).hasValue(0);
+        assertThat(control.backOffMillis(6_000)).isEmpty();
+    }
+
+    @Test
+    void theEndOfABackOffEndsItsTimerAndItsReport() {
+        control.setBackOff(new BackOff(60_000));
+        assertThat(control.mayDeliver(4_000)).isFalse();
+        assertThat(control.nextDeadline()).isEqualTo(60_000);
+
+        control.setBackOff(new BackOff(4_000));
+
+        assertThat(control.nextDeadline()).isEqualTo(QueueEntry.NEVER);
+        assertThat(control.mayPassThrough(4_000)).isTrue();
+        assertThat(control.backOffMillis(4_000)).isEmpty();
     }
 }

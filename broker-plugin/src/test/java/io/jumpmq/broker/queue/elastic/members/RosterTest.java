@@ -213,4 +213,51 @@ class RosterTest {
         assertThat(roster.review(0)).isEqualTo(moves);
         assertThat(bucketsOf("busy") < 32).isEqualTo(moves);
     }
+
+    @Test
+    void aFractionalWeightTakesEffectWithTheNextReview() {
+        connect("a", "b");
+        assertThat(roster.weightScale()).isOne();
+
+        roster.adopt(settings(Balance.AUTO, GRACE_MILLIS, Map.of("a", -25)));
+        roster.review(0);
+
+        assertThat(roster.weightScale()).isEqualTo(100);
+        assertThat(bucketsOf("a")).isBetween(12, 13);
+    }
+
+    @Test
+    void aRosterWithoutChangesNeedsNoReviewAndSavesNothing() {
+        roster.move(Map.of());
+        roster.save();
+
+        assertThat(roster.nextDeadline()).isEqualTo(Long.MAX_VALUE);
+        assertThat(roster.hasTenants()).isFalse();
+        assertThat(tables).isEmpty();
+    }
+
+    @Test
+    void aMoveIsAppliedOnlyOnce() {
+        connect("a", "b");
+        int bucket = moveOneBucket("a", "b");
+        roster.adopt(settings(Balance.KEYS, GRACE_MILLIS, Map.of()));
+        roster.review(0);
+
+        roster.adopt(settings(Balance.AUTO, GRACE_MILLIS, Map.of()));
+        roster.review(0);
+
+        assertThat(roster.assignment().ownerOf(bucket)).isEqualTo("a");
+    }
+
+    @Test
+    void anotherBalanceForgetsWhichMembersToAvoid() {
+        connect("a", "b", "c");
+        roster.avoid(Set.of("b"));
+        roster.adopt(settings(Balance.LOAD, 0, Map.of()));
+
+        roster.disconnect("c");
+        roster.review(0);
+
+        assertThat(bucketsOf("b")).isEqualTo(BUCKETS / 2);
+    }
 }
