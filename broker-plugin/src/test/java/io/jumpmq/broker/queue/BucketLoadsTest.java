@@ -223,7 +223,7 @@ class BucketLoadsTest {
     void aLoadThatFindsNothingToReadReleasesItsMemory() {
         SharedLine line = test.lineOf(test.publish("t.0.a"));
         test.publish(4, "t.1.a");
-        test.paging.pageOut(4 * line.head().footprint());
+        test.paging.pageOut(4L * line.head().footprint());
         test.loads.supplyGet(line, true);
 
         assertThat(test.load()).isEmpty();

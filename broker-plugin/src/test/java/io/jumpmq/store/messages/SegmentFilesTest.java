@@ -232,4 +232,29 @@ class SegmentFilesTest {
 
         assertThat(failure.isThere()).isTrue();
     }
+
+    @Test
+    void askingAgainDuringAPreparationStartsNoSecondOne() {
+        assertThat(files.isReady(SIZE)).isFalse();
+        assertThat(files.isReady(SIZE)).isFalse();
+
+        assertThat(chores.step()).isTrue();
+        assertThat(chores.step()).as("further work").isFalse();
+    }
+
+    @Test
+    void theDiskIsNotLowBeforeItsFirstMeasurement() {
+        assertThat(files.isLowOnDisk(SIZE)).isFalse();
+    }
+
+    @Test
+    void aFileThatWasGivenBackIsReusedOnlyOnce() throws IOException {
+        files.giveBack(Segment.name(1));
+
+        files.take(2, SIZE);
+        files.take(3, SIZE);
+        files.close();
+
+        assertThat(disk.list()).containsExactlyInAnyOrder(Segment.name(2), Segment.name(3));
+    }
 }
