@@ -116,8 +116,7 @@ final class LinesUnderTest {
         buckets.changed(line);
     }
 
-    @Nullable
-    SharedLine lineOf(BucketEntry entry) {
+    @Nullable SharedLine lineOf(BucketEntry entry) {
         return entry.tenant().lineIn(buckets.line(entry.bucket()));
     }
 
@@ -137,8 +136,7 @@ final class LinesUnderTest {
     }
 
     /** The message that the member would get next; null if there is none in memory. */
-    @Nullable
-    BucketEntry next(boolean prefersNewest) {
+    @Nullable BucketEntry next(boolean prefersNewest) {
         return member.hasInMemory()
                 ? buckets.table()
                         .line(buckets.turns().next(member, prefersNewest))
@@ -147,8 +145,7 @@ final class LinesUnderTest {
                 : null;
     }
 
-    @Nullable
-    BucketEntry next() {
+    @Nullable BucketEntry next() {
         return next(false);
     }
 
