@@ -85,7 +85,8 @@ class ExitCodesTest {
                             .startsWith("jumpmq: ")
                             .hasLineCount(1)
                             .contains("did you mean '--help'?");
-                    assertThat(wrong.code()).isEqualTo(List.of("ctl", "queues").contains(command) ? 64 : 2);
+                    Map<String, Integer> codes = Map.of("ctl", 64, "queues", 64, "problems", 3);
+                    assertThat(wrong.code()).isEqualTo(codes.getOrDefault(command, 2));
                 }));
     }
 
