@@ -109,7 +109,7 @@ for queue in $queues; do
     api 4 "queues/%2F/$queue" -X PUT -d '{"durable":true,"arguments":{"x-queue-type":"quorum","x-queue-leader-locator":"balanced"}}'
     api 4 "bindings/%2F/e/orders/q/$queue" -d '{"routing_key":"10"}' >/dev/null
 done
-api 4 queues/%2F/tasks -X PUT -d '{"durable":true,"arguments":{"x-queue-type":"quorum","x-elastic":true}}'
+api 4 queues/%2F/tasks -X PUT -d '{"durable":true,"arguments":{"x-queue-type":"quorum","x-elastic":true,"x-tenant-word":1}}'
 api 4 queues/%2F/late-orders -X PUT -d '{"durable":true,"arguments":{"x-queue-type":"quorum"}}'
 api 4 parameters/shovel/%2F/late-orders -X PUT \
     -d '{"value":{"src-uri":"amqp://","src-queue":"late-orders","dest-uri":"amqp://","dest-exchange":"orders"}}'

@@ -28,7 +28,8 @@ TIMEOUT_SECONDS = 120
 # The holding queue of the delayed message is replicated, but is not among the queues.
 HEALTHY_VALUES = {"Nodes": 3, "Unreachable nodes": 0, "Queues": 6, "Buckets": 50, "Members": 2, "Delayed messages": 1, "Under-replicated queues": 0}
 DEGRADED_VALUES = {"Nodes": 3, "Unreachable nodes": 1, "Queues": 6, "Keys down": 0, "Under-replicated queues": 7}
-DEGRADED_ALERTS = ["JumpMqNodeUnreachable", "JumpMqQueuesUnderReplicated", "JumpMqRoutersAreDown", "JumpMqTargetDown"]
+HEALTHY_ALERTS = ["JumpMqRingHasNoConsumers"]  # The example keeps the ring's messages, to count them at the end.
+DEGRADED_ALERTS = sorted([*HEALTHY_ALERTS, "JumpMqNodeUnreachable", "JumpMqQueuesUnderReplicated", "JumpMqRoutersAreDown", "JumpMqTargetDown"])
 
 # These are right to warn of an overloaded test machine, for longer than the check can wait.
 SLOW_MACHINE_ALERTS = {"JumpMqFlushesAreSlow", "JumpMqFollowerLags", "JumpMqFollowersFlap"}
@@ -89,7 +90,7 @@ def name_problems(prometheus: Prometheus, expression: str, shown: set[str]) -> I
 
 def without_thresholds(expression: str) -> str:
     """Makes every condition true, so that the result has the series and labels that the alert would have."""
-    return re.sub(r" (==|>|<) ", r" \1 bool ", re.sub(r"\s+", " ", expression)).replace(" unless ", " and ")
+    return re.sub(r" (==|>=|>|<) ", r" \1 bool ", re.sub(r"\s+", " ", expression)).replace(" unless ", " and ")
 
 
 def dashboard_problems(prometheus: Prometheus) -> Iterator[str]:
@@ -117,6 +118,8 @@ def rule_problems(prometheus: Prometheus) -> Iterator[str]:
     for rule in rules:
         if rule["health"] != "ok":
             yield f"{rule['name']} has the health '{rule['health']}' {rule.get('lastError', '')}"
+        if "jumpmq_queue_problem" in rule["query"]:
+            continue  # A healthy cluster has no such series. jumpmq-alerts-test.yml checks the rule.
         shown = labels_in(" ".join(rule["annotations"].values()))
         yield from name_problems(prometheus, rule["query"], shown)
         result = prometheus.query(without_thresholds(rule["query"]))
@@ -157,8 +160,8 @@ def main(arguments: list[str]) -> None:
             prometheus = Prometheus(port)
             await_none(lambda: dashboard_problems(prometheus))
             await_none(lambda: rule_problems(prometheus))
-            await_none(lambda: state_problems(prometheus, HEALTHY_VALUES, []))
-            print(f"All {len(PANELS)} panels have data, every rule finds its metrics, and no alert is pending")
+            await_none(lambda: state_problems(prometheus, HEALTHY_VALUES, HEALTHY_ALERTS))
+            print(f"All {len(PANELS)} panels have data, every rule finds its metrics, and only these alerts are pending:", *HEALTHY_ALERTS)
         case ["degraded", port]:
             await_none(lambda: state_problems(Prometheus(port), DEGRADED_VALUES, DEGRADED_ALERTS))
             print("Pending or firing:", *DEGRADED_ALERTS)
