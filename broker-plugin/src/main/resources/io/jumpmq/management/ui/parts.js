@@ -286,7 +286,7 @@ export async function confirmByName({ title, text, name, button }) {
     return (await ask(title, asked, go)) && inert(input.value) === wanted;
 }
 
-/** Asks whether to do what is told. Resolves to whether to go on. The `kind` is "danger" if that destroys something. */
+/** Asks the user to confirm an action, and resolves to true if they do. The `kind` is "danger" if the action destroys something. */
 export function confirm({ title, told, button, kind = "primary" }) {
     return ask(title, told, h("button", { class: kind, value: "go" }, button));
 }
