@@ -12,6 +12,7 @@ import io.jumpmq.session.Login;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
+import java.util.List;
 
 /**
  * The states of the opening handshake: login, tuning and the choice of a virtual host. Each state carries the results
@@ -46,6 +47,16 @@ sealed interface Handshake extends ConnectionState {
          */
         boolean expectsImmediateQos() {
             return "py-amqp".equals(String.valueOf(properties().get("product")));
+        }
+
+        /**
+         * Whether it is RabbitMQ's Java or .NET client. After an automatic recovery, these show the application other delivery
+         * tags than the broker's.
+         */
+        boolean shiftsTagsOnRecovery() {
+            FieldTable stated = properties();
+            return "RabbitMQ".equals(String.valueOf(stated.get("product")))
+                    && List.of("Java", ".NET").contains(String.valueOf(stated.get("platform")));
         }
 
         boolean wants(String capability) {

@@ -1,0 +1,90 @@
+package io.jumpmq.management;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.Delivery;
+import com.rabbitmq.client.ShutdownSignalException;
+import java.io.IOException;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Requests of a worker whose Java client has recovered its connection, and so shows other delivery tags than the broker's. */
+class RecoveredWorkerTest extends KeyScenario {
+    private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+    private final List<Delivery> deliveries = new CopyOnWriteArrayList<>();
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "own-tag"})
+    void aPostponementThatWouldHitAnotherDeliveryLosesNoJob(String consumerTag) throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer"));
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        factory.setNetworkRecoveryInterval(10);
+        factory.setSocketConfigurator(sockets::add);
+        Connection recovering = factory.newConnection();
+        try {
+            Channel worker = recovering.createChannel();
+            worker.basicQos(10);
+            worker.basicConsume("work", false, consumerTag, (tag, delivery) -> deliveries.add(delivery), tag -> {});
+            publish("", "work", Map.of("customer", "a"), "done");
+            worker.basicAck(awaitTag("done"), false);
+            await().until(() ->
+                    api.get("queues/%2F/work").json().path("messages").asInt(-1) == 0);
+
+            sockets.get(0).close();
+            await().until(() -> sockets.size() == 2 && worker.isOpen());
+            publish("", "work", Map.of("customer", "b"), "postponed");
+            long tag = awaitTag("postponed");
+            publish("", "work", Map.of("customer", "c"), "next");
+            awaitTag("next");
+            assertThat(tag).as("the broker's tag of the next delivery").isEqualTo(2);
+
+            postponeAndAcknowledge(worker, tag);
+            List<String> left = new ArrayList<>();
+            await().untilAsserted(() -> {
+                left.addAll(drain("work"));
+                assertThat(left).containsExactlyInAnyOrder("postponed", "next");
+            });
+            assertThat(worker.getCloseReason()).hasMessageContaining("turn off its automatic recovery");
+        } finally {
+            recovering.abort();
+        }
+    }
+
+    private long awaitTag(String body) {
+        return await().until(
+                        () -> deliveries.stream()
+                                .filter(delivery -> new String(delivery.getBody(), UTF_8).equals(body))
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow()
+                .getEnvelope()
+                .getDeliveryTag();
+    }
+
+    /** As a framework does, which acknowledges when the handler returns. It then waits for the broker to handle both. */
+    private static void postponeAndAcknowledge(Channel worker, long tag) {
+        AMQP.BasicProperties request = new AMQP.BasicProperties.Builder()
+                .headers(Map.of("tag", tag, "ms", 0))
+                .build();
+        try {
+            worker.basicPublish("amq.delivery", "postpone", request, new byte[0]);
+            worker.basicAck(tag, false);
+            worker.basicQos(10);
+        } catch (IOException | ShutdownSignalException closed) {
+            assertThat(worker.isOpen()).isFalse();
+        }
+    }
+}
