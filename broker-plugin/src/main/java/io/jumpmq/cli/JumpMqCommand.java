@@ -120,7 +120,7 @@ public final class JumpMqCommand {
                 .registerConverter(double.class, JumpMqCommand::number)
                 .setExpandAtFiles(false)
                 .setParameterExceptionHandler((exception, args) -> explain(console, exception, List.of(args)))
-                .setExecutionExceptionHandler((exception, command, parsed) -> fail(console, exception));
+                .setExecutionExceptionHandler((exception, command, parsed) -> fail(console, exception, command));
         more.forEach((name, command) -> commandLine.addSubcommand(name, command.get()));
         // This comes last, because picocli passes the writer only to the commands that it already has.
         return commandLine.setOut(new PrintWriter(new OutputStreamWriter(console.rawOut(), StandardCharsets.UTF_8)));
@@ -194,12 +194,12 @@ public final class JumpMqCommand {
                 + Suggestion.of(word, command.subcommands().keySet());
     }
 
-    private static int fail(Console console, Exception exception) {
+    private static int fail(Console console, Exception exception, CommandLine command) {
         if (exception instanceof OutputException) {
             return ExitCodes.OK; // The last flush in run() repeats the failure, and decides whether it is an error.
         } else if (exception instanceof UsageException) {
             console.complain(String.valueOf(exception.getMessage()));
-            return ExitCodes.USAGE;
+            return command.getCommandSpec().exitCodeOnInvalidInput();
         } else if (exception instanceof ManagementException || exception instanceof RefusedException) {
             console.complain(String.valueOf(exception.getMessage()));
             return ExitCodes.REFUSED;

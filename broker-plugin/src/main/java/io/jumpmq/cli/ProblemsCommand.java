@@ -6,7 +6,6 @@ import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.RefusedException;
-import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
@@ -47,13 +46,7 @@ final class ProblemsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        JsonNode list;
-        try {
-            list = fetch(ClusterCommands.client(connect).withReadTimeout(READ_TIMEOUT));
-        } catch (UsageException e) {
-            console.complain(String.valueOf(e.getMessage()));
-            return ExitCodes.REFUSED;
-        }
+        JsonNode list = fetch(ClusterCommands.client(connect).withReadTimeout(READ_TIMEOUT));
         console.print(format == Format.json ? Json.pretty(list) : text(list));
         // A rate limit can hold messages back for good. If that failed the check, a monitor would not notice an outage.
         boolean isWell = list.path("problems")
