@@ -7,23 +7,32 @@ groups:
     rules:
       - alert: JumpMqCriticalProblem
         # The other critical kinds have alerts of their own.
-        expr: sum by (job, kind) (jumpmq_problems{severity="critical", kind!~"outage|dropping|no_consumers"}) > 0
+        expr: max by (job, vhost, queue, kind) (jumpmq_queue_problem{severity="critical", kind!~"outage|dropping|no_consumers"})
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: "Queues or nodes with the problem {{ $labels.kind }}: {{ $value }}"
-          description: "Their messages do not flow. 'jumpmq problems' names them, and gives the next step."
-          problems: out_of_service stopped hanging needs_consumers hot_key no_key slow_member no_prefetch_limit high_prefetch retirement_blocked
+          summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has the problem {{ $labels.kind }}"
+          description: "Its messages do not flow. 'jumpmq problems' gives the cause and the next step."
+          problems: stopped hanging needs_consumers hot_key no_key slow_member no_prefetch_limit high_prefetch retirement_blocked
       - alert: JumpMqDeadLettersWait
-        expr: sum by (job) (jumpmq_problems{kind="dead_letters_waiting"}) > 0
+        expr: max by (job, vhost, queue) (jumpmq_queue_problem{kind="dead_letters_waiting"})
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "Queues that cannot pass on their dead letters: {{ $value }}"
-          description: "Their dead-letter exchange leads to no queue, or to one that is full or down. 'jumpmq problems' names them."
+          summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} cannot pass on its dead letters"
+          description: "Its dead-letter exchange leads to no queue, or to one that is full or down. Declare and bind that queue, or make room in it."
           problems: dead_letters_waiting
+      - alert: JumpMqNodeOutOfService
+        expr: jumpmq_problems{kind="out_of_service", severity="critical"} > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Node {{ $labels.instance }} serves no clients"
+          description: "'jumpmq problems' and the node's log give the cause."
+          problems: out_of_service
   - name: jumpmq-cluster
     rules:
       - alert: JumpMqTargetDown

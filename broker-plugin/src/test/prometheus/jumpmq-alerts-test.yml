@@ -320,12 +320,14 @@ tests:
   - name: a critical problem without an alert of its own is reported, and so are dead letters that wait
     interval: 1m
     input_series:
-      - series: jumpmq_problems{job="mq", instance="n1", kind="retirement_blocked", severity="critical"}
-        values: 0x10 1x5
-      - series: jumpmq_problems{job="mq", instance="n1", kind="outage", severity="critical"}
+      - series: jumpmq_queue_problem{job="mq", instance="n1", vhost="/", queue="q", kind="retirement_blocked", severity="critical"}
+        values: _x11 1x5 stale
+      - series: jumpmq_problems{job="mq", instance="n1", kind="out_of_service", severity="critical"}
+        values: 0x20 1x5
+      - series: jumpmq_queue_problem{job="mq", instance="n1", vhost="/", queue="q", kind="outage", severity="critical"}
         values: 1x16
-      - series: jumpmq_problems{job="mq", instance="n1", kind="dead_letters_waiting", severity="warning"}
-        values: 1x7 0x8
+      - series: jumpmq_queue_problem{job="mq", instance="n1", vhost="/", queue="q", kind="dead_letters_waiting", severity="warning"}
+        values: 1x7 stale
     promql_expr_test:
       - expr: *firing
         eval_time: 6m
@@ -333,6 +335,9 @@ tests:
       - expr: *firing
         eval_time: 15m
         exp_samples: [{labels: '{alertname="JumpMqCriticalProblem"}', value: 1}]
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="JumpMqNodeOutOfService"}', value: 1}]
   - name: a paused queue needs no members, and a limit is not lag
     interval: 1m
     input_series:
