@@ -127,6 +127,10 @@ class ProblemsTest extends KeyScenario {
                 assertThat(awaitRow("no_consumers").path("cause").asText()).contains("is a dead letter"));
         assertThat(api.get("queues/%2F/failed").json().path("problem_severity").asText())
                 .isEqualTo("warning");
+        Map<String, String> labels =
+                Map.of("vhost", "/", "queue", "failed", "kind", "no_consumers", "severity", "warning");
+        assertThat(Scrape.of(broker.prometheusPort(), "/metrics").value("jumpmq_queue_problem", labels))
+                .isEqualTo(1);
         paste("queues peek");
     }
 
@@ -473,6 +477,8 @@ class ProblemsTest extends KeyScenario {
         assertThat(run("ring", "show", "shards").out()).contains(command);
         assertThat(run("ring", "list").out()).contains(command);
         assertThat(api.get("queues/%2F/left").json().path("verdict").asText()).isEqualTo("no_consumers");
+        assertThat(api.get("queues/%2F/left").json().path("problem").asText()).isEqualTo("abandoned");
+        assertThat(api.get("queues").json().findValuesAsText("problem")).containsExactly("abandoned");
         Scrape scrape = Scrape.of(broker.prometheusPort(), "/metrics");
         assertThat(scrape.value(
                         "jumpmq_ring_unserved_messages", Map.of("vhost", "/", "exchange", "shards", "queue", "left")))

@@ -73,7 +73,6 @@ public final class MemberResources {
         Map<String, @Nullable Object> verdict = VerdictDocument.of(now);
         verdict.put("kind", VerdictDocument.kind(now.figures().verdict(), node, queue));
         Explanation.insteadOf(now.figures().verdict(), node, queue).ifPresent(state -> {
-            verdict.put("kind", state.kind().text());
             verdict.put("summary", state.summary());
             verdict.put("advice", state.advice());
         });

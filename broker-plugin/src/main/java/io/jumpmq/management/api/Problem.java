@@ -39,6 +39,12 @@ final class Problem {
         row.put("name", name);
     }
 
+    /** Puts a row's kind and severity into the document of its queue. */
+    static void name(Map<String, @Nullable Object> document, Map<String, @Nullable Object> row) {
+        document.put("problem", row.get("kind"));
+        document.put("problem_severity", row.get("severity"));
+    }
+
     /** @param ageMillis null if it is unknown */
     Problem is(ProblemKind kind, @Nullable Long ageMillis, String cause) {
         return is(kind, false, ageMillis, cause);

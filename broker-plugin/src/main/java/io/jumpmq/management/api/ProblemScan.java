@@ -46,24 +46,12 @@ final class ProblemScan {
         return rows;
     }
 
-    /**
-     * Adds the kind and the severity of a queue's most serious problem to its document. A ring's queue without consumers has
-     * {@code no_consumers}, because a more exact kind needs the reports of all nodes.
-     */
+    /** Adds the kind and the severity of a queue's most serious problem to its document. */
     void addWorst(Map<String, @Nullable Object> document, QueueRecord queue, boolean isUnserved) {
-        if (isUnserved) {
-            document.put("problem", ProblemKind.NO_CONSUMERS.text());
-            document.put(
-                    "problem_severity", ProblemKind.NO_CONSUMERS.severity(true).text());
-            return;
-        }
         Stream.ofNullable(node.broker().catalog().vhost(queue.vhost()))
-                .flatMap(vhost -> rows(vhost, queue, () -> false, false).stream())
+                .flatMap(vhost -> rows(vhost, queue, () -> false, isUnserved).stream())
                 .min(Problem.ORDER)
-                .ifPresent(row -> {
-                    document.put("problem", row.get("kind"));
-                    document.put("problem_severity", row.get("severity"));
-                });
+                .ifPresent(row -> Problem.name(document, row));
     }
 
     private List<Map<String, @Nullable Object>> rows(

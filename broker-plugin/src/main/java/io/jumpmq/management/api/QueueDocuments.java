@@ -86,6 +86,13 @@ final class QueueDocuments {
                 .toList();
     }
 
+    /** As {@link #of}, and with the problems of rings' queues, which need the reports of all nodes. */
+    List<Map<String, @Nullable Object>> withRingProblems(Call call, List<QueueRecord> queues) {
+        List<Map<String, @Nullable Object>> documents = of(call, queues);
+        UnservedProblem.addTo(documents, () -> UnservedQueues.gather(gathering, call));
+        return documents;
+    }
+
     /** Whether an operator has paused a queue. It asks the queue's node. */
     boolean isPaused(Call call, QueueRecord queue) {
         return PAUSED.equals(of(call.withoutQuery(), List.of(queue)).get(0).get("state"));
@@ -269,11 +276,7 @@ final class QueueDocuments {
             QueueFigures figures,
             boolean isUnserved) {
         if (elastic != null) {
-            map.put(
-                    "verdict",
-                    Explanation.insteadOf(elastic.verdict(), node, queue)
-                            .map(state -> state.kind().text())
-                            .orElseGet(() -> VerdictDocument.kind(elastic.verdict(), node, queue)));
+            map.put("verdict", VerdictDocument.kind(elastic.verdict(), node, queue));
             if (figures.ready() + figures.unacknowledged() > 0) {
                 map.put("oldest_message_milliseconds", elastic.oldestMillis());
             }

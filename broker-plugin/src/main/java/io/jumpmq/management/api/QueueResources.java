@@ -93,7 +93,7 @@ final class QueueResources {
                         .toList(),
                 Comparator.comparing(QueueRecord::vhost).thenComparing(QueueRecord::name),
                 QueueRecord::name,
-                items -> documents.of(call, items));
+                items -> documents.withRingProblems(call, items));
     }
 
     private Answer one(Call call) {
@@ -101,8 +101,8 @@ final class QueueResources {
         if (queue == null) {
             throw HttpError.notFound();
         }
-        Map<String, @Nullable Object> map =
-                new LinkedHashMap<>(documents.of(call, List.of(queue)).get(0));
+        Map<String, @Nullable Object> map = new LinkedHashMap<>(
+                documents.withRingProblems(call, List.of(queue)).get(0));
         map.put("consumer_details", documents.consumers(call));
         map.put("incoming", List.of());
         map.put("deliveries", List.of());

@@ -1,11 +1,38 @@
 package io.jumpmq.management.api;
 
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The row of a ring's queue that has messages and no consumer. */
 final class UnservedProblem {
     private UnservedProblem() {}
+
+    /**
+     * Names this problem in the documents of the queues that have it. The nodes are asked only if a queue has no consumers, and
+     * its leader has not named that as its problem.
+     */
+    static void addTo(List<Map<String, @Nullable Object>> documents, Supplier<UnservedQueues> unserved) {
+        String noConsumers = ProblemKind.NO_CONSUMERS.text();
+        Map<List<String>, Map<String, @Nullable Object>> candidates = new HashMap<>();
+        for (Map<String, @Nullable Object> document : documents) {
+            if (noConsumers.equals(document.get("verdict")) && !noConsumers.equals(document.get("problem"))) {
+                candidates.put(
+                        List.of(String.valueOf(document.get("vhost")), String.valueOf(document.get("name"))), document);
+            }
+        }
+        if (candidates.isEmpty()) {
+            return;
+        }
+        for (UnservedQueues.Queue queue : unserved.get().all()) {
+            Map<String, @Nullable Object> document = candidates.get(List.of(queue.vhost(), queue.name()));
+            if (document != null) {
+                Problem.name(document, of(queue));
+            }
+        }
+    }
 
     static Map<String, @Nullable Object> of(UnservedQueues.Queue queue) {
         Problem problem = new Problem("queue", queue.vhost(), queue.name()).with("exchange", queue.exchange());

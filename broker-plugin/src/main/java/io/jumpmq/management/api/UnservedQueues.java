@@ -66,6 +66,12 @@ final class UnservedQueues {
                 .collect(Collectors.groupingBy(queue -> List.of(queue.vhost, queue.exchange)));
     }
 
+    /** Asks all nodes about the request's virtual hosts. A silent node delays that by a second. */
+    static UnservedQueues gather(ScatterGather gathering, Call call) {
+        return new UnservedQueues(
+                gathering.promptly(call.withoutQuery(), List.of(PART)).apply(PART));
+    }
+
     private static State state(Map<String, @Nullable Object> queue, State ifBound) {
         if (Boolean.TRUE.equals(queue.get("new_leader"))) {
             return State.NEW_LEADER;

@@ -78,12 +78,15 @@ final class VerdictDocument {
         return stuck.overdueKeys() > 0 && (verdict.isStall() || verdict.kind() == Verdict.Kind.STUCK_KEYS);
     }
 
-    /** The name of a verdict. Call it on the queue's leader. */
+    /** The name of a verdict, or of the {@link Explanation} that replaces it. Call it on the queue's leader. */
     static String kind(Verdict verdict, Node node, QueueRecord queue) {
         QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
-        return leader != null && isHang(verdict, leader.keys().figures())
-                ? ProblemKind.HANGING.text()
-                : verdict.kind().text();
+        if (leader != null && isHang(verdict, leader.keys().figures())) {
+            return ProblemKind.HANGING.text();
+        }
+        return Explanation.insteadOf(verdict, node, queue)
+                .map(state -> state.kind().text())
+                .orElse(verdict.kind().text());
     }
 
     static String time(long millis) {

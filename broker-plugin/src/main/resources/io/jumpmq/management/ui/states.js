@@ -35,7 +35,7 @@ export function queueProblem(queue) {
     } else if (queue.state !== "running") {
         return null;
     } else if (queue.verdict && queue.verdict !== "keeps_up") {
-        // The problems of a ring's queue need the reports of all nodes, and a leader of an earlier release names none.
+        // A leader of an earlier release names no problem, and a retiring queue without consumers has none.
         return derived(queue.verdict);
     } else if (queue.stuck_keys > 0) {
         return derived("stuck_keys");
