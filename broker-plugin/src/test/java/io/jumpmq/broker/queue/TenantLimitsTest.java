@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.settings.TenantRules;
+import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A tenant's pause, rate and limit on unsettled deliveries hold back only that tenant, and only for as long as they apply. */
@@ -126,6 +128,42 @@ class TenantLimitsTest {
             assertThat(test.received()).containsExactly(name);
             test.pass(10);
         }
+    }
+
+    private @Nullable Hold holdOfT() {
+        return test.queue
+                .statistics()
+                .tenants(0, List.of("t"), test.now())
+                .backlogs()
+                .get(0)
+                .hold();
+    }
+
+    @Test
+    void aRateIsNotBlamedForMessagesThatWaitBehindTheirKey() {
+        start(limited("50/s", UNLIMITED));
+        test.join("m", 0);
+        test.publish("t.hangs:1", "t.hangs:2");
+
+        for (int key = 0; key < 30; key++) {
+            test.pass(100);
+            test.publish("t.k" + key);
+            assertThat(holdOfT()).isNull();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"50/s, 1000", "1/m, 0", "1/m, 59000"})
+    void aRateThatATenantReachesIsTheCauseOfItsWait(String rate, long millis) {
+        start(limited(rate, UNLIMITED));
+        test.join(new Subscription("m", true, false, 0, false, 0));
+        test.publish(IntStream.range(0, 100).mapToObj(key -> "t.k" + key).toArray(String[]::new));
+
+        for (long passed = 0; passed < millis; passed += 10) {
+            test.pass(10);
+        }
+
+        assertThat(holdOfT()).isEqualTo(Hold.RATE);
     }
 
     @Test

@@ -125,6 +125,11 @@ public abstract class Tenant {
         return limiter.nextMillis() > nowMillis ? Hold.RATE : null;
     }
 
+    /** Whether its deliveries have lately been about as frequent as its rate allows. */
+    public final boolean isAtRate(long nowMillis) {
+        return limiter.isAtRate(nowMillis);
+    }
+
     /** The time from which a consumer may get its next message; {@link QueueEntry#NEVER} if time alone does not allow that. */
     public final long opensAtMillis() {
         long waitMillis = isStoppedForOutage() ? QueueEntry.NEVER : Math.max(trialAtMillis, yieldsUntilMillis);

@@ -128,6 +128,6 @@ public final class TenantSurvey {
     }
 
     private TenantFigures.@Nullable Hold holdOf(TenantBacklog tenant, long nowMillis) {
-        return tenant.ready() == 0 ? null : restraints.recentHold(tenant, nowMillis);
+        return tenant.ready() == 0 ? null : restraints.causeOfWait(tenant, nowMillis);
     }
 }

@@ -107,8 +107,18 @@ public final class TenantRestraints {
         return false;
     }
 
+    /**
+     * Why a tenant's messages wait; null if no restraint explains that. A rate holds a tenant back briefly after every
+     * delivery, so it counts only if the tenant reaches it, or the wait is long.
+     */
+    public @Nullable Hold causeOfWait(TenantShare tenant, long nowMillis) {
+        Hold hold = recentHold(tenant, nowMillis);
+        boolean isBelowRate = !tenant.isAtRate(nowMillis) && tenant.opensAtMillis() < nowMillis + LASTING_MILLIS;
+        return hold == Hold.RATE && isBelowRate ? null : hold;
+    }
+
     /** What holds a tenant back now, or has done so within about the last second; null if nothing does. */
-    public @Nullable Hold recentHold(TenantShare tenant, long nowMillis) {
+    private @Nullable Hold recentHold(TenantShare tenant, long nowMillis) {
         Hold now = tenant.restraint(nowMillis);
         if (now != null || tenant.hasOutage()) {
             return now == null ? Hold.OUTAGE : now; // In an outage, nothing holds it back while a probe may leave.

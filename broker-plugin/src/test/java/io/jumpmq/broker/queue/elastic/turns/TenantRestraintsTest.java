@@ -79,13 +79,13 @@ class TenantRestraintsTest {
 
         restraints.review(1_000);
         assertThat(test.owner.ready()).isZero();
-        assertThat(restraints.recentHold(tenant, 1_000)).isEqualTo(Hold.TRIAL);
+        assertThat(restraints.causeOfWait(tenant, 1_000)).isEqualTo(Hold.TRIAL);
         restraints.review(1_999);
         assertThat(test.owner.ready()).isZero();
 
         restraints.review(2_000);
         assertThat(test.owner.ready()).isEqualTo(5);
-        assertThat(restraints.recentHold(tenant, 2_000)).isNull();
+        assertThat(restraints.causeOfWait(tenant, 2_000)).isNull();
         assertThat(restraints.nextDeadline()).isEqualTo(QueueEntry.NEVER);
     }
 
@@ -114,9 +114,9 @@ class TenantRestraintsTest {
     @Test
     void aTenantInAnOutageIsShownAsHeldBackAlthoughAProbeMayLeave() {
         tenant.setHasOutage(true);
-        assertThat(restraints.recentHold(tenant, 0)).isEqualTo(Hold.OUTAGE);
+        assertThat(restraints.causeOfWait(tenant, 0)).isEqualTo(Hold.OUTAGE);
 
         tenant.setBackOff(new BackOff(500));
-        assertThat(restraints.recentHold(tenant, 0)).isEqualTo(Hold.BACK_OFF);
+        assertThat(restraints.causeOfWait(tenant, 0)).isEqualTo(Hold.BACK_OFF);
     }
 }
