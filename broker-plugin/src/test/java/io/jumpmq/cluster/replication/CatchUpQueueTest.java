@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -14,15 +15,20 @@ class CatchUpQueueTest extends ThreeReplicas {
 
     /** Adds a queue whose follower lacks one message. */
     private void addQueue(String name) {
+        addQueue(name, 1, "m");
+    }
+
+    /** With a minimum of 2, its confirms wait for the follower. */
+    private void addQueue(String name, int minimum, String... bodies) {
         ReplicaUnderTest leader = new ReplicaUnderTest(a, name);
         ReplicaUnderTest follower = new ReplicaUnderTest(b, name);
         Next next = next();
         next.replicas = List.of(leader, follower);
-        next.minimum = 1;
+        next.minimum = minimum;
         ReplicaSet set = next.withInSync(leader);
         leader.adopt(set);
         leader.resumeOrigins();
-        leader.publish("m");
+        leader.publish(bodies);
         follower.adopt(set);
         leaders.add(leader);
         followers.add(follower);
@@ -43,5 +49,41 @@ class CatchUpQueueTest extends ThreeReplicas {
         a.store.holdReads(false);
         pass(100);
         assertThat(followers.get(4).flushed()).containsExactly("m");
+    }
+
+    @Test
+    void aCatchUpThatConfirmsWaitForPassesOneThatWaitsForTheRate() {
+        a.shared.catchUpRate.limit(1_000);
+        a.shared.catchUpRate.sent(5_000, 0, 0, a.shared.loop.nowMillis());
+        addQueue("waits");
+        addQueue("urgent", 2, "m");
+        pass(100);
+
+        assertThat(followers.get(0).flushed()).isEmpty();
+        assertThat(followers.get(1).flushed()).containsExactly("m");
+    }
+
+    @Test
+    void aCatchUpGoesOnAfterEachPauseForTheRate() {
+        a.shared.catchUpRate.limit(10_000);
+        addQueue("long", 1, Collections.nCopies(8, "x".repeat(1_000)).toArray(String[]::new));
+
+        assertThat(millisUntil(() -> followers.get(0).flushed().size() == 8)).isBetween(500L, 1_500L);
+    }
+
+    @Test
+    void atMostFourReadsRunAtOnce() {
+        a.shared.catchUpRate.limit(1_000);
+        a.shared.catchUpRate.sent(500, 0, 0, a.shared.loop.nowMillis());
+        for (int i = 0; i < 5; i++) {
+            addQueue("q" + i);
+        }
+        a.store.holdReads(true);
+        pass(600);
+        a.store.holdReads(false);
+        pass(40);
+
+        // The four reads have used up the rate, so the fifth waits.
+        assertThat(followers).map(follower -> follower.flushed().size()).containsExactly(1, 1, 1, 1, 0);
     }
 }

@@ -218,4 +218,16 @@ class CatchUpTest extends ThreeReplicas {
         assertThat(a.confirmed).endsWith("later");
         assertThat(a.shared.counters.totals().healedRecords()).isZero();
     }
+
+    @Test
+    void theGrowthIsTheSizeOfTheMessagesMissedSinceItWasLastTaken() {
+        a.publish("m");
+        Stored message = a.flushedRecords().get(0);
+        CatchUp catchUp = new CatchUp(null, null); // It lacks every message, and so sends none.
+        catchUp.put(message);
+        catchUp.put(message);
+
+        assertThat(catchUp.takeGrowthBytes()).isEqualTo(2L * message.message().footprint());
+        assertThat(catchUp.takeGrowthBytes()).isZero();
+    }
 }

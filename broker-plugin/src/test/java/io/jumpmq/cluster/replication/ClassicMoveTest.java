@@ -3,6 +3,7 @@ package io.jumpmq.cluster.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.runtime.ReplicationStatus.Batches;
 import io.jumpmq.cluster.replication.ReplicaUnderTest.QueueType;
 import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
@@ -122,5 +123,12 @@ class ClassicMoveTest extends ThreeReplicas {
         a.publish(MessageProperties.NONE, "x".repeat(9_000));
         pass(100);
         assertThat(a.shared.lane(b.id, 0).isBacklogged()).isFalse();
+    }
+
+    @Test
+    void aQueueThatHasNeverMovedReportsNoCommits() {
+        a.publish("m");
+        pass(100);
+        assertThat(a.replica.batches()).isEqualTo(Batches.NONE);
     }
 }

@@ -194,4 +194,23 @@ class InSyncPolicyTest extends ThreeReplicas {
         b.disks.fillMessageDisk(false);
         millisUntil(grant::isDone);
     }
+
+    @Test
+    void aFollowerThatWasSlowEarlierHasNoProbationAfterADisconnection() {
+        removeCAsSlow();
+        secondsUntilCIsInSync();
+        links.reset(1, 3);
+        millisUntil(() -> !isInSync(c));
+        adopt(a.decided(), a, b, c);
+        assertThat(secondsUntilCIsInSync()).isZero();
+    }
+
+    @Test
+    void aFollowerWhoseDiskWasFullHasNoProbation() {
+        fillDisks(c);
+        adopt(a.decided(), a, b, c);
+        c.disks.fillMessageDisk(false);
+        millisUntil(() -> !c.shared.isDiskFull());
+        assertThat(secondsUntilCIsInSync()).isZero();
+    }
 }

@@ -3,6 +3,8 @@ package io.jumpmq.cluster.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.runtime.ReplicationStatus.Batches;
 import io.jumpmq.broker.runtime.ReplicationStatus.Follower;
 import io.jumpmq.broker.runtime.ReplicationStatus.State;
@@ -10,6 +12,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The connection from a leader to a follower: reconnection, flow control, and the lag that operators see. */
@@ -165,6 +168,66 @@ class LeaderLaneTest extends ThreeReplicas {
         links.reset(1, 3);
         pass(1_500);
         assertThat(links.open()).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PUT", "REPLACE"})
+    void replacedMessagesCountTowardsThatLimitAndNewOnesDoNot(Protocol.Request type) {
+        a.publish("x".repeat(1 << 19));
+        Stored large = a.flushedRecords().get(0);
+        LeaderLane lane = a.shared.lane(b.id, 0);
+        b.store.holdFlushes(true);
+        b.run(() -> b.replica.log().saveTable(new byte[1])); // The follower has something to flush.
+
+        IntStream.range(0, 66).forEach(unused -> {
+            if (a.requests.isEmpty()) {
+                a.run(() -> lane.send(type, 0, large));
+                send(lane, 1);
+            }
+        });
+
+        assertThat(a.requests).hasSize(type == Protocol.Request.PUT ? 0 : 1);
+    }
+
+    @Test
+    void anAcknowledgementReachesAFollowerWithoutACommitToWaitFor() {
+        a.publish("1", "2");
+        pass(100);
+        long commits = a.replica.batches().committed();
+        a.take(Settlement.ACK);
+        pass(100);
+        assertThat(a.replica.batches()).isEqualTo(new Batches(commits, 0));
+        assertThat(b.stored()).isEqualTo(1);
+    }
+
+    @Test
+    void aClosedLaneForgetsTheFollowersDiskAlarm() {
+        LeaderLane lane = a.shared.lane(b.id, 0);
+        fillDisks(b);
+        pass(100);
+        assertThat(lane.isFull()).isTrue();
+
+        links.leave(2);
+        pass(100);
+        assertThat(lane.isFull()).isFalse();
+    }
+
+    @Test
+    void aNewQueueServesWhileTheLaneToAFollowerIsClosed() {
+        links.leave(2);
+        pass(100);
+        ReplicaUnderTest leader = new ReplicaUnderTest(a, "second");
+        ReplicaUnderTest follower = new ReplicaUnderTest(b, "second");
+        Next next = next();
+        next.replicas = List.of(leader, follower);
+        next.minimum = 1;
+        adopt(next.withInSync(leader), leader);
+        leader.resumeOrigins();
+        leader.publish("m");
+        pass(100);
+
+        assertThat(leader.confirmed).containsExactly("m");
+        assertThat(leader.statusOf(follower).state()).isEqualTo(State.DISCONNECTED);
     }
 
     /** Sends a record that belongs to no session, so that the follower ignores it. */

@@ -124,6 +124,7 @@ class ReplicatingLogTest extends ThreeReplicas {
         a.publish("1", "2", "3");
         a.node.pageOut();
         pass(100);
+        assertThat(a.running().figures().pagedOut()).isPositive();
         assertThat(a.fetchAll()).containsExactly("1", "2", "3");
     }
 

@@ -3,9 +3,11 @@ package io.jumpmq.cluster.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.stored.Progress;
+import io.jumpmq.broker.runtime.ReplicationStatus.Batches;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -192,5 +194,45 @@ class RolesTest extends ThreeReplicas {
         assertThat(a.running()).isNotNull();
         adopt(next.withInSync(a, b), a);
         assertThat(a.running()).isNull();
+    }
+
+    private ReplicaSet withCandidateC() {
+        Next next = next();
+        next.candidates = List.of(new ReplicaSet.Candidate(c.id, Progress.NONE, false));
+        return next.withInSync(a);
+    }
+
+    @Test
+    void aDroppedCandidateAsksForNoElection() {
+        c.declareDown(a.id);
+        adopt(withCandidateC(), c);
+        c.run(c.replica::drop);
+        pass(5_500);
+        assertThat(c.requests).isEmpty();
+    }
+
+    @Test
+    void aReplicaThatIsACandidateForTheSecondTimeAsksForOneElection() {
+        c.declareDown(a.id);
+        c.timeouts = Integer.MAX_VALUE;
+        adopt(withCandidateC(), c);
+        adopt(next().withInSync(a), c);
+        adopt(withCandidateC(), c);
+        adopt(withCandidateC(), c);
+        pass(5_500);
+        assertThat(c.requests).containsExactly(Kind.ELECT);
+    }
+
+    @Test
+    void onlyTheLeaderReportsFollowersAndCommits() {
+        a.publish("m");
+        assertThat(b.replica.followers()).isEmpty();
+        assertThat(b.replica.batches()).isEqualTo(Batches.NONE);
+        assertThat(b.shared.counters.totals().leaderChanges()).isZero();
+
+        adopt(ledByB().withInSync(b, c), a, b, c);
+        assertThat(b.replica.followers()).hasSize(2);
+        assertThat(a.replica.followers()).isEmpty();
+        assertThat(b.shared.counters.totals().leaderChanges()).isEqualTo(1);
     }
 }

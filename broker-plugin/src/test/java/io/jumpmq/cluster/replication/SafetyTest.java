@@ -208,4 +208,25 @@ class SafetyTest extends ThreeReplicas {
         assertThat(b.flushed()).containsExactly("2");
         assertThat(a.confirmed).doesNotContain("damaged");
     }
+
+    @Test
+    void anActionThatWaitsForSafetyRunsOnce() {
+        a.publish("1");
+        a.node.pageOut();
+        pass(100);
+        List<Integer> purged = new ArrayList<>();
+        a.run(() -> a.running().purge(a.shared.loop, reply -> purged.add(reply.orThrow("q"))));
+        pass(100);
+        a.publish("2");
+        pass(100);
+        assertThat(purged).containsExactly(1);
+    }
+
+    @Test
+    void theCommitTimeIncludesTheWaitForTheSlowestReplica() {
+        long before = a.shared.counters.totals().commitMicros();
+        c.store.holdFlushes(true);
+        expectConfirmOnlyAfter(200, () -> c.store.holdFlushes(false));
+        assertThat(a.shared.counters.totals().commitMicros() - before).isBetween(200_000L, 250_000L);
+    }
 }

@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Settlement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** When a leader starts and stops its queue, and which positions and redelivery marks the messages then get. */
@@ -175,5 +176,31 @@ class ServingTest extends ThreeReplicas {
         pass(100);
         assertThat(answers).hasSize(1);
         assertThat(answers.get(0).delivery().message().body()).asString().isEqualTo("new");
+    }
+
+    @Test
+    void aQueueThatStopsBeforeItHasStartedGivesNoPositionTwice() {
+        a.publish("1");
+        long first = a.flushedRecords().get(0).position();
+        a.take(Settlement.ACK);
+        a.node.stallDisk(100);
+        restartQueue();
+        restartQueue();
+        pass(200);
+        a.publish("2");
+        assertThat(a.fetch().position()).isGreaterThan(first);
+    }
+
+    @Test
+    void aQueueThatWasTransferredMarksItsOwnDeliveriesAsRedeliveredWhenItStartsAgain() {
+        Next next = ledByB();
+        next.seen = -1;
+        adopt(next.withInSync(a, b, c), a, b, c);
+        b.publish("1");
+        assertThat(b.fetchAll()).containsExactly("1");
+
+        b.run(() -> b.shared.setUnresponsive(Set.of(a.id, c.id)));
+        b.run(() -> b.shared.setUnresponsive(Set.of()));
+        assertThat(b.fetchAll()).containsExactly("1 again");
     }
 }
