@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.transfer.Transfer;
 import java.io.IOException;
 import java.util.Map;
@@ -272,5 +273,28 @@ class BacklogMoveTest extends BacklogScenario {
 
         assertThat(obstacle()).isEqualTo("the ring has no queue; bind one");
         assertThat(drain("a")).containsExactly("k1", "k2", "k3");
+    }
+
+    @Test
+    void aRetiringQueueCanBePurgedWhileTheRingIsEmpty() throws IOException {
+        start(Map.of(), FULL);
+        retire();
+        delete("b");
+        run(500);
+
+        assertThat(purge()).isEqualTo(3);
+    }
+
+    @Test
+    void aQueueThatIsDeletedDuringItsMoveSendsNoMore() throws IOException {
+        start(Map.of(), Map.of());
+        limitB(1);
+        retire();
+
+        onLoop(loop -> leader().delete(loop, DeleteRequest.by("guest"), reply -> {}));
+        limitB(3);
+        run(500);
+
+        assertThat(drain("b")).containsExactly("k1");
     }
 }

@@ -380,4 +380,24 @@ class ReplicaDecisionsTest {
         assertThat(cluster.set("c").hasLeader()).isTrue();
         assertThat(cluster.set("c").nodes()).isEqualTo(nodes(2));
     }
+
+    @Test
+    void aMoveEndsWhenItsTargetIsForgotten() {
+        cluster.run(new Command.MoveQueue(V, "q", node(4)));
+        cluster.run(new Command.ForgetMember(node(4)));
+        assertThat(set().nodes()).isEqualTo(nodes(1, 2, 3));
+        assertThat(set().successor()).isNull();
+        assertThat(set().leaving()).isNull();
+        assertThat(set().isMove()).isFalse();
+    }
+
+    @Test
+    void aQueueWithoutALeaderGrantsNoRequestOfItsFormerLeader() {
+        cluster.ask("q", REMOVE_IN_SYNC, 3);
+        cluster.run(new Command.RenewReplicas(node(1)));
+        cluster.run(new Command.ForgetMember(node(2)));
+        cluster.start(1);
+        assertThat(set().hasLeader()).isFalse();
+        assertThat(cluster.ask("q", ADD_IN_SYNC, 3)).isEmpty();
+    }
 }

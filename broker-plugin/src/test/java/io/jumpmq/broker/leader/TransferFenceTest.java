@@ -78,4 +78,10 @@ class TransferFenceTest {
 
         assertThat(refuses(TransferFence.THIS_NODE, known)).isFalse();
     }
+
+    @Test
+    void aClientsPublishIsNoConcernOfTheFenceEvenIfItsRouteIsStale() {
+        assertThat(fence.refuses(SUCCESSOR, publish(PublishSource.CLIENT, round(1).asStale())))
+                .isFalse();
+    }
 }
