@@ -146,9 +146,8 @@ final class RingResources {
         Comparator<ExchangeRecord> order =
                 Comparator.comparing(ExchangeRecord::vhost).thenComparing(ExchangeRecord::name);
         RingReachability reachability = new RingReachability(node);
-        List<String> parts = all.isEmpty() ? List.of() : List.of(UnservedQueues.PART);
-        UnservedQueues unserved = new UnservedQueues(
-                gathering.promptly(call.withoutQuery(), parts).apply(UnservedQueues.PART));
+        UnservedQueues unserved =
+                all.isEmpty() ? new UnservedQueues(List.of()) : UnservedQueues.gather(gathering, call);
         return Listing.of(call, all, order, ExchangeRecord::name, exchange -> {
             RingState<RingMember> state = ((ConsistentHashRouter) exchange.router()).state();
             Map<String, @Nullable Object> map = new LinkedHashMap<>();

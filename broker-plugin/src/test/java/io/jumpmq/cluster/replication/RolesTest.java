@@ -156,9 +156,7 @@ class RolesTest extends ThreeReplicas {
     @ValueSource(ints = {4, 5})
     void aRestartedReplicaAsksForAnElectionAfterFiveSecondsIfAllNodesSupportIt(int catalogVersion) {
         c.apply(new Change.CatalogVersionRaised(catalogVersion));
-        Next next = next();
-        next.candidates = List.of(new ReplicaSet.Candidate(c.id, Progress.NONE, false));
-        adopt(next.withInSync(a), c);
+        adopt(withCandidateC(), c);
         pass(1_000);
         c.declareDown(a.id);
         pass(4_700);
@@ -172,9 +170,7 @@ class RolesTest extends ThreeReplicas {
     void aRestartedReplicaWaitsFiveSecondsBeforeEachElectionRequest() {
         c.declareDown(a.id);
         c.timeouts = 1;
-        Next next = next();
-        next.candidates = List.of(new ReplicaSet.Candidate(c.id, Progress.NONE, false));
-        adopt(next.withInSync(a), c);
+        adopt(withCandidateC(), c);
         pass(9_700);
         assertThat(c.decided().leader()).isEqualTo(a.incarnation());
 
