@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -60,6 +61,27 @@ class RecoveredWorkerTest extends KeyScenario {
             assertThat(worker.getCloseReason()).hasMessageContaining("turn off its automatic recovery");
         } finally {
             recovering.abort();
+        }
+    }
+
+    @Test
+    void aWorkerWithItsOwnConsumerTagMayPostponeItsOldestDelivery() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer"));
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        try (Connection own = factory.newConnection()) {
+            Channel worker = own.createChannel();
+            worker.basicQos(10);
+            worker.basicConsume("work", false, "own-tag", (tag, delivery) -> deliveries.add(delivery), tag -> {});
+            publish("", "work", Map.of("customer", "a"), "postponed");
+            long tag = awaitTag("postponed");
+            publish("", "work", Map.of("customer", "b"), "next");
+            awaitTag("next");
+            deliveries.clear();
+
+            postponeAndAcknowledge(worker, tag);
+            assertThat(worker.getCloseReason()).isNull();
+            assertThat(awaitTag("postponed")).isEqualTo(3);
         }
     }
 

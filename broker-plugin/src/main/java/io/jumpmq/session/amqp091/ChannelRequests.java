@@ -77,17 +77,16 @@ final class ChannelRequests {
                 .orElseThrow(() -> invalid("the routing key must be extend, postpone or back-off"));
         BigDecimal tag = DeliveryRequests.number(message.header("tag"));
         BigDecimal millis = DeliveryRequests.number(message.header("ms"));
-        if (channel.consuming().mayHaveShiftedTags()) {
-            // The tag might name another delivery, and the worker's acknowledgement would then remove a job that is not
-            // done.
-            throw invalid("this client changes delivery tags when it recovers a consumer;"
-                    + " turn off its automatic recovery, and consume without a consumer tag of your own");
-        } else if (tag == null || tag.signum() == 0 || tag.stripTrailingZeros().scale() > 0) {
+        if (tag == null || tag.signum() == 0 || tag.stripTrailingZeros().scale() > 0) {
             throw invalid("the header 'tag' must be a delivery tag");
         } else if (tag.compareTo(BigDecimal.valueOf(settling.nextTag())) >= 0) {
             throw invalid(
                     "unknown delivery tag " + tag.toPlainString()
                             + "; publish on the channel that received the delivery, and turn off automatic recovery in Java and .NET");
+        } else if (channel.consuming().mayHaveShiftedTags() && settling.holdsBelow(tag.longValue())) {
+            // The worker may mean an older delivery. Its acknowledgement would then remove a job that is not done.
+            throw invalid("this client changes delivery tags when it recovers a consumer;"
+                    + " turn off its automatic recovery, and consume without a consumer tag of your own");
         } else if (millis == null || (verb == Verb.EXTEND && millis.signum() == 0)) {
             throw invalid("the header 'ms' must be a number of milliseconds, "
                     + (verb == Verb.EXTEND ? "above 0" : "0 or more"));
