@@ -127,6 +127,22 @@ class WorkerRequestsTest {
         assertThat(test.held()).containsExactly("a");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void pausingAndResumingAKeyKeepsItsPostponement(boolean failsOver) {
+        deliver(elastic(), 1, "a");
+        test.request(POSTPONE, "a", 600_000);
+        test.queue.keys().pause(key("a"), test.now);
+        if (failsOver) {
+            test.failOver();
+            test.consume("c", 1);
+        }
+        assertThat(test.queue.keys().resume(key("a"), test.now)).isEqualTo(KeyOperations.Outcome.DONE);
+        assertThat(test.held()).isEmpty();
+        assertThat(test.queue.keys().figures().stuckKeys()).isZero();
+        assertThat(test.awaitDelivery()).isEqualTo(600_000);
+    }
+
     @Test
     void aRetryOutlastsAFailoverBeforeTheDelivery() {
         deliver(elastic(), 1, "a");

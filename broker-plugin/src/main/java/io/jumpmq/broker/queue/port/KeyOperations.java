@@ -37,7 +37,7 @@ public interface KeyOperations {
         RETRY,
         /** Stops deliveries of the key, even if it has no messages yet. Repeating it is harmless. */
         PAUSE,
-        /** Ends any pause. */
+        /** Ends any pause. A time that a worker has chosen for the key's message stays. */
         RESUME,
         /**
          * Dead-letters the first message, even if a consumer has it. The key continues, unless an operator paused it. It

@@ -52,8 +52,11 @@ public final class KeyActions {
         KeyState state = keys.find(id);
         if (state == null || !state.isPaused()) {
             return Outcome.NOT_PARKED;
+        } else if (state.isDueByChoice) {
+            keys.set(state, state.dueMillis, false); // The time is also in the log, from which only a retry removes it.
+        } else {
+            endWaits(state);
         }
-        endWaits(state);
         return Outcome.DONE;
     }
 
