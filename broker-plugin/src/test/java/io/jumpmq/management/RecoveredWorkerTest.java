@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Requests of a worker whose Java client has recovered its connection, and so shows other delivery tags than the broker's. */
 class RecoveredWorkerTest extends KeyScenario {
@@ -27,11 +27,16 @@ class RecoveredWorkerTest extends KeyScenario {
     private final List<Delivery> deliveries = new CopyOnWriteArrayList<>();
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "own-tag"})
-    void aPostponementThatWouldHitAnotherDeliveryLosesNoJob(String consumerTag) throws Exception {
+    @CsvSource({"'', true, product", "own-tag, true, product", "'', false, connection_name", "own-tag, false, product"})
+    void aPostponementThatWouldHitAnotherDeliveryLosesNoJob(String consumerTag, boolean keepsProperties, String property)
+            throws Exception {
         declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer"));
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(broker.uri());
+        if (!keepsProperties) {
+            factory.getClientProperties().clear();
+        }
+        factory.getClientProperties().put(property, "billing");
         factory.setNetworkRecoveryInterval(10);
         factory.setSocketConfigurator(sockets::add);
         Connection recovering = factory.newConnection();

@@ -125,7 +125,7 @@ final class ChannelConsuming {
             return;
         }
         mayHaveShiftedTags |=
-                !consume.consumerTag().isEmpty() && connection.client().shiftsTagsOnRecovery();
+                !consume.consumerTag().isEmpty() && connection.client().mayShiftTags();
         String name = channel.queueName(consume.queue());
         connection.authorization().requireQueue(Operation.READ, name);
         QueueRecord queue = connection

@@ -85,7 +85,7 @@ final class ChannelRequests {
                             + "; publish on the channel that received the delivery, and turn off automatic recovery in Java and .NET");
         } else if (channel.consuming().mayHaveShiftedTags() && settling.holdsBelow(tag.longValue())) {
             // The worker may mean an older delivery. Its acknowledgement would then remove a job that is not done.
-            throw invalid("this client changes delivery tags when it recovers a consumer;"
+            throw invalid("this client may have changed its delivery tags in a recovery;"
                     + " turn off its automatic recovery, and consume without a consumer tag of your own");
         } else if (millis == null || (verb == Verb.EXTEND && millis.signum() == 0)) {
             throw invalid("the header 'ms' must be a number of milliseconds, "

@@ -50,13 +50,13 @@ sealed interface Handshake extends ConnectionState {
         }
 
         /**
-         * Whether it is RabbitMQ's Java or .NET client. After an automatic recovery, these show the application other delivery
-         * tags than the broker's.
+         * Whether it may be RabbitMQ's Java or .NET client. After an automatic recovery, these show the application other delivery
+         * tags than the broker's. If a program replaces their properties, they state no capabilities.
          */
-        boolean shiftsTagsOnRecovery() {
+        boolean mayShiftTags() {
             FieldTable stated = properties();
-            return "RabbitMQ".equals(String.valueOf(stated.get("product")))
-                    && List.of("Java", ".NET").contains(String.valueOf(stated.get("platform")));
+            return stated.get("capabilities") == null
+                    || List.of("Java", ".NET").contains(String.valueOf(stated.get("platform")));
         }
 
         boolean wants(String capability) {

@@ -47,7 +47,7 @@ class ChannelRequestsTest {
             publish("amq.fanout", key, Map.of());
         }
         send(new Method.BasicQos(0, 2_000, false));
-        assertThat(send(new Method.BasicConsume("q", "c", false, false, false, false, FieldTable.EMPTY)))
+        assertThat(send(new Method.BasicConsume("q", "", false, false, false, false, FieldTable.EMPTY)))
                 .hasSize(1 + keys.length);
     }
 
