@@ -38,6 +38,9 @@ final class KeyTable implements Suspects.Turns {
     /** The keys that are not in {@link #stuck}, because they only have a postponed message. */
     private final Map<Long, KeyState> postponed = new LinkedHashMap<>(0);
 
+    /** Those of them whose time has not come. The others only keep the counts of earlier failures. */
+    private final Set<KeyState> notDue = new HashSet<>(0);
+
     private final TreeSet<KeyState> scheduled = new TreeSet<>(BY_DUE_TIME);
 
     /** The keys that an operator has paused for a duration. */
@@ -286,11 +289,15 @@ final class KeyTable implements Suspects.Turns {
     /** Stores a key's pauses in the log, and takes the key off the stuck ones if it is no longer stuck. */
     private void save(KeyState state) {
         pauses.update(state);
+        notDue.remove(state);
         if (!state.isParked() && state.position == KeyState.NO_MESSAGE) {
             postponed.remove(state.id);
             footprint -= keyBytes + state.key.length;
         } else if (state.isPostponed && !state.isPaused()) {
             postponed.put(state.id, state);
+            if (state.isDelayed()) {
+                notDue.add(state);
+            }
         } else {
             return;
         }
@@ -324,6 +331,7 @@ final class KeyTable implements Suspects.Turns {
     void clear() {
         stuck.clear();
         postponed.clear();
+        notDue.clear();
         scheduled.clear();
         timedPauses.clear();
         awaitingTurn.clear();
@@ -347,7 +355,7 @@ final class KeyTable implements Suspects.Turns {
                 crashing.size(),
                 parked.keys(),
                 pausedKeys,
-                postponed.size(),
+                notDue.size(),
                 parked.messages(),
                 parked.heldBuckets(),
                 oldestSinceMillis);
