@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a queue does when a worker asks for more time, postpones a message or backs off. */
@@ -75,6 +76,46 @@ class WorkerRequestsTest {
             test.pass(1_000);
         }
         assertThat(test.hasOutage()).isFalse();
+    }
+
+    private void beginOutage(String type, int keys) {
+        deliver(rules(type), 10, names("t/k", keys));
+        for (int step = 0; step < 600; step++) {
+            test.failHeld();
+            test.pass(100);
+        }
+        test.failHeld();
+        assertThat(test.hasOutage()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"elastic, 20", "elastic, 300", "tenants, 20", "tenants, 300"})
+    void postponedProbesDoNotDelayTheNextProbe(String type, int keys) {
+        beginOutage(type, keys);
+        test.awaitDelivery();
+        for (int postponed = 0; postponed < keys - 10; postponed++) {
+            assertThat(test.held()).as("after %d postponements", postponed).isNotEmpty();
+            test.request(POSTPONE, test.held().get(0), 600_000);
+        }
+    }
+
+    @Test
+    void postponingUntriedKeysInAnOutageSendsNoFurtherRetries() {
+        beginOutage("elastic", 20);
+        test.publish("new");
+        test.request(POSTPONE, "new", 600_000);
+        assertThat(test.held()).isEmpty();
+    }
+
+    @Test
+    void aKeyThatHasFailedDoesNotCountAsPostponedInABackOff() {
+        deliver(elastic(), 1, "a");
+        test.fail("a");
+        test.awaitDelivery();
+        test.request(BACK_OFF, "a", 5_000);
+        test.pass(1_000);
+        assertThat(test.held()).isEmpty();
+        assertThat(test.queue.keys().figures().postponedKeys()).isZero();
     }
 
     @Test

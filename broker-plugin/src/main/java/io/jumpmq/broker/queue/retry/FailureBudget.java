@@ -113,7 +113,7 @@ final class FailureBudget {
         }
     }
 
-    /** Allows one more delivery, because an operator has asked for a retry. */
+    /** Allows one more delivery, because an operator has asked for a retry, or a worker has postponed a probe. */
     void allowOne() {
         if (phase != Phase.OPEN) {
             enter(phase, permits + 1, nextStepMillis);

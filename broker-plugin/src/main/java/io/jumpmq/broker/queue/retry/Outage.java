@@ -147,6 +147,20 @@ final class Outage {
         answered(deliveredMillis, nowMillis);
     }
 
+    /**
+     * Lets another delivery serve as a probe in place of one that a worker has postponed, and that has not tested the service.
+     *
+     * @param wasRetry whether its key was failing, and so had waited for its turn among the withheld ones
+     */
+    void replaceProbe(boolean wasRetry) {
+        if (budget.isProbing()) {
+            budget.allowOne();
+            if (wasRetry) {
+                releaseProbe();
+            }
+        }
+    }
+
     private void answered(long deliveredMillis, long nowMillis) {
         budget.answered(deliveredMillis, nowMillis);
         if (isOn && !budget.isProbing()) {

@@ -145,6 +145,17 @@ final class Outages {
         }
     }
 
+    /** Notes that a worker has postponed a delivery of this key, or has backed off. */
+    void postponed(KeyState key, QueueEntry entry, long nowMillis) {
+        unsuccessful(entry, nowMillis);
+        queue.replaceProbe(key.outage != null);
+        TenantOutage own = find(entry);
+        if (own != null) {
+            own.outage.replaceProbe(key.outage != null);
+            changed(own);
+        }
+    }
+
     /**
      * Notes an acknowledgement, and returns whether it has ended an outage.
      *
