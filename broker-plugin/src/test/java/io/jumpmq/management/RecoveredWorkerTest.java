@@ -28,8 +28,8 @@ class RecoveredWorkerTest extends KeyScenario {
 
     @ParameterizedTest
     @CsvSource({"'', true, product", "own-tag, true, product", "'', false, connection_name", "own-tag, false, product"})
-    void aPostponementThatWouldHitAnotherDeliveryLosesNoJob(String consumerTag, boolean keepsProperties, String property)
-            throws Exception {
+    void aPostponementThatWouldHitAnotherDeliveryLosesNoJob(
+            String consumerTag, boolean keepsProperties, String property) throws Exception {
         declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer"));
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(broker.uri());
