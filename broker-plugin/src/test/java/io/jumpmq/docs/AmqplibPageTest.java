@@ -24,10 +24,12 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the programs that docs/elastic/worker-node.md shows, and checks the order of each customer's events. */
+@Tag("slow")
 class AmqplibPageTest {
     private static final Path DOCS = Path.of("..", "docs");
     private static final Pattern PROGRAM = Pattern.compile("(?s)```js\n(// (\\S+)\n.*?)```");
