@@ -147,15 +147,12 @@ final class Outage {
         answered(deliveredMillis, nowMillis);
     }
 
-    /**
-     * Lets another delivery serve as a probe in place of one that a worker has postponed, and that has not tested the service.
-     *
-     * @param wasRetry whether its key was failing, and so had waited for its turn among the withheld ones
-     */
-    void replaceProbe(boolean wasRetry) {
+    /** Notes a delivery that a worker has postponed. It has not tested the service, so another one serves as the probe. */
+    void postponed(KeyState key, long deliveredMillis, long nowMillis) {
+        unsuccessful(deliveredMillis, nowMillis);
         if (budget.isProbing()) {
             budget.allowOne();
-            if (wasRetry) {
+            if (key.outage != null) { // The key was failing, and so had waited for its turn among the withheld ones.
                 releaseProbe();
             }
         }

@@ -147,11 +147,10 @@ final class Outages {
 
     /** Notes that a worker has postponed a delivery of this key, or has backed off. */
     void postponed(KeyState key, QueueEntry entry, long nowMillis) {
-        unsuccessful(entry, nowMillis);
-        queue.replaceProbe(key.outage != null);
+        queue.postponed(key, deliveredMillis(entry, nowMillis), nowMillis);
         TenantOutage own = find(entry);
         if (own != null) {
-            own.outage.replaceProbe(key.outage != null);
+            own.outage.postponed(key, deliveredMillis(entry, nowMillis), nowMillis);
             changed(own);
         }
     }
