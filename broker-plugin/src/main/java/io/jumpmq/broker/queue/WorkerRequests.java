@@ -23,17 +23,20 @@ public final class WorkerRequests {
             return parts.unacked().extend(delivery) ? Outcome.DONE : Outcome.NOT_HELD;
         }
         long millis = Math.max(request.millis(), retry.floorMillis());
-        boolean backsOff = request.verb() == DeliveryRequest.Verb.BACK_OFF;
-        if (held != null && backsOff) {
+        if (held == null) {
+            parts.deliveries().postpone(delivery, nowMillis, nowMillis); // It may still hold its bucket.
+            return Outcome.NOT_HELD;
+        } else if (request.verb() == DeliveryRequest.Verb.BACK_OFF) {
             parts.backOffs()
                     .add(parts.ready().tenantOf(held), nowMillis + Math.min(millis, retry.maxMillis()), nowMillis);
+            // A back-off holds its message with all others, so that an operator can release them together.
+            parts.deliveries().postpone(delivery, nowMillis, nowMillis);
+            return Outcome.DONE;
         }
-        // A back-off holds its message with all others, so that an operator can release them together.
-        parts.deliveries().postpone(delivery, backsOff ? nowMillis : nowMillis + millis, nowMillis);
-        if (held == null) {
-            return Outcome.NOT_HELD;
-        }
-        return held.relayed() && !backsOff ? Outcome.RETURNED : Outcome.DONE;
+        // Beyond the limit on parked keys, a key stops its whole bucket, so it must not wait for long.
+        long grantedMillis = parts.retries().hasRoomFor(held) ? millis : Math.min(millis, retry.minMillis());
+        parts.deliveries().postpone(delivery, nowMillis + grantedMillis, nowMillis);
+        return grantedMillis < millis || held.relayed() ? Outcome.RETURNED : Outcome.DONE;
     }
 
     /** Runs an action once the log has been given the effects of all requests so far. */

@@ -139,7 +139,7 @@ final class ChannelRequests {
             case RETURNED ->
                 giveBack(
                         request,
-                        "the message has returned to a queue that is retiring or being upgraded, and gets the usual retry delay");
+                        "the queue is retiring, is being upgraded or has too many waiting keys, so the message returns after a retry delay");
         }
         return answered.value() != Outcome.RETURNED;
     }

@@ -11,10 +11,13 @@ import static io.jumpmq.broker.queue.port.DeliveryRequest.Verb.EXTEND;
 import static io.jumpmq.broker.queue.port.DeliveryRequest.Verb.POSTPONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Outcome;
 import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
@@ -32,6 +35,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a queue does when a worker asks for more time, postpones a message or backs off. */
 class WorkerRequestsTest {
+    private static final ElasticSettings FEW_BUCKETS =
+            new ElasticSettings(16, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), Balance.KEYS, null);
+
     private ScriptedQueue test = new ScriptedQueue(elastic());
 
     private void deliver(Rules rules, int prefetch, String... messages) {
@@ -76,6 +82,68 @@ class WorkerRequestsTest {
             test.pass(1_000);
         }
         assertThat(test.hasOutage()).isFalse();
+    }
+
+    private void deliverWithRoomForTwoKeys(Rules rules, String... messages) {
+        test = new ScriptedQueue(rules);
+        test.output.capacities = new Capacities(100, 100, 100, 2, 64, 100);
+        test.failOver();
+        test.consume("c", 200);
+        test.publish(messages);
+    }
+
+    @Test
+    void atTheLimitOnParkedKeysAPostponementLastsOnlyTheMinimumDelay() {
+        deliverWithRoomForTwoKeys(elastic(), "a", "b", "refused", "short", "backs off");
+        assertThat(test.request(POSTPONE, "a", 600_000)).isEqualTo(Outcome.DONE);
+        assertThat(test.request(POSTPONE, "b", 600_000)).isEqualTo(Outcome.DONE);
+
+        assertThat(test.request(POSTPONE, "refused", 1_001)).isEqualTo(Outcome.RETURNED);
+        assertThat(test.request(POSTPONE, "short", 1_000)).isEqualTo(Outcome.DONE);
+
+        assertThat(test.awaitDelivery()).isEqualTo(1_000);
+        assertThat(test.held()).contains("refused", "short");
+        assertThat(test.failures().attempts()).isZero();
+        assertThat(test.request(BACK_OFF, "backs off", 5_000)).isEqualTo(Outcome.DONE);
+    }
+
+    @Test
+    void otherKeysAreDeliveredTogetherWithThoseThatCannotBePostponed() {
+        deliverWithRoomForTwoKeys(elastic().elastic(FEW_BUCKETS), names("unwanted", 40));
+        test.held().forEach(name -> test.request(POSTPONE, name, 600_000));
+        test.publish(names("k", 100));
+
+        test.pass(1_000);
+
+        assertThat(test.held()).contains(names("k", 100));
+    }
+
+    @Test
+    void aPlainQueueHasNoLimitOnPostponedMessages() {
+        deliverWithRoomForTwoKeys(plain(), "a", "b", "c");
+        for (String name : test.held()) {
+            assertThat(test.request(POSTPONE, name, 600_000)).isEqualTo(Outcome.DONE);
+        }
+        assertThat(test.awaitDelivery()).isEqualTo(600_000);
+    }
+
+    @Test
+    void aPostponementFromBeforeAFailoverStopsNoOtherKeyEvenIfItsPlaceIsTaken() {
+        deliverWithRoomForTwoKeys(elastic().elastic(FEW_BUCKETS), "a", "old");
+        test.request(POSTPONE, "old", 600_000);
+        test.failOver();
+        test.queue.keys().pause(key("x"), test.now);
+        test.queue.keys().pause(key("y"), test.now);
+        test.consume("c", 200);
+        test.publish(names("k", 100));
+        assertThat(test.held()).hasSize(101).doesNotContain("old");
+
+        // The limit still applies to the other keys.
+        test.fail("a");
+        test.queue.keys().resume(key("x"), test.now);
+        assertThat(test.queue.keys().figures().heldBuckets()).isOne();
+        test.queue.keys().resume(key("y"), test.now);
+        assertThat(test.queue.keys().figures().heldBuckets()).isZero();
     }
 
     private void beginOutage(String type, int keys) {

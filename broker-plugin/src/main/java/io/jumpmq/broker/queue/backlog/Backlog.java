@@ -135,6 +135,9 @@ public interface Backlog {
 
     default void unpark(long keyId) {}
 
+    /** Lets the other keys of its bucket pass a parked key, even if it is beyond the limit on parked keys. */
+    default void exemptFromLimit(long keyId) {}
+
     /**
      * Lets a key that has been unparked go before all others, as soon as its consumer and the limits allow. Returns false,
      * and does nothing, unless the key's next ready message has this position. Only elastic queues implement it.

@@ -34,7 +34,7 @@ public record DeliveryRequest(Verb verb, long millis) {
         DONE,
         /** The delivery is no longer outstanding, and nothing has changed. */
         NOT_HELD,
-        /** The message has returned to a queue that cannot postpone it, and has the usual retry delay. */
+        /** The message has returned to a queue that cannot postpone it, and waits for a retry delay instead. */
         RETURNED
     }
 

@@ -40,8 +40,7 @@ public final class KeyActions {
     }
 
     public Outcome pause(long id, byte[] key, long untilMillis, long nowMillis) {
-        KeyState known = keys.find(id);
-        if ((known == null || !known.isParked()) && keys.figures().parkedKeys() >= maxParkedKeys) {
+        if (!keys.hasRoomFor(id, maxParkedKeys)) {
             return Outcome.TOO_MANY_KEYS;
         }
         keys.pause(keys.stateOf(id, key, nowMillis), untilMillis);

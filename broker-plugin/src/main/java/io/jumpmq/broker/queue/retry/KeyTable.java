@@ -78,6 +78,12 @@ final class KeyTable implements Suspects.Turns {
         return state == null ? postponed.get(id) : state;
     }
 
+    /** Whether a key is parked already, or fewer than this many keys are. */
+    boolean hasRoomFor(long id, int maxParkedKeys) {
+        KeyState state = find(id);
+        return (state != null && state.isParked()) || ready.parked().keys() < maxParkedKeys;
+    }
+
     /** Finds or adds a key. It stays until a change leaves it neither parked nor with a failing message. */
     KeyState stateOf(long id, byte[] key, long nowMillis) {
         KeyState state = find(id);

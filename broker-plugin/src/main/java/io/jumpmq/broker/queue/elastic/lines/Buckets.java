@@ -272,6 +272,11 @@ public final class Buckets {
         }
     }
 
+    /** See {@link Backlog#exemptFromLimit}. */
+    public void exemptFromLimit(long hash) {
+        parked.stopBlocking(hash).forEach(this::place);
+    }
+
     /** See {@link Backlog#putFirst}. */
     public boolean putFirst(long hash, long position) {
         KeyLine own = parked.lineOf(hash);

@@ -70,11 +70,15 @@ public final class ParkedKeys {
 
     /** Parks a key that is not parked yet. Beyond the limit on parked keys, the key stops its whole shared line instead. */
     void park(BucketLine bucket, long hash) {
-        if (parked.size() == maxKeys) {
+        if (parked.size() >= maxKeys) {
             blocking.put(hash, bucket);
             blockedBuckets += bucket.countBlocking(1);
-            return;
+        } else {
+            add(bucket, hash);
         }
+    }
+
+    private void add(BucketLine bucket, long hash) {
         parked.add(hash);
         bucket.countParked(hash, 1);
         setParked(hash, true);
@@ -91,13 +95,19 @@ public final class ParkedKeys {
         parked.remove(hash);
         bucket.countParked(hash, -1);
         setParked(hash, false);
-        if (blocking.isEmpty()) {
+        return blocking.isEmpty() || parked.size() >= maxKeys
+                ? List.of()
+                : stopBlocking(blocking.keySet().iterator().next());
+    }
+
+    /** Lets other keys pass a key that was parked beyond the limit. Returns its bucket, or none if it was not. */
+    List<BucketLine> stopBlocking(long hash) {
+        if (!blocking.containsKey(hash)) {
             return List.of();
         }
-        long next = blocking.keySet().iterator().next();
-        BucketLine unblocked = unblock(next);
-        park(unblocked, next);
-        return List.of(unblocked);
+        BucketLine bucket = unblock(hash);
+        add(bucket, hash);
+        return List.of(bucket);
     }
 
     private BucketLine unblock(long hash) {
