@@ -41,9 +41,6 @@ final class DebianDocuments {
         write(documents.resolve("copyright"), Files.readAllBytes(SOURCES.resolve("copyright")));
         write(documents.resolve("examples/jumpmq.conf"), Files.readAllBytes(Path.of("../docs/jumpmq.conf")));
         write(documents.resolve("NEWS.gz"), gzip(Files.readAllBytes(Path.of("../CHANGELOG.md"))));
-        write(
-                documents.resolve("client-changes.md.gz"),
-                gzip(Files.readAllBytes(Path.of("../docs/reference/client-changes.md"))));
         write(documents.resolve("upgrading.md.gz"), gzip(Files.readAllBytes(Path.of("../docs/operate/upgrading.md"))));
         String changelog = changelog(arguments[1], OffsetDateTime.parse(arguments[2]));
         write(documents.resolve("changelog.gz"), gzip(changelog.getBytes(UTF_8)));
