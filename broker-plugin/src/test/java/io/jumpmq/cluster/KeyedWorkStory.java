@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A seeded simulation of all per-key features together, on three whole brokers. A ring feeds queues with random
@@ -32,6 +33,7 @@ import java.util.Map;
  * <li>{@link TenantIncidents}: in runs with tenants, one of them floods, fails, crashes consumers, and is limited,
  *     paused, purged and redriven.
  * <li>{@link RequestIncidents}: a worker asks for more time, postpones a message or backs off.
+ * <li>{@link BacklogIncidents}: messages wait for the ring or for a hot key, or have no key.
  * </ul>
  *
  * <p>Some runs end with a node permanently down, and meet another incident then. In the end the running nodes must
@@ -69,6 +71,7 @@ final class KeyedWorkStory extends Story {
     private final TenantIncidents tenantIncidents;
     private final StandardQueue standard;
     private final RequestIncidents requests;
+    private final BacklogIncidents backlogs;
 
     KeyedWorkStory(long seed, boolean hasTenants) {
         super(seed);
@@ -88,6 +91,7 @@ final class KeyedWorkStory extends Story {
         incidents = new WorkIncidents(context, clients, queues, standard);
         tenantIncidents = new TenantIncidents(context, clients, queues, standard);
         requests = new RequestIncidents(context, clients, standard);
+        backlogs = new BacklogIncidents(context, clients, standard);
     }
 
     @Override
@@ -136,7 +140,20 @@ final class KeyedWorkStory extends Story {
             requests.strike(verbOf(seed));
         }
         settle();
+        if (plan.hasIncidents()) {
+            strikeWithBacklog();
+        }
         check();
+    }
+
+    private void strikeWithBacklog() throws IOException {
+        BacklogIncidents.Kind kind = dice.pick(Stream.of(BacklogIncidents.Kind.values())
+                // In a run with tenants, each routing key begins with its tenant, so no message lacks a key.
+                .filter(each -> each != BacklogIncidents.Kind.NO_KEY || !plan.hasTenants())
+                .toList());
+        boolean lacksNode = !nodes.allServe();
+        backlogs.strike(kind);
+        counts.add(kind + " beside a dead node", lacksNode ? 1 : 0);
     }
 
     private static WorkIncidents.Kind incidentOf(long number) {

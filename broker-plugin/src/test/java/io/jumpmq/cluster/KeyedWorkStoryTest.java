@@ -99,6 +99,13 @@ class KeyedWorkStoryTest {
             "EXTEND beside a dead node",
             "POSTPONE beside a dead node",
             "BACK_OFF beside a dead node",
+            "reports of ring_wait",
+            "reports of ring_wait by a new leader",
+            "reports of no_key",
+            "reports of no_key by a new leader",
+            "reports of hot_key by a new leader",
+            "RING_WAIT beside a dead node",
+            "NO_KEY beside a dead node",
             "new leaders during BAD_BATCH",
             "new leaders during REJECTS",
             "ends of clients that ignored a cancel",
@@ -129,6 +136,7 @@ class KeyedWorkStoryTest {
             "new leaders during TENANT_PAUSE",
             "new leaders during MAX_UNACKED",
             "incidents of tenants beside a dead node",
+            "reports of ring_wait by a new leader",
             "retired messages",
             "pairs in order");
 

@@ -177,7 +177,7 @@ final class StandardQueue {
         counts.add("reports of " + kind + (hasNewLeader ? " by a new leader" : ""), reports(kind, tenant) ? 1 : 0);
     }
 
-    private boolean reports(String kind, @Nullable String tenant) {
+    boolean reports(String kind, @Nullable String tenant) {
         return nodes.problems().stream()
                 .anyMatch(row -> row.queue().equals(STANDARD)
                         && row.kind().equals(kind)
