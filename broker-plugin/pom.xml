@@ -369,6 +369,20 @@
         </configuration>
         <executions>
           <execution>
+            <id>api-0.5.0</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>cmp</goal>
+            </goals>
+            <configuration>
+              <oldVersion>
+                <file>
+                  <path>${project.basedir}/src/test/resources/releases/0.5.0-api.jar</path>
+                </file>
+              </oldVersion>
+            </configuration>
+          </execution>
+          <execution>
             <id>api-0.4.0</id>
             <phase>verify</phase>
             <goals>

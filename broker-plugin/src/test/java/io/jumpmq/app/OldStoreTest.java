@@ -16,6 +16,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import io.jumpmq.broker.catalog.ShovelBuffer;
 import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.release.ChangeWorkload;
 import io.jumpmq.release.Contents;
 import io.jumpmq.release.Endpoint;
 import io.jumpmq.release.KeyedWorkload;
@@ -66,8 +67,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>The other fixtures are named after the release that wrote them and the way in which it ended. {@code
  * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.Workload}, since 0.2.0 also a {@link
- * KeyedWorkload}, since 0.3.0 a {@link TransferWorkload}, and since 0.4.0 a {@link TenantWorkload}, a {@link
- * PauseWorkload} and a {@link LastingTransferWorkload}; the JSON file beside each holds what that release read back.
+ * KeyedWorkload}, since 0.3.0 a {@link TransferWorkload}, since 0.4.0 a {@link TenantWorkload}, a {@link PauseWorkload}
+ * and a {@link LastingTransferWorkload}, and since 0.5.0 a {@link ChangeWorkload}; the JSON file beside each holds what that release read back.
  */
 class OldStoreTest {
     private static final Path STORES = Path.of("src/test/resources/stores");
@@ -179,17 +180,20 @@ class OldStoreTest {
     /** A fixture holds whatever its release read back, so this test compares the observations with the right values. */
     @Test
     @Tag("slow")
-    void thisBuildKeepsTenantsPausesAndLastingTransfersAcrossARestart(@TempDir Path directory) throws Exception {
+    void thisBuildKeepsTenantsPausesTransfersAndChangesAcrossARestart(@TempDir Path directory) throws Exception {
         try (JumpMq broker = start(directory)) {
             List<Endpoint> nodes = List.of(Endpoint.of(broker));
             Workload.fill(nodes).close();
             TenantWorkload.fill(nodes);
             PauseWorkload.fill(nodes);
             LastingTransferWorkload.fill(nodes);
+            ChangeWorkload.fill(nodes);
         }
         assertPassesStoreCheck(directory);
         try (JumpMq broker = start(directory)) {
-            assertHoldsTenantsAndPauses(Endpoint.of(broker), new ObjectMapper().readTree(OBSERVATIONS.toFile()));
+            JsonNode expected = new ObjectMapper().readTree(OBSERVATIONS.toFile());
+            assertHoldsTenantsAndPauses(Endpoint.of(broker), expected);
+            assertHoldsChanges(Endpoint.of(broker), expected);
         }
     }
 
@@ -370,6 +374,9 @@ class OldStoreTest {
             if (hasTenants(expected)) {
                 assertHoldsTenantsAndPauses(Endpoint.of(nodes.get(0)), expected);
             }
+            if (expected.has("changes")) {
+                assertHoldsChanges(Endpoint.of(nodes.get(0)), expected);
+            }
         }
     }
 
@@ -382,6 +389,10 @@ class OldStoreTest {
         assertContains(TenantWorkload.observe(node), expected.required("tenants"), "tenants");
         assertContains(PauseWorkload.observe(node), expected.required("pauses"), "pauses");
         assertContains(LastingTransferWorkload.observe(node), expected.required("lasting"), "lasting");
+    }
+
+    private static void assertHoldsChanges(Endpoint node, JsonNode expected) throws Exception {
+        assertContains(ChangeWorkload.observe(node), expected.required("changes"), "changes");
     }
 
     /**

@@ -12,6 +12,7 @@ import io.jumpmq.app.RunningNode;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.management.http.HttpThreads;
 import io.jumpmq.management.node.Control;
+import io.jumpmq.release.ChangeWorkload;
 import io.jumpmq.release.Endpoint;
 import io.jumpmq.release.KeyedWorkload;
 import io.jumpmq.release.LastingTransferWorkload;
@@ -67,6 +68,7 @@ class ReleasedHttpTest {
         fill(List.of(single));
         TenantWorkload.fill(List.of(Endpoint.of(single)));
         PauseWorkload.fill(List.of(Endpoint.of(single)));
+        ChangeWorkload.fill(List.of(Endpoint.of(single)));
         cluster = EmbeddedCluster.start(
                 3,
                 folder,

@@ -53,6 +53,7 @@ public final class Recorder {
         TenantWorkload.fill(nodes);
         PauseWorkload.fill(nodes);
         LastingTransferWorkload.fill(nodes);
+        ChangeWorkload.fill(nodes);
         Workload.delayMessages(holding.createChannel());
         CountDownLatch closed = new CountDownLatch(1);
         holding.addShutdownListener(cause -> closed.countDown());
@@ -69,6 +70,7 @@ public final class Recorder {
         contents.set("tenants", TenantWorkload.observe(nodes.get(0)));
         contents.set("pauses", PauseWorkload.observe(nodes.get(0)));
         contents.set("lasting", LastingTransferWorkload.observe(nodes.get(0)));
+        contents.set("changes", ChangeWorkload.observe(nodes.get(0)));
         Endpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
     }
 
