@@ -11,6 +11,10 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Outcome;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.TenantRules;
+import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,6 +89,23 @@ class BackOffLifeCycleTest {
 
         assertThat(records()).isOne();
         assertThat(test.awaitDelivery()).isEqualTo(20_000);
+    }
+
+    @Test
+    void aTenantsBackOffOutlastsAChangeOfTheKey() {
+        deliver("t/a");
+        test.request(BACK_OFF, "t/a", 30_000);
+        TenantSettings tenants = new TenantSettings("tenant", 0, TenantRules.DEFAULT, Map.of());
+        ElasticSettings changed = new ElasticSettings(
+                4_096, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), Balance.KEYS, tenants, 1);
+
+        test.queue.changeKeys(
+                ScriptedQueue.elastic().elastic(changed).settings(),
+                test.log.recovered(-1),
+                test.queue.prepareKeyChange(),
+                test.now);
+
+        assertThat(test.awaitDelivery()).isEqualTo(30_000);
     }
 
     @Test
