@@ -61,8 +61,12 @@ abstract class BrokerScene {
 
     /** Declares a queue, and binds it with weight 1, as an application does at each start. */
     void join(String ring, String queue) {
+        bind(ring, queue, 1);
+    }
+
+    void bind(String ring, String queue, int weight) {
         api.put("queues/%2F/" + queue, json("{'durable':true}"));
-        api.post("bindings/%2F/e/" + ring + "/q/" + queue, json("{'routing_key':'1'}"))
+        api.post("bindings/%2F/e/" + ring + "/q/" + queue, json("{'routing_key':'" + weight + "'}"))
                 .expect(201);
     }
 

@@ -145,7 +145,14 @@ class HashSeedTest extends BrokerScene {
         ((ObjectNode) definitions.at("/exchanges/0/arguments")).put("hash-seed", 7);
         api.delete("exchanges/%2F/x").expect(204);
         assertThat(api.post("definitions", definitions.toString()).expect(200).text())
-                .contains("hash-seed is left out");
+                .contains("hash-seed has no effect");
+        restart();
         assertThat(get("rings/%2F/x").path("seed").asLong(-1)).isZero();
+        assertThat(get("rings/%2F/x").path("digest")).isEqualTo(definitions.at("/rings/0/digest"));
+
+        declareRing("x", "'hash-seed':7").expect(204); // As the application does at each start.
+        assertThat(get("definitions").path("exchanges")).isEqualTo(definitions.path("exchanges"));
+        restartWith(definitions.toString());
+        assertThat(problems("definition_differs")).isEmpty();
     }
 }

@@ -30,6 +30,11 @@ public sealed interface Command {
     /** A command that nodes with a catalog version below {@link ClusterRecord#REPLICATION} cannot read. */
     sealed interface OfReplicas extends Command {}
 
+    /**
+     * Declares an exchange.
+     *
+     * @param ignoresSeed whether a new ring stores its {@code hash-seed} without using it, as releases up to 0.4.0 did
+     */
     record DeclareExchange(
             String vhost,
             String name,
@@ -38,8 +43,22 @@ public sealed interface Command {
             boolean autoDelete,
             boolean internal,
             FieldTable arguments,
-            ConnectionId connection)
+            ConnectionId connection,
+            boolean ignoresSeed)
             implements InVirtualHost {
+        /** Declares an exchange whose arguments all take effect. */
+        public DeclareExchange(
+                String vhost,
+                String name,
+                String type,
+                boolean durable,
+                boolean autoDelete,
+                boolean internal,
+                FieldTable arguments,
+                ConnectionId connection) {
+            this(vhost, name, type, durable, autoDelete, internal, arguments, connection, false);
+        }
+
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.declareExchange(this);
@@ -47,7 +66,13 @@ public sealed interface Command {
 
         /** Returns a copy with other arguments. */
         public DeclareExchange with(FieldTable others) {
-            return new DeclareExchange(vhost, name, type, durable, autoDelete, internal, others, connection);
+            return new DeclareExchange(
+                    vhost, name, type, durable, autoDelete, internal, others, connection, ignoresSeed);
+        }
+
+        /** Returns a copy that ignores its seed. */
+        public DeclareExchange ignoringSeed() {
+            return new DeclareExchange(vhost, name, type, durable, autoDelete, internal, arguments, connection, true);
         }
     }
 

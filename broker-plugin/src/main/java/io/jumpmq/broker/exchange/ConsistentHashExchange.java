@@ -108,6 +108,32 @@ public final class ConsistentHashExchange implements ExchangeType {
         return value == null ? null : value.toString();
     }
 
+    /** Formats a text as Erlang prints a binary, for error texts that must match RabbitMQ's. */
+    private static String erlang(String text) {
+        return text.isEmpty() ? "<<>>" : "<<\"" + text + "\">>";
+    }
+
+    /**
+     * Reads a binding's key.
+     *
+     * @throws RefusedException if it is not a valid weight
+     */
+    public static int weight(String key) {
+        BigInteger weight;
+        try {
+            weight = new BigInteger(key);
+        } catch (NumberFormatException e) {
+            throw new RefusedException("The binding key must be an integer: " + erlang(key));
+        }
+        if (weight.signum() <= 0) {
+            throw new RefusedException("The binding key must be greater than 0");
+        }
+        if (weight.compareTo(BigInteger.valueOf(Ring.MAX_WEIGHT)) > 0) {
+            throw new RefusedException("The binding key must not exceed " + Ring.MAX_WEIGHT);
+        }
+        return weight.intValue();
+    }
+
     /** The ring of one exchange. */
     public static final class ConsistentHashRouter implements Router {
         private volatile Ring<RingMember> ring;
@@ -414,27 +440,6 @@ public final class ConsistentHashExchange implements ExchangeType {
         /** The hash of a routing key, or of a header's or a property's text. */
         public long hash(byte[] key) {
             return algorithm.hash(key);
-        }
-
-        /** Formats a text as Erlang prints a binary, for error texts that must match RabbitMQ's. */
-        private static String erlang(String text) {
-            return text.isEmpty() ? "<<>>" : "<<\"" + text + "\">>";
-        }
-
-        private static int weight(String key) {
-            BigInteger weight;
-            try {
-                weight = new BigInteger(key);
-            } catch (NumberFormatException e) {
-                throw new RefusedException("The binding key must be an integer: " + erlang(key));
-            }
-            if (weight.signum() <= 0) {
-                throw new RefusedException("The binding key must be greater than 0");
-            }
-            if (weight.compareTo(BigInteger.valueOf(Ring.MAX_WEIGHT)) > 0) {
-                throw new RefusedException("The binding key must not exceed " + Ring.MAX_WEIGHT);
-            }
-            return weight.intValue();
         }
     }
 }

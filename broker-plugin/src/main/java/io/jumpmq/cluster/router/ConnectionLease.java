@@ -46,7 +46,8 @@ record ConnectionLease(Incarnation node, long number) {
                     exchange.autoDelete(),
                     exchange.internal(),
                     exchange.arguments(),
-                    lend(exchange.connection()));
+                    lend(exchange.connection()),
+                    exchange.ignoresSeed());
         } else if (command instanceof Command.Bind bind) {
             return new Command.Bind(
                     bind.vhost(),

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueChanges;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.node.KeptObjects;
@@ -23,7 +24,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Compares the elements of {@code load_definitions} with existing objects, and words each difference as a problem. */
+/**
+ * Compares the elements of a definitions file with existing objects. It words each difference as a problem for {@code
+ * load_definitions}, or as a warning for an import.
+ */
 public final class DefinitionDifferences {
     private static final int MAX_LISTED = 10;
     private static final String OR_EDIT = " To keep it as it is, edit the file and restart the node.";
@@ -44,15 +48,53 @@ public final class DefinitionDifferences {
         return vhost -> Optional.ofNullable(vhost.exchange(exchange)).flatMap(ring -> compare(wanted, ring));
     }
 
+    /** Says which arguments of an accepted declaration have not reached the queue, because it already existed. */
+    public static Optional<String> warning(Command.DeclareQueue wanted, VirtualHost vhost) {
+        return Optional.ofNullable(vhost.queue(wanted.name())).flatMap(queue -> {
+            List<ArgumentDifference> arguments = ArgumentDifference.between(wanted.arguments(), queue.arguments());
+            return kept(arguments)
+                    .map(text -> changesInPlace(queue, wanted, arguments)
+                            ? text + ". To apply the file's, run \"" + change(queue, arguments) + "\""
+                            : text + ". That cannot be changed in place");
+        });
+    }
+
+    /** The same for an exchange. */
+    public static Optional<String> warning(Command.DeclareExchange wanted, VirtualHost vhost) {
+        return Optional.ofNullable(vhost.exchange(wanted.name()))
+                .flatMap(exchange -> kept(ArgumentDifference.between(wanted.arguments(), exchange.arguments())))
+                .map(text -> text + ". An exchange cannot be changed in place");
+    }
+
+    private static Optional<String> kept(List<ArgumentDifference> arguments) {
+        return arguments.isEmpty()
+                ? Optional.empty()
+                : Optional.of("it exists, and keeps its arguments: "
+                        + listed(arguments.stream()
+                                .map(ArgumentDifference::describe)
+                                .toList()));
+    }
+
+    /** The command that takes queues off a ring. */
+    public static String removal(String vhost, String exchange, List<String> queues) {
+        return removing(vhost, exchange, queues).toString();
+    }
+
+    private static NextCommand removing(String vhost, String exchange, List<String> queues) {
+        Stream<String> weights = queues.stream().map(queue -> queue + "=0");
+        return new NextCommand(
+                queues.isEmpty() ? "ring show" : "ring set",
+                vhost,
+                Stream.concat(Stream.of(exchange), weights).toArray(String[]::new));
+    }
+
     private static Optional<Map<String, @Nullable Object>> compare(Command.DeclareQueue wanted, QueueRecord queue) {
         List<String> differences = new ArrayList<>();
         add(differences, "durable", wanted.durable(), queue.durable());
         add(differences, "auto_delete", wanted.autoDelete(), queue.autoDelete());
         add(differences, "exclusive", wanted.exclusive(), queue.isExclusive());
         List<ArgumentDifference> arguments = ArgumentDifference.between(wanted.arguments(), queue.arguments());
-        boolean inPlace = differences.isEmpty()
-                && arguments.stream().allMatch(ArgumentDifference::isPlain)
-                && changesInPlace(queue, wanted, arguments);
+        boolean inPlace = differences.isEmpty() && changesInPlace(queue, wanted, arguments);
         boolean isOutdated = differences.isEmpty()
                 && queue.earlierArguments().stream()
                         .anyMatch(earlier -> ArgumentDifference.between(wanted.arguments(), earlier)
@@ -83,7 +125,9 @@ public final class DefinitionDifferences {
         Map<String, @Nullable Object> values = new TreeMap<>();
         List<String> removed = new ArrayList<>();
         for (ArgumentDifference one : differences) {
-            if (one.wanted() == null) {
+            if (!one.isPlain()) {
+                return false;
+            } else if (one.wanted() == null) {
                 removed.add(one.name());
             } else {
                 values.put(one.name(), wanted.arguments().get(one.name()));
@@ -147,17 +191,19 @@ public final class DefinitionDifferences {
         List<Destination> others = othersOn(ring, wanted.array());
         others.forEach(other -> differences.add(
                 Documents.kind(other) + " '" + other.name() + "' is on its ring, and not in the file's"));
-        Stream<String> removals = others.stream().filter(Destination::isQueue).map(queue -> queue.name() + "=0");
-        String[] names = Stream.concat(Stream.of(exchange.name()), removals).toArray(String[]::new);
+        List<String> queues = others.stream()
+                .filter(Destination::isQueue)
+                .map(Destination::name)
+                .toList();
         return problem("exchange", exchange.vhost(), exchange.name(), differences)
                 .map(problem -> problem.with("exchange", exchange.name())
                         .next(
                                 "Take those destinations off the ring, and restart the node." + OR_EDIT,
-                                new NextCommand(names.length > 1 ? "ring set" : "ring show", exchange.vhost(), names)));
+                                removing(exchange.vhost(), exchange.name(), queues)));
     }
 
     /** The destinations of a ring that another ring lacks. */
-    public static List<Destination> othersOn(RingState<RingMember> ring, Command.RingArray other) {
+    private static List<Destination> othersOn(RingState<RingMember> ring, Command.RingArray other) {
         Set<List<Object>> wanted = new HashSet<>();
         other.runs().forEach(run -> wanted.add(List.of(run.kind(), run.destination())));
         return ring.weights().keySet().stream()
@@ -172,10 +218,13 @@ public final class DefinitionDifferences {
         }
     }
 
+    private static String listed(List<String> differences) {
+        return String.join("; ", differences.subList(0, Math.min(MAX_LISTED, differences.size())))
+                + (differences.size() > MAX_LISTED ? "; and " + (differences.size() - MAX_LISTED) + " more" : "");
+    }
+
     private static Optional<Problem> problem(String type, String vhost, String name, List<String> differences) {
-        String cause = "It differs from load_definitions, and was kept: "
-                + String.join("; ", differences.subList(0, Math.min(MAX_LISTED, differences.size())))
-                + (differences.size() > MAX_LISTED ? "; and " + (differences.size() - MAX_LISTED) + " more." : ".");
+        String cause = "It differs from load_definitions, and was kept: " + listed(differences) + ".";
         return differences.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Problem(type, vhost, name).is(ProblemKind.DEFINITION_DIFFERS, null, cause));

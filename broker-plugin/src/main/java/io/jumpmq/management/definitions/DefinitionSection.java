@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The sections of a definitions file, in the order in which an import reads them. Their commands run in the order of
- * {@link ImportCommands.Stage}.
+ * The sections of a definitions file, in the order in which an import reads them. {@link ImportCommands} decides in
+ * which order their commands run.
  */
 enum DefinitionSection {
     VHOSTS("virtual host", "name", "", "description tags metadata default_queue_type"),
@@ -59,6 +59,11 @@ enum DefinitionSection {
      */
     boolean isInVhost() {
         return compareTo(PARAMETERS) >= 0;
+    }
+
+    /** Whether an element replaces an existing object's definition. A queue or an exchange stays as it was declared. */
+    boolean overwrites() {
+        return this != QUEUES && this != EXCHANGES;
     }
 
     /** A number of elements in words, such as "1 queue" or "2 policies". */

@@ -75,7 +75,7 @@ public final class Definitions {
      */
     public void load(byte[] file) {
         try {
-            new DefinitionImport(node, null, true).load(new Fields(parse(file)), "");
+            new DefinitionImport(node, new Fields(parse(file)), null, true).load("");
         } catch (HttpError e) {
             throw new IllegalArgumentException("definitions: " + e.reason(), e);
         }
@@ -94,6 +94,6 @@ public final class Definitions {
         } catch (IllegalArgumentException e) {
             throw HttpError.badRequest(String.valueOf(e.getMessage()));
         }
-        return new DefinitionImport(node, into, false).load(new Fields(document), user);
+        return new DefinitionImport(node, new Fields(document), into, false).load(user);
     }
 }

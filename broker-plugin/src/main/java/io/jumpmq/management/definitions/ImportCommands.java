@@ -1,6 +1,9 @@
 package io.jumpmq.management.definitions;
 
+import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.management.http.HttpError;
@@ -9,16 +12,15 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionException;
-import java.util.function.Predicate;
 
-/** The catalog commands of an import, each with the position of its element in the file. */
+/** Runs the catalog commands of an import's elements, in an order that the catalog accepts. */
 final class ImportCommands {
     /**
      * The stages of an import, in the order in which their commands run. Limits and policies do not affect objects that
      * exist already, so an export can contain objects that its own limits or policies would refuse. The import
      * therefore creates such objects before it sets the limit or policy.
      */
-    enum Stage {
+    private enum Stage {
         /**
          * Virtual hosts, users, permissions and global parameters, and a virtual host's limits if they raise its {@code
          * max-queues}.
@@ -34,17 +36,55 @@ final class ImportCommands {
         SHOVELS
     }
 
-    private record Step(Stage stage, String place, Command command, Predicate<String> isDispensable) {}
+    private record Step(Stage stage, ImportElement element, Command command) {}
 
+    private final Catalog catalog;
     private final List<Step> steps = new ArrayList<>();
 
+    /** The file's policies that make rings ordered. */
+    private final List<Command.SetPolicy> ordering = new ArrayList<>();
+
+    /** The commands of a stage run in the order of their elements. */
+    ImportCommands(Catalog catalog, List<ImportElement> elements) {
+        this.catalog = catalog;
+        for (ImportElement element : elements) {
+            for (Command command : element.commands()) {
+                if (command instanceof Command.SetPolicy set
+                        && Boolean.TRUE.equals(set.policy().definition().get("ordered"))) {
+                    ordering.add(set);
+                }
+                steps.add(new Step(stageOf(element.section(), command), element, command));
+            }
+        }
+        steps.sort(Comparator.comparing(Step::stage));
+    }
+
+    private Stage stageOf(DefinitionSection section, Command command) {
+        if (command instanceof Command.SetVhostLimits set) {
+            VirtualHost vhost = catalog.vhost(set.vhost());
+            boolean isLooser = vhost != null
+                    && set.limits().maxQueues().orElse(Integer.MAX_VALUE)
+                            > vhost.limits().maxQueues().orElse(Integer.MAX_VALUE);
+            return isLooser ? Stage.ACCESS : Stage.LIMITS;
+        } else if (command instanceof Command.SetShovel) {
+            return Stage.SHOVELS;
+        } else if (command instanceof Command.DeclareExchange
+                || (command instanceof Command.Bind bind && isForbiddenByOrdering(bind))) {
+            return Stage.EXCHANGES;
+        }
+        return section.isInVhost() ? Stage.TOPOLOGY : Stage.ACCESS;
+    }
+
     /**
-     * Adds a command. The commands of a stage run in the order in which they are added.
-     *
-     * @param isDispensable receives the reason if the command is refused, and says whether to continue without it
+     * Whether this is an exchange-to-exchange binding from an exchange that one of the file's policies may make an
+     * ordered ring. An ordered ring refuses such a binding, so it is created before the policies. All other bindings
+     * keep the file's order, because that order determines a ring's buckets if the file does not list them.
      */
-    void add(Stage stage, String place, Command command, Predicate<String> isDispensable) {
-        steps.add(new Step(stage, place, command, isDispensable));
+    private boolean isForbiddenByOrdering(Command.Bind bind) {
+        return bind.kind() == DestinationKind.EXCHANGE
+                && ordering.stream()
+                        .anyMatch(set -> set.vhost().equals(bind.vhost())
+                                && set.policy().pattern().fits(bind.source()));
     }
 
     /**
@@ -52,11 +92,10 @@ final class ImportCommands {
      *
      * @throws HttpError if a command is refused; the error names its element
      */
-    void carryOut(CatalogActor catalog, String user) {
-        steps.sort(Comparator.comparing(Step::stage));
+    void carryOut(CatalogActor actor, String user) {
         while (!steps.isEmpty()) {
             try {
-                catalog.administer(steps.stream().map(Step::command).toList(), user)
+                actor.administer(steps.stream().map(Step::command).toList(), user)
                         .join();
                 return;
             } catch (CompletionException e) {
@@ -65,8 +104,8 @@ final class ImportCommands {
                 }
                 Step step = steps.remove(refused.index());
                 String reason = String.valueOf(refused.reason().getMessage());
-                if (!step.isDispensable.test(reason)) {
-                    throw HttpError.badRequest(step.place + ": " + reason);
+                if (!step.element.dispenseWith(step.command, reason)) {
+                    throw HttpError.badRequest(step.element.place() + ": " + reason);
                 }
             }
         }

@@ -75,10 +75,10 @@ class FrozenBytesTest {
 
     @Test
     void truncatedBytesAreRejected() {
-        // The group size was added later, so a declaration is complete without it.
+        // These last fields were added later, so a declaration is complete without them.
         COMMANDS.forEach(sample -> assertThat(readablePrefixes(sample, FrozenBytesTest::command))
                 .as(sample.fields())
-                .hasSize(sample.fields().endsWith("groupSize=5)") ? 1 : 0));
+                .hasSize(sample.fields().matches(".*(groupSize=5|ignoresSeed=true)\\)") ? 1 : 0));
         for (Sample sample : CHANGES) {
             // These last fields were added later, so a record is complete without them.
             boolean hasOptionalEnd = sample.fields().endsWith("defaultQueueType=quorum)")

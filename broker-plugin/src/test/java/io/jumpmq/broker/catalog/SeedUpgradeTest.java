@@ -25,7 +25,7 @@ class SeedUpgradeTest {
 
     private final CatalogUnderTest node = new CatalogUnderTest();
 
-    private static Command ring(Object seed) {
+    private static Command.DeclareExchange ring(Object seed) {
         return new Command.DeclareExchange(
                 V, "x", "x-consistent-hash", true, false, false, FieldTable.of(Map.of("hash-seed", seed)), CONNECTION);
     }
@@ -64,6 +64,21 @@ class SeedUpgradeTest {
         node.run(ring(7));
         assertThat(node.vhost().requireExchange("x").seed()).isZero();
         RingUpgrade.requireProposable(ring(7), node.catalog);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"7", "nonsense"})
+    void anImportCanDeclareAnIgnoredSeedUnlessAnOlderNodeIsAMember(String seed) {
+        Command imported = ring(seed).ignoringSeed();
+        found();
+        RingUpgrade.requireProposable(imported, node.catalog);
+        node.run(imported);
+        assertThat(node.vhost().requireExchange("x").ignoresSeed()).isTrue();
+        assertThat(node.run(ring(seed))).isEmpty();
+
+        node.run(new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "0.5.0"), 8));
+        assertThatThrownBy(() -> RingUpgrade.requireProposable(imported, node.catalog))
+                .hasMessageContaining("finish the upgrade");
     }
 
     @Test

@@ -28,8 +28,17 @@ public final class CommandCodec {
             },
             in -> in.isReadable() ? Math.toIntExact(in.readLong()) : ReplicaSet.DEFAULT_SIZE);
 
+    /** Another such field: one byte with the value 1 if it is true, and nothing otherwise. */
+    private static final Codec<Boolean> TRAILING_MARK = new Codec<>(
+            (out, isSet) -> {
+                if (isSet) {
+                    out.writeByte(1);
+                }
+            },
+            in -> in.isReadable() && in.getByte(in.readerIndex()) == 1 && in.readBoolean());
+
     private static final TaggedCodec<Command> COMMANDS = new TaggedCodec<Command>()
-            .add(1, Command.DeclareExchange.class)
+            .add(1, Command.DeclareExchange.class, Map.of("ignoresSeed", TRAILING_MARK))
             .add(2, Command.DeleteExchange.class)
             .add(3, Command.DeclareQueue.class, Map.of("groupSize", TRAILING_GROUP_SIZE))
             .add(4, Command.DeleteQueue.class)

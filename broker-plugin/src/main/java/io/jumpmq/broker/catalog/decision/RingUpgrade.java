@@ -26,6 +26,10 @@ public final class RingUpgrade {
         if (command instanceof Command.OfPins && !catalog.cluster().allKnow(ClusterRecord.OPERATOR_WEIGHTS)) {
             throw ClusterRecord.unsupported("pinning a weight");
         } else if (command instanceof Command.DeclareExchange declare
+                && declare.ignoresSeed()
+                && !catalog.cluster().allKnow(ClusterRecord.IGNORED_SEEDS)) {
+            throw ClusterRecord.unsupported("importing a ring whose " + SEED + " has no effect");
+        } else if (command instanceof Command.DeclareExchange declare
                 && asksForSeed(declare)
                 && !catalog.cluster().allKnow(ClusterRecord.HASH_SEEDS)) {
             VirtualHost vhost = catalog.vhost(declare.vhost());
@@ -54,7 +58,7 @@ public final class RingUpgrade {
 
     /** Whether the {@code hash-seed} of a new exchange takes effect. Only then is it validated. */
     static boolean isSeeded(Command.DeclareExchange declare, ClusterRecord cluster) {
-        return asksForSeed(declare) && cluster.allKnow(ClusterRecord.HASH_SEEDS);
+        return asksForSeed(declare) && !declare.ignoresSeed() && cluster.allKnow(ClusterRecord.HASH_SEEDS);
     }
 
     /** A declaration of an existing ring may omit its seed, but not change it. An ignored seed is not compared. */

@@ -1,0 +1,93 @@
+package io.jumpmq.management.definitions;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.OperatorWeight;
+import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.management.api.RingDocuments;
+import io.jumpmq.ring.RingChange;
+import io.jumpmq.ring.RingState;
+import io.jumpmq.ring.hash.HashAlgorithm;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** A ring before an import, with the weights that operators have set on it. It is empty if the import declares the ring. */
+final class ExistingRing {
+    private final RingState<ObjectName> state;
+    private final Map<ObjectName, Integer> weights;
+    private final Map<ObjectName, OperatorWeight> operatorWeights;
+
+    private ExistingRing(RingState<ObjectName> state, Map<ObjectName, OperatorWeight> operatorWeights) {
+        this.state = state;
+        this.weights = state.weights();
+        this.operatorWeights = operatorWeights;
+    }
+
+    static ExistingRing of(Catalog catalog, ObjectName ring) {
+        VirtualHost vhost = catalog.vhost(ring.vhost());
+        ExchangeRecord exchange = vhost == null ? null : vhost.exchange(ring.name());
+        if (vhost == null || exchange == null || !exchange.hasRing()) {
+            return new ExistingRing(RingState.empty(HashAlgorithm.JUMP), Map.of());
+        }
+        Map<ObjectName, OperatorWeight> set = new LinkedHashMap<>();
+        vhost.operatorWeights()
+                .of(ring.name())
+                .forEach(one -> set.put(new ObjectName(ring.vhost(), one.kind(), one.destination()), one));
+        return new ExistingRing(
+                EditedRing.stateOf(
+                        ring.vhost(),
+                        RingDocuments.array(Rings.require(vhost, ring.name()).state())),
+                set);
+    }
+
+    /** A destination's weight; 0 if it is not bound. */
+    int weight(ObjectName destination) {
+        return weights.getOrDefault(destination, 0);
+    }
+
+    Optional<Integer> pin(ObjectName destination) {
+        return Optional.ofNullable(operatorWeights.get(destination))
+                .filter(OperatorWeight::pinned)
+                .map(OperatorWeight::weight);
+    }
+
+    /** Whether a destination has the weight that an operator has set. */
+    boolean hasOperatorsWeight(ObjectName destination) {
+        OperatorWeight set = operatorWeights.get(destination);
+        return set != null && set.weight() == weight(destination);
+    }
+
+    /** Whether a destination has the weight that an operator has set, and a binding's key repeats it. */
+    boolean hasOperatorsWeight(ObjectName destination, String key) {
+        return weight(destination) > 0
+                && hasOperatorsWeight(destination)
+                && key.equals(Integer.toString(weight(destination)));
+    }
+
+    /** Describes the first pin that neither a file's buckets nor its bindings agree with. */
+    Optional<String> contradictedPin(Map<ObjectName, Integer> buckets, Map<ObjectName, Integer> bound) {
+        return buckets.keySet().stream()
+                .flatMap(destination -> pin(destination)
+                        .filter(pin -> !pin.equals(buckets.get(destination)) && !pin.equals(bound.get(destination)))
+                        .map(pin -> "the weight of '" + destination.name() + "' is pinned at " + pin)
+                        .stream())
+                .findFirst();
+    }
+
+    /** The first of its destinations that another ring lacks. */
+    Optional<ObjectName> lackingIn(RingState<ObjectName> other) {
+        Map<ObjectName, Integer> wanted = other.weights();
+        return weights.keySet().stream()
+                .filter(destination -> !wanted.containsKey(destination))
+                .findFirst();
+    }
+
+    /** The share of keys that get another destination if a ring replaces this one; 0 if this one routes no key. */
+    double movedBy(RingState<ObjectName> other) {
+        return state.bucketCount() == 0 || state.algorithm() != other.algorithm()
+                ? 0
+                : new RingChange<>(state, other).movement().total();
+    }
+}

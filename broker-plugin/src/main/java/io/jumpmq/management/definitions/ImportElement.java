@@ -1,0 +1,211 @@
+package io.jumpmq.management.definitions;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.IgnoredSetting;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.management.api.MissingReplicas;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.ObjectNames;
+import io.jumpmq.management.node.KeptObjects;
+import io.jumpmq.value.FieldTable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** An element of a definitions file, which an import either adds with its commands or skips. */
+final class ImportElement {
+    private final ImportPlan plan;
+    private final DefinitionSection section;
+    private final Fields fields;
+    private final String name;
+    private final String place;
+    private final List<Command> commands = new ArrayList<>();
+
+    /** The command that states what it defines; null until it is added. */
+    private @Nullable Command definition;
+
+    /** Whether it refers to a kept object, which may refuse what the file's object would accept. */
+    private boolean concernsKept;
+
+    private boolean isSkipped;
+
+    ImportElement(ImportPlan plan, DefinitionSection section, int index, Fields fields) {
+        this.plan = plan;
+        this.section = section;
+        this.fields = fields;
+        this.name = section.nameOf(fields.node());
+        this.place = section.key() + "[" + index + "]" + (name.isEmpty() ? "" : " ('" + name + "')");
+    }
+
+    DefinitionSection section() {
+        return section;
+    }
+
+    Fields fields() {
+        return fields;
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** Its position in the file, for errors. */
+    String place() {
+        return place;
+    }
+
+    List<Command> commands() {
+        return commands;
+    }
+
+    boolean isSkipped() {
+        return isSkipped;
+    }
+
+    String vhost() {
+        String vhost = plan.into() == null ? fields.text("vhost") : plan.into();
+        if (vhost == null) {
+            throw section.missing("vhost");
+        }
+        return vhost;
+    }
+
+    /** The queue or exchange that a field names. */
+    String objectName(String field) {
+        return resolve(fields.requiredText(field));
+    }
+
+    String resolve(String object) {
+        return ObjectNames.resolve(plan.catalog(), vhost(), object);
+    }
+
+    FieldTable arguments() {
+        return EncodedArguments.read(fields, this::warn);
+    }
+
+    /** Adds it with the command that defines it. */
+    void add(Command command) {
+        add(
+                command,
+                List.of(
+                        section,
+                        item().description(),
+                        fields.node().path("exchange").asText()));
+    }
+
+    /**
+     * The same, for an element whose description does not identify it.
+     *
+     * @param identity is equal for elements that define the same object
+     */
+    void add(Command command, Object identity) {
+        definition = command;
+        commands.add(command);
+        ImportElement earlier = plan.add(this, identity);
+        if (earlier != null && section.overwrites() && !command.equals(earlier.definition)) {
+            earlier.warn("a later element of the file replaces it: " + place);
+        }
+        fields.node()
+                .fieldNames()
+                .forEachRemaining(field -> section.meantBy(field, fields.node())
+                        .ifPresent(
+                                meant -> warn("the field '" + field + "' is ignored; did you mean '" + meant + "'?")));
+    }
+
+    /** Adds a further command, after the element itself was added. */
+    void also(Command command) {
+        commands.add(command);
+    }
+
+    /** Leaves out one of its commands, because the catalog already has its result or another command replaces it. */
+    void omit(Command command) {
+        commands.remove(command);
+    }
+
+    /** Notes the objects that it refers to. If one of them was kept, the import continues after a refusal of this element. */
+    void refersTo(List<ObjectName> objects) {
+        concernsKept |= objects.stream().anyMatch(plan::isKept);
+    }
+
+    /** Reports that the catalog has refused one of its commands, and returns whether the import continues without it. */
+    boolean dispenseWith(Command command, String refusal) {
+        if (!concernsKept) {
+            return false;
+        }
+        String reason = "it does not fit an object that was kept: " + refusal;
+        if (command.equals(definition)) {
+            skip(reason);
+        } else {
+            warn(reason);
+        }
+        return true;
+    }
+
+    /** At startup, skips it and lists a problem if an existing object differs from it. Returns whether one does. */
+    boolean keepIfDifferent(ObjectName object, KeptObjects.Comparison comparison) {
+        VirtualHost vhost = plan.catalog().vhost(vhost());
+        Optional<Map<String, @Nullable Object>> problem =
+                plan.isStartup() && vhost != null ? comparison.problem(vhost) : Optional.empty();
+        problem.ifPresent(row -> {
+            skip(row.get("cause") + " " + row.get("advice") + " Next: " + row.get("command"));
+            concernsKept = true;
+            plan.keep(object, comparison);
+        });
+        return problem.isPresent();
+    }
+
+    void skip(String reason) {
+        isSkipped = true;
+        plan.report().skipped(item(), reason);
+    }
+
+    void warn(String reason) {
+        plan.report().warn(item(), reason);
+    }
+
+    void warn(List<IgnoredSetting> ignored) {
+        ignored.stream().filter(setting -> !MissingReplicas.covers(setting)).forEach(one -> warn(one.toString()));
+    }
+
+    void warnOfUnknownLimits(Fields limits, List<String> known) {
+        limits.node().fieldNames().forEachRemaining(limit -> {
+            if (!known.contains(limit)) {
+                warn("the limit '" + limit + "' is ignored; the limits are " + String.join(" and ", known));
+            }
+        });
+    }
+
+    /** Looks for a warning in its virtual host, once the import's commands have run. */
+    void warnAfterwards(Function<VirtualHost, Optional<String>> warning) {
+        String vhost = vhost();
+        plan.afterwards(() -> Optional.ofNullable(plan.catalog().vhost(vhost))
+                .flatMap(warning)
+                .ifPresent(this::warn));
+    }
+
+    /**
+     * Removes the invalid arguments of an element that JumpMQ has exported, with a warning for each. Earlier releases
+     * stored some arguments unchecked, and an invalid one had no effect there.
+     */
+    FieldTable withoutInvalid(FieldTable arguments, Map<String, String> faults) {
+        if (!plan.isJumpMqExport()) {
+            return arguments;
+        }
+        FieldTable valid = arguments;
+        for (Map.Entry<String, String> fault : faults.entrySet()) {
+            warn("the argument " + fault.getKey() + " is left out: " + fault.getValue());
+            valid = valid.without(fault.getKey());
+        }
+        return valid;
+    }
+
+    ImportReport.Item item() {
+        String vhost =
+                section.isInVhost() ? vhost() : fields.node().path("vhost").textValue();
+        String description = section.describe(fields.node()) + (vhost == null ? "" : " in vhost '" + vhost + "'");
+        return new ImportReport.Item(section.key(), name, vhost, description);
+    }
+}

@@ -1,0 +1,62 @@
+package io.jumpmq.management.definitions;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.PolicyConflict;
+import io.jumpmq.broker.catalog.UnprotectedLimit;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.management.api.MissingReplicas;
+import io.jumpmq.management.api.PolicyResources;
+import io.jumpmq.management.http.Fields;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Imports policies and operator policies. */
+final class PolicyImport {
+    private final ImportPlan plan;
+
+    /** The file's policies with the elements that define them, by virtual host. */
+    private final Map<String, Map<Policy, ImportElement>> policies = new LinkedHashMap<>();
+
+    PolicyImport(ImportPlan plan) {
+        this.plan = plan;
+        plan.afterwards(() -> policies.forEach(this::warnOfMatches));
+    }
+
+    void add(ImportElement element, Fields policy, boolean operator) {
+        if (!operator
+                && !plan.isJumpMqExport()
+                && policy.text("apply-to", "all").equals("streams")) {
+            element.skip(DefinitionImport.NO_STREAMS);
+            return;
+        }
+        Command.SetPolicy command =
+                PolicyResources.command(element.vhost(), element.fields().requiredText("name"), policy, operator);
+        element.add(command);
+        policies.computeIfAbsent(command.vhost(), vhost -> new LinkedHashMap<>())
+                .put(command.policy(), element);
+        MissingReplicas.of(command.policy(), plan.nodes()).ifPresent(element::warn);
+        if (command.policy().definition().keySet().stream().anyMatch(key -> key.startsWith("federation-"))) {
+            element.warn(DefinitionImport.NO_FEDERATION);
+        }
+    }
+
+    /**
+     * Warns of policies that match the same objects, so that only one of them applies, and of each {@link
+     * UnprotectedLimit}. This runs after the import's commands, because only the catalog knows what the policies match.
+     */
+    private void warnOfMatches(String name, Map<Policy, ImportElement> elements) {
+        VirtualHost vhost = plan.catalog().vhost(name);
+        if (vhost == null) {
+            return;
+        }
+        elements.forEach(
+                (policy, element) -> UnprotectedLimit.warning(vhost, policy).ifPresent(element::warn));
+        for (PolicyConflict conflict : PolicyConflict.in(vhost)) {
+            ImportElement element = elements.getOrDefault(conflict.displaced(), elements.get(conflict.applied()));
+            if (element != null) {
+                element.warn(conflict.message());
+            }
+        }
+    }
+}

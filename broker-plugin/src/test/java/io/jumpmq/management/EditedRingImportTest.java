@@ -1,0 +1,251 @@
+package io.jumpmq.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.jumpmq.app.CapturedLog;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** An export is edited and imported. Its ring {@code x} has the queues a, b and c, with a history that matters. */
+class EditedRingImportTest extends BrokerScene {
+    private ObjectNode file;
+
+    @BeforeEach
+    void export() {
+        declareRing("x", "").expect(201);
+        for (String queue : List.of("gone", "a", "b", "c")) {
+            bind("x", queue, 10);
+        }
+        api.delete("queues/%2F/gone").expect(204);
+        file = (ObjectNode) get("definitions/%2F");
+    }
+
+    private ObjectNode binding(String queue) {
+        return (ObjectNode) file.path("bindings")
+                .valueStream()
+                .filter(one -> one.path("destination").asText().equals(queue))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void addBinding(String queue, int weight) {
+        file.withArray("bindings")
+                .addObject()
+                .put("vhost", "/")
+                .put("source", "x")
+                .put("destination", queue)
+                .put("routing_key", Integer.toString(weight));
+    }
+
+    private void addShard(String queue, int weight) {
+        file.withArray("queues").addObject().put("vhost", "/").put("name", queue);
+        addBinding(queue, weight);
+    }
+
+    private void remove(String section, String field, String value) {
+        file.withArray(section).removeIf(one -> one.path(field).asText().equals(value));
+    }
+
+    private JsonNode importInto(String vhost) {
+        api.put("vhosts/" + vhost, "{}");
+        return api.post("definitions/" + vhost + "?report=true", file.toString())
+                .expect(200)
+                .json();
+    }
+
+    private static List<String> warnings(JsonNode report) {
+        return report.path("warnings").findValuesAsText("reason");
+    }
+
+    private JsonNode ring(String vhost) {
+        return get("rings/" + vhost + "/x/export");
+    }
+
+    private String buckets(String vhost) {
+        return ring(vhost).path("buckets").toString().replace('"', '\'');
+    }
+
+    @Test
+    void aNewShardAndANewWeightTakeEffectAlikeEverywhereAndOnlyOnce() {
+        binding("a").put("routing_key", "20");
+        addShard("d", 10);
+
+        JsonNode report = importInto("%2F");
+
+        assertThat(buckets("%2F")).isEqualTo("[['c',10],['a',10],['b',10],['a',10],['d',10]]");
+        assertThat(report.path("summary").asText()).isEqualTo("Imported 4 queues, 1 exchange, 4 bindings, 1 ring.");
+        assertThat(warnings(report))
+                .singleElement()
+                .asString()
+                .contains("queue 'a' has weight 20 instead of 10", "queue 'd' joins with weight 10", "moves 33.3%");
+        importInto("fresh");
+        assertThat(buckets("fresh")).isEqualTo(buckets("%2F"));
+        assertThat(get("problems").findValuesAsText("kind")).doesNotContain("weight_undone");
+
+        JsonNode once = ring("%2F");
+        assertThat(warnings(importInto("%2F"))).singleElement().asString().doesNotContain("This import moves");
+        restartWith(file.toString());
+        assertThat(ring("%2F")).isEqualTo(once);
+        assertThat(problems("definition_differs")).isEmpty();
+    }
+
+    @Test
+    void loadDefinitionsAppliesTheEdits() {
+        addShard("d", 10);
+        try (CapturedLog log = new CapturedLog("jumpmq.definitions")) {
+            restartWith(file.toString());
+            assertThat(log.lines()).anyMatch(line -> line.contains("queue 'd' joins with weight 10"));
+        }
+        assertThat(buckets("%2F")).isEqualTo("[['c',10],['a',10],['b',10],['d',10]]");
+    }
+
+    @Test
+    void reorderedEntriesAndWeightsAsNumbersGiveTheIdenticalRing() {
+        JsonNode before = ring("%2F");
+        binding("a").put("routing_key", 10);
+        binding("b").put("routing_key", 10.0);
+        shuffle(file.withArray("bindings"), new Random(1));
+
+        assertThat(warnings(importInto("%2F"))).isEmpty();
+        assertThat(warnings(importInto("fresh"))).isEmpty();
+
+        assertThat(ring("%2F")).isEqualTo(before);
+        assertThat(ring("fresh").path("digest")).isEqualTo(before.path("digest"));
+        binding("a").put("routing_key", 12.5);
+        assertThat(api.post("definitions", file.toString()).expect(400).text()).contains("('a')", "12.5");
+    }
+
+    private static void shuffle(ArrayNode section, Random random) {
+        List<JsonNode> entries = new ArrayList<>(section.valueStream().toList());
+        Collections.shuffle(entries, random);
+        section.removeAll().addAll(entries);
+    }
+
+    @Test
+    void anInvalidWeightIsRefusedByTheNameOfItsBinding() {
+        for (String weight : List.of("0", "ten", "10001")) {
+            binding("b").put("routing_key", weight);
+            assertThat(api.post("definitions", file.toString()).expect(400).text())
+                    .contains("bindings[1] ('b'): The binding key must");
+        }
+    }
+
+    @Test
+    void aDeletedBindingIsReportedWithACommandThatWorks() {
+        remove("bindings", "destination", "b");
+
+        assertThat(warnings(importInto("%2F")))
+                .singleElement()
+                .asString()
+                .contains("no binding for queue 'b'", "\"jumpmq ring set x b=0\"");
+        assertThat(buckets("%2F")).contains("'b'");
+
+        run("ring set x b=0 --yes");
+        file = (ObjectNode) get("definitions/%2F");
+        assertThat(warnings(importInto("%2F"))).isEmpty();
+        assertThat(buckets("%2F")).doesNotContain("'b'");
+    }
+
+    @Test
+    void aDeletedQueueLeavesTheRingOfANewBroker() {
+        remove("bindings", "destination", "c");
+        remove("queues", "name", "c");
+
+        assertThat(warnings(importInto("fresh"))).singleElement().asString().contains("queue 'c' leaves the ring");
+        assertThat(buckets("fresh")).isEqualTo("[['b',10],['a',10]]");
+    }
+
+    @Test
+    void theLastOfTwoBindingsWinsAndOnlyItIsCounted() {
+        addBinding("a", 20);
+        for (boolean hasRing : List.of(true, false)) {
+            if (!hasRing) {
+                file.remove("rings");
+            }
+            JsonNode report = importInto("%2F");
+
+            assertThat(report.path("summary").asText()).contains("3 bindings");
+            assertThat(warnings(report)).contains("a later element of the file replaces it: bindings[3] ('a')");
+            assertThat(buckets("%2F")).isEqualTo("[['c',10],['a',10],['b',10],['a',10]]");
+            assertThat(ring("%2F").path("epoch").asInt())
+                    .as("one change in all")
+                    .isEqualTo(6);
+        }
+    }
+
+    @Test
+    void aPinOverridesAnEditedWeightButNotTheOtherEdits() {
+        run("ring set x a=10 --pin --yes");
+        file = (ObjectNode) get("definitions/%2F");
+        binding("a").put("routing_key", "20");
+        addShard("d", 10);
+
+        for (String vhost : List.of("%2F", "fresh")) {
+            assertThat(warnings(importInto(vhost)))
+                    .anyMatch(warning ->
+                            warning.matches("its weight is pinned at 10; .* remove the pin from the file.*"));
+            assertThat(buckets(vhost)).isEqualTo("[['c',10],['a',10],['b',10],['d',10]]");
+        }
+
+        ((ArrayNode) file.at("/rings/0/pins/0")).set(1, 20);
+        assertThat(warnings(importInto("%2F"))).anyMatch(warning -> warning.contains("stays pinned at 10, not 20"));
+        run("ring unpin x a");
+        importInto("%2F");
+        assertThat(get("rings/%2F/x").at("/pins/0/weight").asInt()).isEqualTo(20);
+    }
+
+    @Test
+    void anOrderedRingWaitsForTheKeysThatAnEditMoves() {
+        run("ctl set_policy ordered ^x$ {\"ordered\":true} --apply-to exchanges");
+        api.post(
+                        "exchanges/%2F/amq.default/publish",
+                        json("{'routing_key':'a','payload':'','payload_encoding':'string','properties':{}}"))
+                .expect(200);
+        addShard("d", 10);
+
+        importInto("%2F");
+
+        assertThat(get("rings/%2F/x").path("waits").toString()).contains("\"a\"", "\"d\"");
+    }
+
+    /** The reference is what a client would get who binds as the file says, in its order. */
+    @Test
+    void randomEditsGiveTheRingOfOrdinaryBinds() {
+        ObjectNode exported = file;
+        for (int seed = 1; seed <= 12; seed++) {
+            Random random = new Random(seed);
+            file = exported.deepCopy();
+            importInto("existing-" + seed);
+            importInto("reference-" + seed);
+            for (int edit = 0; edit <= random.nextInt(4); edit++) {
+                if (random.nextBoolean()) {
+                    addShard("new-" + edit, 1 + random.nextInt(20));
+                } else {
+                    binding("" + "abc".charAt(random.nextInt(3))).put("routing_key", 1 + random.nextInt(20));
+                }
+            }
+            shuffle(file.withArray("bindings"), random);
+            for (JsonNode binding : file.path("bindings")) {
+                String queue = binding.path("destination").asText();
+                api.put("queues/reference-" + seed + "/" + queue, json("{'durable':true}"));
+                api.post(
+                                "bindings/reference-" + seed + "/e/x/q/" + queue,
+                                json("{'routing_key':'"
+                                        + binding.path("routing_key").asText() + "'}"))
+                        .expect(201);
+            }
+
+            for (String vhost : List.of("existing-" + seed, "fresh-" + seed)) {
+                importInto(vhost);
+                assertThat(buckets(vhost)).as("%s: %s", vhost, file).isEqualTo(buckets("reference-" + seed));
+            }
+        }
+    }
+}
