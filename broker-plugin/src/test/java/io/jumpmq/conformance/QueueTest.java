@@ -39,6 +39,11 @@ class QueueTest {
                 + "' in vhost '/': received " + difference;
     }
 
+    /** JumpMQ adds advice to RabbitMQ's text if the queue can be changed in place. */
+    private static String changeable(String queue, String argument, String difference) {
+        return inequivalent(queue, argument, difference) + expected("; 'jumpmq queues change' can change it", "");
+    }
+
     private String redeclare(
             String queue,
             boolean durable,
@@ -211,25 +216,25 @@ class QueueTest {
         Map<String, Object> changed = new HashMap<>(arguments);
         changed.put("x-max-length", 6);
         assertThat(redeclare(queue, false, false, false, changed))
-                .isEqualTo(inequivalent(queue, "x-max-length", "'6' but current is '5'"));
+                .isEqualTo(changeable(queue, "x-max-length", "'6' but current is '5'"));
         changed = new HashMap<>(arguments);
         changed.put("x-dead-letter-exchange", "other");
         assertThat(redeclare(queue, false, false, false, changed))
-                .isEqualTo(inequivalent(queue, "x-dead-letter-exchange", "'other' but current is 'dlx'"));
+                .isEqualTo(changeable(queue, "x-dead-letter-exchange", "'other' but current is 'dlx'"));
         changed = new HashMap<>(arguments);
         changed.put("x-overflow", "reject-publish");
         assertThat(redeclare(queue, false, false, false, changed))
-                .isEqualTo(inequivalent(queue, "x-overflow", "'reject-publish' but current is 'drop-head'"));
+                .isEqualTo(changeable(queue, "x-overflow", "'reject-publish' but current is 'drop-head'"));
     }
 
     @Test
     void redeclaringWithoutAnArgumentIsRefused() throws Exception {
         String queue = broker.sharedQueue(Map.of("x-message-ttl", 5_000, "x-dead-letter-exchange", "dlx"));
         assertThat(redeclare(queue, false, false, false, Map.of("x-dead-letter-exchange", "dlx")))
-                .isEqualTo(inequivalent(
-                        queue, "x-message-ttl", "none but current is the value '5000' of type 'signedint'"));
+                .isEqualTo(
+                        changeable(queue, "x-message-ttl", "none but current is the value '5000' of type 'signedint'"));
         assertThat(redeclare(queue, false, false, false, Map.of("x-message-ttl", 5_000)))
-                .isEqualTo(inequivalent(
+                .isEqualTo(changeable(
                         queue, "x-dead-letter-exchange", "none but current is the value 'dlx' of type 'longstr'"));
     }
 
@@ -237,7 +242,7 @@ class QueueTest {
     void redeclaringWithAnAddedArgumentIsRefused() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         assertThat(redeclare(queue, false, false, false, Map.of("x-max-length", 7L)))
-                .isEqualTo(inequivalent(queue, "x-max-length", "the value '7' of type 'long' but current is none"));
+                .isEqualTo(changeable(queue, "x-max-length", "the value '7' of type 'long' but current is none"));
         assertThat(redeclare(queue, false, false, false, Map.of("x-single-active-consumer", true)))
                 .isEqualTo(inequivalent(
                         queue, "x-single-active-consumer", "the value 'true' of type 'bool' but current is none"));

@@ -4,12 +4,18 @@ import io.jumpmq.broker.catalog.SettingRule.Repeat;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Compares the arguments of a declaration with those of an existing queue. */
 public final class Redeclarations {
     /** From this catalog version on, a redeclaration need not repeat the consumer timeout. */
     private static final int ANY_CONSUMER_TIMEOUT = 6;
+
+    /** It follows RabbitMQ's text, which programs may look for. */
+    private static final String ADVICE = "; 'jumpmq queues change' can change it";
 
     private static final String ELASTIC = QueueSetting.ELASTIC.argument();
     private static final List<String> REQUIRED = Stream.concat(
@@ -25,7 +31,8 @@ public final class Redeclarations {
      * Accepts the queue's current arguments, and those that it had before a change.
      *
      * @param knowsElastic whether all members support elastic queues
-     * @throws AmqpException PRECONDITION_FAILED with the first difference from the current arguments
+     * @throws AmqpException PRECONDITION_FAILED with the first difference from the current arguments, and with advice
+     *     if the queue can be changed in place
      */
     public static void requireEquivalent(
             FieldTable arguments, QueueRecord existing, ClusterRecord cluster, boolean knowsElastic) {
@@ -34,8 +41,26 @@ public final class Redeclarations {
         } catch (AmqpException e) {
             if (existing.earlierArguments().stream()
                     .noneMatch(earlier -> matches(arguments, earlier, existing, cluster))) {
-                throw e;
+                boolean advises =
+                        cluster.allKnow(ClusterRecord.CHANGE_ADVICE) && canChangeTo(arguments, existing, cluster);
+                throw advises ? new AmqpException(e.reply(), e.getMessage() + ADVICE) : e;
             }
+        }
+    }
+
+    /** Whether a change of the queue could make it accept these arguments. */
+    private static boolean canChangeTo(FieldTable arguments, QueueRecord queue, ClusterRecord cluster) {
+        Map<String, @Nullable Object> values = new TreeMap<>(arguments.toMap());
+        values.keySet().removeIf(name -> QueueSetting.ofArgument(name) == null);
+        List<String> removed = Stream.concat(REQUIRED.stream(), OF_ELASTIC.stream())
+                .filter(name -> queue.arguments().has(name) && !arguments.has(name))
+                .toList();
+        try {
+            Command.ChangeQueue change =
+                    new Command.ChangeQueue(queue.vhost(), queue.name(), FieldTable.of(values), removed, List.of());
+            return matches(arguments, QueueChanges.of(queue, change, cluster).arguments(), queue, cluster);
+        } catch (AmqpException e) {
+            return false;
         }
     }
 
