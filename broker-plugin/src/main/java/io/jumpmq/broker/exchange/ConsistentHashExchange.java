@@ -159,6 +159,7 @@ public final class ConsistentHashExchange implements ExchangeType {
         private final KeySample keys = new KeySample();
         private final SharedHotKeys hotKeys = new SharedHotKeys();
         private final RingHistory history = new RingHistory();
+        private final Rebinds rebinds = new Rebinds();
 
         ConsistentHashRouter(HashAlgorithm algorithm, long seed, @Nullable String header, @Nullable String property) {
             this.ring = new Ring<>(RingState.<RingMember>empty(algorithm).withSeed(seed));
@@ -204,6 +205,11 @@ public final class ConsistentHashExchange implements ExchangeType {
         /** Its last changes, the newest first. Any thread. */
         public List<RingHistory.Entry> history() {
             return history.entries(ring.state());
+        }
+
+        /** The binds that have changed weights. */
+        public Rebinds rebinds() {
+            return rebinds;
         }
 
         /** Starts a history entry for the next change. Call it on the catalog's loop. */
@@ -290,7 +296,10 @@ public final class ConsistentHashExchange implements ExchangeType {
 
         @Override
         public void bind(Binding binding) {
-            ring.bind(member(binding.destination()), weight(binding.key()));
+            RingMember member = member(binding.destination());
+            int before = ring.weight(member);
+            ring.bind(member, weight(binding.key()));
+            rebinds.bound(binding.destination(), before, ring.weight(member), history.latest());
         }
 
         @Override
@@ -300,6 +309,7 @@ public final class ConsistentHashExchange implements ExchangeType {
         }
 
         private void forget(Destination destination) {
+            rebinds.forget(destination);
             RingMember left = members.remove(destination);
             if (left != null) {
                 left.leave();

@@ -55,6 +55,11 @@ public final class RingHistory {
         kept.addFirst(new Kept(note));
     }
 
+    /** The note of the last change; null if there is none. */
+    synchronized @Nullable Note latest() {
+        return kept.isEmpty() ? null : kept.getFirst().note;
+    }
+
     /** All notes, the newest first. */
     synchronized List<Note> notes() {
         return kept.stream().map(one -> one.note).toList();

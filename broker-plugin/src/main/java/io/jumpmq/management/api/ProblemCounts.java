@@ -22,6 +22,7 @@ public final class ProblemCounts {
             ProblemKind.STRANDED,
             ProblemKind.UNBOUND,
             ProblemKind.WEIGHT_UNDONE,
+            ProblemKind.WEIGHT_FLAPPING,
             ProblemKind.NESTED_RINGS,
             ProblemKind.SHOVEL_STOPPED,
             ProblemKind.SHOVEL_WAITING,

@@ -49,6 +49,7 @@ public enum ProblemKind {
     RETIREMENT_BLOCKED(Severity.CRITICAL),
     RING_WAIT(Severity.INFO),
     WEIGHT_UNDONE(Severity.WARNING),
+    WEIGHT_FLAPPING(Severity.WARNING),
     NESTED_RINGS(Severity.WARNING),
     SHOVEL_STOPPED(Severity.CRITICAL),
     SHOVEL_WAITING(Severity.WARNING),

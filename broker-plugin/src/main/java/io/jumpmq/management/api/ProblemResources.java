@@ -59,7 +59,7 @@ final class ProblemResources {
         long omitted = 0;
         for (Part part : parts.apply(PART)) {
             Map<String, @Nullable Object> reported = Listing.map(part.document());
-            // Several nodes may report the same difference from their definitions, or the same nested ring.
+            // Several nodes may report the same difference from their definitions, nested ring or flapping weight.
             Listing.maps(reported.get("problems")).stream()
                     .filter(row -> !rows.contains(row))
                     .forEach(rows::add);
@@ -116,6 +116,9 @@ final class ProblemResources {
                     .filter(ExchangeRecord::hasRing)
                     .flatMap(NestedRing::starvedBy)
                     .forEach(nested -> rows.add(nested.problem()));
+            vhost.exchanges().stream()
+                    .flatMap(ring -> FlappingWeight.on(vhost, ring, System.currentTimeMillis()).stream())
+                    .forEach(flapping -> rows.add(flapping.problem()));
         }
         addOutOfService(rows, node, conditions.outOfServiceMillis());
         return Answer.of(limited(rows, 0));

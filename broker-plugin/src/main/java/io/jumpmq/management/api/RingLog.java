@@ -4,15 +4,20 @@ import io.jumpmq.broker.BrokerListener;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.OperatorWeight;
-import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.Rebinds;
 import io.jumpmq.broker.exchange.RingHistory;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs a warning about each {@link UndoneWeight} and each new {@link NestedRing}. It runs on the catalog's loop. */
+/**
+ * Logs each bind that changes a weight: as a warning for an {@link UndoneWeight} or a {@link FlappingWeight}. It also warns
+ * of each new {@link NestedRing}, and runs on the catalog's loop.
+ */
 public final class RingLog implements BrokerListener {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.ring");
 
@@ -26,7 +31,7 @@ public final class RingLog implements BrokerListener {
     public void applied(Change change) {
         if (change instanceof Change.BindingAdded added) {
             VirtualHost vhost = catalog.requireVhost(added.vhost());
-            warnIfUndone(vhost, added);
+            logWeight(vhost, added);
             warnIfNested(vhost, added.source(), added.kind(), added.destination());
         } else if (change instanceof Change.WeightsSet set) {
             set.weights().stream()
@@ -36,16 +41,28 @@ public final class RingLog implements BrokerListener {
         }
     }
 
-    private static void warnIfUndone(VirtualHost vhost, Change.BindingAdded added) {
+    private static void logWeight(VirtualHost vhost, Change.BindingAdded added) {
+        ExchangeRecord ring = vhost.requireExchange(added.source());
+        if (!(ring.router() instanceof ConsistentHashRouter router)) {
+            return;
+        }
         OperatorWeight set = vhost.operatorWeights().of(added.source(), added.kind(), added.destination());
+        Rebinds.Rebind rebind = router.rebinds().latest();
         if (set != null && set.isUndoneAt(Integer.parseInt(added.key()))) {
-            List<RingHistory.Entry> history =
-                    Rings.require(vhost, added.source()).history();
-            UndoneWeight undone =
-                    new UndoneWeight(vhost.requireExchange(added.source()), set, Integer.parseInt(added.key()));
+            List<RingHistory.Entry> history = router.history();
+            UndoneWeight undone = new UndoneWeight(ring, set, Integer.parseInt(added.key()));
             LOG.warn(
                     "{}",
                     undone.describe(history.isEmpty() ? "" : history.get(0).user()));
+        } else if (rebind != null) {
+            String change = ring + ": a bind" + (rebind.user().isEmpty() ? "" : " by user '" + rebind.user() + "'")
+                    + " has changed the weight of " + Documents.kind(added.kind()) + " '" + added.destination()
+                    + "' from " + rebind.before() + " to " + rebind.after() + ", so keys have moved";
+            if (rebind.isReturn()) {
+                LOG.warn("{}. {}", change, new FlappingWeight(ring, rebind, rebind.after()).describe());
+            } else {
+                LOG.info("{}", change);
+            }
         }
     }
 

@@ -74,10 +74,13 @@ final class RingStatus {
         map.put("pins", RingDocuments.pins(call.visibleVhost(), exchange.name()));
         map.put(
                 "warnings",
-                Stream.concat(
+                Stream.of(
                                 UndoneWeight.on(call.visibleVhost(), exchange).stream()
                                         .map(UndoneWeight::warning),
+                                FlappingWeight.on(call.visibleVhost(), exchange, System.currentTimeMillis()).stream()
+                                        .map(FlappingWeight::warning),
                                 NestedRing.starvedBy(exchange).map(NestedRing::warning))
+                        .flatMap(Function.identity())
                         .toList());
         return Documents.ignored(map, IgnoredSettings.of(exchange));
     }

@@ -95,10 +95,14 @@ record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) {
                 + ", and pin it so that binds keep it";
     }
 
-    /** The command line sets only the weights of queues. */
     private NextCommand command() {
-        return set.kind() == DestinationKind.QUEUE
-                ? new NextCommand("ring set", ring.vhost(), ring.name(), set.destination() + "=" + set.weight())
+        return pinning(ring, set.kind(), set.destination(), set.weight());
+    }
+
+    /** The command that pins a weight. The command line sets only the weights of queues. */
+    static NextCommand pinning(ExchangeRecord ring, DestinationKind kind, String destination, int weight) {
+        return kind == DestinationKind.QUEUE
+                ? new NextCommand("ring set", ring.vhost(), ring.name(), destination + "=" + weight)
                         .with("--pin")
                         .needing(Needs.RING_WEIGHT)
                 : new NextCommand("ring history", ring.vhost(), ring.name());
