@@ -19,6 +19,7 @@
 
   <modules>
     <module>exchange-core</module>
+    <module>stats-tests/chi-squared</module>
     <module>broker-plugin</module>
     <module>broker-plugin/embedded</module>
     <module>stats-tests</module>

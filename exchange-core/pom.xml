@@ -67,6 +67,29 @@
       </build>
     </profile>
     <profile>
+      <id>quick</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-jar</id>
+                <phase>${quick.api.phase}</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- What stats-tests/chi-squared/run builds with: the suite needs this module's classes, and not its tests. -->
+      <id>chi-squared</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+    </profile>
+    <profile>
       <!-- Mutation tests, outside the gate: see docs/internals/mutation-tests.md. -->
       <id>pit</id>
       <build>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>stats-tests</artifactId>
   <name>JumpMQ statistics</name>
-  <description>Evidence: uniformity, movement, vectors, benchmarks</description>
+  <description>Simulations of the broker's cores, benchmarks and race tests</description>
 
   <dependencies>
     <dependency>
@@ -21,11 +21,6 @@
     <dependency>
       <groupId>io.jumpmq</groupId>
       <artifactId>broker-plugin</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.commons</groupId>
-      <artifactId>commons-math3</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -23,9 +23,11 @@ class VersionTest {
         "broker-plugin/pom.xml," + POM_VERSION,
         "broker-plugin/embedded/pom.xml," + POM_VERSION,
         "stats-tests/pom.xml," + POM_VERSION,
+        "stats-tests/chi-squared/pom.xml," + POM_VERSION,
         "broker-plugin/src/dist/chart/Chart.yaml, ^(?:version|appVersion): (.+)",
         "CHANGELOG.md," + NEWEST_SECTION,
         "README.md, is young \\((.+?)\\)",
+        "exchange-core/README.md, <version>(0.+?)<",
         "docs/integrate/embedding.md, in version `(.+?)`",
         "docs/integrate/embedding.md, <version>(0.+?)<"
     })

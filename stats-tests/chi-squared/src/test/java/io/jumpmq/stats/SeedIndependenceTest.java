@@ -29,7 +29,7 @@ class SeedIndependenceTest {
                 }
             }
         }
-        UniformityTest.report("seeds", "Independence of two seeds", holm, ErrorBudget.SEEDS)
+        holm.report("seeds", "Independence of two seeds", ErrorBudget.SEEDS)
                 .line("Sample: %,d keys each.", SAMPLE)
                 .publish();
         assertThat(holm.rejected(ErrorBudget.SEEDS)).isEmpty();
@@ -37,7 +37,7 @@ class SeedIndependenceTest {
 
     /** A negative control. */
     @Test
-    void equalSeedsDoNot() {
+    void equalSeedsDoNotPlaceKeysIndependently() {
         Holm holm = new Holm();
         for (HashAlgorithm algorithm : HashAlgorithm.values()) {
             long[] hashes = BucketCounts.hashes(algorithm, KeyFamily.ORDER, 0, SAMPLE);

@@ -41,7 +41,7 @@ class ElasticUniformityTest {
             long[] hashes = BucketCounts.hashes(HashAlgorithm.JUMP, family, 0, SAMPLE);
             test(holm, family.toString(), hashes, ElasticHash::bucket);
         }
-        UniformityTest.report("elastic", "Elastic queue, all key families", holm, ErrorBudget.ELASTIC / 2)
+        holm.report("elastic", "Elastic queue, all key families", ErrorBudget.ELASTIC / 2)
                 .line("Sample: %,d keys each.", SAMPLE)
                 .publish();
         assertThat(holm.rejected(ErrorBudget.ELASTIC / 2)).isEmpty();
@@ -55,7 +55,7 @@ class ElasticUniformityTest {
                 test(holm, exchange + " ring of " + ring, routed(exchange, ring), ElasticHash::bucket);
             }
         }
-        UniformityTest.report("elastic-behind-ring", "Elastic queue behind a ring", holm, ErrorBudget.ELASTIC / 2)
+        holm.report("elastic-behind-ring", "Elastic queue behind a ring", ErrorBudget.ELASTIC / 2)
                 .publish();
         assertThat(holm.rejected(ErrorBudget.ELASTIC / 2)).isEmpty();
     }

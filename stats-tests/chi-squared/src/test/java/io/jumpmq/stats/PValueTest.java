@@ -3,6 +3,10 @@ package io.jumpmq.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.stats.report.Chart;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
 import org.apache.commons.math3.distribution.UniformRealDistribution;
 import org.apache.commons.math3.stat.inference.KolmogorovSmirnovTest;
 import org.junit.jupiter.api.Test;
@@ -20,19 +24,24 @@ class PValueTest {
     @Test
     void pValuesAreThemselvesUniform() {
         Holm holm = new Holm();
-        Report report = new Report("p-values", RUNS + " p-values per algorithm against the uniform distribution");
+        List<Chart> charts = new ArrayList<>();
         for (HashAlgorithm algorithm : HashAlgorithm.values()) {
-            double p = uniformityOfPValues(algorithm, algorithm::bucket);
-            holm.add(algorithm.toString(), p);
-            report.line(
-                    "- %s: Kolmogorov–Smirnov p = %.3f (%,d keys, %d buckets a run)", algorithm, p, SAMPLE, BUCKETS);
+            double[] pValues = pValues(algorithm, algorithm::bucket);
+            holm.add(algorithm.toString(), uniformityOf(pValues));
+            charts.add(Chart.histogram(
+                    String.format(
+                            Locale.ROOT, "%s: %d samples of %,d keys on %d queues", algorithm, RUNS, SAMPLE, BUCKETS),
+                    pValues));
         }
-        report.publish();
+        holm.report("p-values", RUNS + " p-values per algorithm against the uniform distribution", ErrorBudget.P_VALUES)
+                .with(charts)
+                .line("Kolmogorov–Smirnov tests. Each run has %,d keys and %d buckets.", SAMPLE, BUCKETS)
+                .publish();
         assertThat(holm.rejected(ErrorBudget.P_VALUES)).isEmpty();
     }
 
-    /** The p-value of the hypothesis that the p-values of a hash are uniform. */
-    static double uniformityOfPValues(HashAlgorithm hash, BucketCounts.BucketChoice choice) {
+    /** The chi-squared p-values of independent samples. */
+    static double[] pValues(HashAlgorithm hash, BucketCounts.BucketChoice choice) {
         double[] pValues = new double[RUNS];
         for (int run = 0; run < RUNS; run++) {
             // Each run has its own keys, so the runs are independent.
@@ -40,6 +49,11 @@ class PValueTest {
             pValues[run] = GoodnessOfFit.uniform(BucketCounts.of(hashes, choice, BUCKETS))
                     .pValue();
         }
+        return pValues;
+    }
+
+    /** The p-value of the hypothesis that p-values are uniform. */
+    static double uniformityOf(double[] pValues) {
         return new KolmogorovSmirnovTest().kolmogorovSmirnovTest(new UniformRealDistribution(0, 1), pValues);
     }
 }

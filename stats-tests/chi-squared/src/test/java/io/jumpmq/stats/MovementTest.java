@@ -7,6 +7,7 @@ import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.stats.report.Report;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -51,7 +52,7 @@ class MovementTest {
                 holm.add(algorithm + ": " + name, fit(hashes, before, ring.state()));
             });
         }
-        UniformityTest.report("movement", "Keys moved against keys predicted", holm, ErrorBudget.MOVEMENT)
+        holm.report("movement", "Keys moved against keys predicted", ErrorBudget.MOVEMENT)
                 .line("Sample: %,d keys each.", SAMPLE)
                 .publish();
         assertThat(holm.rejected(ErrorBudget.MOVEMENT)).isEmpty();

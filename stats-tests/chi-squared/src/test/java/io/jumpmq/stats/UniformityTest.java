@@ -3,9 +3,16 @@ package io.jumpmq.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.stats.report.Chart;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -31,6 +38,7 @@ class UniformityTest {
     private static final int POWER_BUCKETS = 48;
     private static final double POWER = 0.99;
     private static final double EXCESS = 0.01;
+    private static final Set<KeyFamily> NUMBERED = EnumSet.of(KeyFamily.ORDER, KeyFamily.BIG_ENDIAN);
 
     @Test
     void everyAlgorithmSpreadsEveryFamilyEvenlyAtAllSizesAndWeights() {
@@ -38,8 +46,7 @@ class UniformityTest {
         Holm holm = new Holm();
         for (KeyFamily family : KeyFamily.values()) {
             for (HashAlgorithm algorithm : HashAlgorithm.values()) {
-                int sample = algorithm == HashAlgorithm.RABBITMQ ? RABBITMQ_SAMPLE : SAMPLE;
-                long[] hashes = BucketCounts.hashes(algorithm, family, 0, sample);
+                long[] hashes = BucketCounts.hashes(algorithm, family, 0, sampleOf(algorithm));
                 String name = algorithm + ", " + family + ", ";
                 for (int buckets : BUCKET_COUNTS) {
                     long[] counts = BucketCounts.of(hashes, algorithm::bucket, buckets);
@@ -48,10 +55,7 @@ class UniformityTest {
                             GoodnessOfFit.uniform(counts).pValue());
                 }
                 for (int[] owned : weights) {
-                    long[] counts = BucketCounts.of(
-                            hashes, algorithm::bucket, IntStream.of(owned).sum());
-                    GoodnessOfFit fit =
-                            GoodnessOfFit.of(BucketCounts.byOwner(counts, owned), BucketCounts.shares(owned));
+                    GoodnessOfFit fit = GoodnessOfFit.of(byOwner(algorithm, hashes, owned), BucketCounts.shares(owned));
                     holm.add(
                             name + "weights "
                                     + IntStream.of(owned).boxed().limit(6).toList(),
@@ -59,26 +63,66 @@ class UniformityTest {
                 }
             }
         }
-        report(
+        holm.report(
                         "uniformity",
                         "Chi-squared, all algorithms, sizes, weights and key families",
-                        holm,
                         ErrorBudget.UNIFORMITY / 2)
+                .with(charts(weights[2]))
                 .line("Sample: %,d keys each, %,d for rabbitmq.", SAMPLE, RABBITMQ_SAMPLE)
                 .publish();
         assertThat(holm.rejected(ErrorBudget.UNIFORMITY / 2)).isEmpty();
     }
 
-    /** The sample is large enough to detect an excess of 1 % in one of 48 buckets with probability 0.99. */
+    /** The shares of 48 equal queues, and of weighted ones, in the samples of one key family. */
+    private static List<Chart> charts(int[] weighted) {
+        List<Chart> charts = new ArrayList<>();
+        for (int[] weights : List.of(IntStream.generate(() -> 1).limit(48).toArray(), weighted)) {
+            for (HashAlgorithm algorithm : HashAlgorithm.values()) {
+                long[] hashes = BucketCounts.hashes(algorithm, KeyFamily.ORDER, 0, sampleOf(algorithm));
+                IntSummaryStatistics range = IntStream.of(weights).summaryStatistics();
+                String caption = String.format(
+                        Locale.ROOT,
+                        "%s: %,d keys on %d queues of weight %s",
+                        algorithm,
+                        hashes.length,
+                        weights.length,
+                        range.getMax() == 1 ? "1" : range.getMin() + " to " + range.getMax());
+                charts.add(Chart.shares(caption, byOwner(algorithm, hashes, weights), BucketCounts.shares(weights)));
+            }
+        }
+        return charts;
+    }
+
+    private static int sampleOf(HashAlgorithm algorithm) {
+        return algorithm == HashAlgorithm.RABBITMQ ? RABBITMQ_SAMPLE : SAMPLE;
+    }
+
+    private static long[] byOwner(HashAlgorithm algorithm, long[] hashes, int[] weights) {
+        return BucketCounts.byOwner(
+                BucketCounts.of(hashes, algorithm::bucket, IntStream.of(weights).sum()), weights);
+    }
+
+    /** Consecutive numbers differ in the fewest bits, so they are the hardest keys for a hash. */
     @Test
     void noBucketOf48IsEvenOnePercentTooHeavy() {
+        assertNoHeavyBucket("power-48", NUMBERED);
+    }
+
+    @Test
+    @Tag("sweep")
+    void noBucketOf48IsEvenOnePercentTooHeavyWithOtherKeys() {
+        assertNoHeavyBucket("power-48-other-keys", EnumSet.complementOf(EnumSet.copyOf(NUMBERED)));
+    }
+
+    /** The sample is large enough to detect an excess of 1 % in one of 48 buckets with probability 0.99. */
+    private static void assertNoHeavyBucket(String name, Set<KeyFamily> families) {
         int cases = KeyFamily.values().length * 2;
         // The strictest significance level that Holm's method gives a case.
         double alpha = ErrorBudget.UNIFORMITY / 2 / cases;
         double effect = Power.effectOfOneHeavyBucket(POWER_BUCKETS, EXCESS);
         long sample = Power.sampleSize(POWER_BUCKETS - 1, alpha, POWER, effect);
         Holm holm = new Holm();
-        for (KeyFamily family : KeyFamily.values()) {
+        for (KeyFamily family : families) {
             long[][] counts = BucketCounts.of(
                     HashAlgorithm.JUMP,
                     family,
@@ -90,10 +134,11 @@ class UniformityTest {
             holm.add("jump, " + family, GoodnessOfFit.uniform(counts[0]).pValue());
             holm.add("jump-back, " + family, GoodnessOfFit.uniform(counts[1]).pValue());
         }
-        report("power-48", "48 buckets, a 1 % excess on one would be found", holm, ErrorBudget.UNIFORMITY / 2)
+        // The two tests share their error rate, in proportion to their cases.
+        holm.report(name, "48 buckets, a 1 % excess on one would be found", alpha * holm.size())
                 .line("Sample: %,d keys per family, for power %.2f at level %.1e.", sample, POWER, alpha)
                 .publish();
-        assertThat(holm.rejected(ErrorBudget.UNIFORMITY / 2)).isEmpty();
+        assertThat(holm.rejected(alpha * holm.size())).isEmpty();
     }
 
     /** Corner cases of the hash itself, among them those where {@code Math.abs} and {@code %} go wrong. */
@@ -109,21 +154,6 @@ class UniformityTest {
                 }
             }
         }
-    }
-
-    static Report report(String name, String title, Holm holm, double alpha) {
-        Report report = new Report(name, title);
-        List<Holm.Case> ranked = holm.ranked();
-        report.line("%d tests; family-wise error rate %.1e (Holm). Smallest p-values:", holm.size(), alpha)
-                .line("")
-                .line("| p | case | Holm's bound |")
-                .line("|---|---|---|");
-        for (int i = 0; i < Math.min(5, ranked.size()); i++) {
-            report.line(
-                    "| %.2e | %s | %.1e |",
-                    ranked.get(i).pValue(), ranked.get(i).name(), alpha / (ranked.size() - i));
-        }
-        return report.line("");
     }
 
     private static int[] randomWeights(int count, long seed) {

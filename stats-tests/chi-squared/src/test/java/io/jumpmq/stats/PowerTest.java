@@ -15,7 +15,7 @@ class PowerTest {
     private static final int BUCKETS = 48;
 
     /**
-     * The strictest significance level that Holm's method gives any of the 18 cases of the test for a heavy bucket in
+     * The strictest significance level that Holm's method gives any of the 18 cases of the tests for a heavy bucket in
      * {@link UniformityTest}.
      */
     private static final double ALPHA = ErrorBudget.UNIFORMITY / 2 / 18;
@@ -52,33 +52,33 @@ class PowerTest {
         assertThat(GoodnessOfFit.uniform(counts).pValue()).isGreaterThan(1 - 1e-9);
         // Two keys in three are assigned at random, and the third round-robin. No single p-value is unusual, but their
         // distribution is.
-        double p = PValueTest.uniformityOfPValues(
+        double p = PValueTest.uniformityOf(PValueTest.pValues(
                 HashAlgorithm.JUMP,
                 (hash, buckets) -> Long.remainderUnsigned(hash, 3) > 0
                         ? HashAlgorithm.JUMP.bucket(hash, buckets)
-                        : turn.getAndIncrement() % buckets);
+                        : turn.getAndIncrement() % buckets));
         assertThat(p).isLessThan(ErrorBudget.P_VALUES / HashAlgorithm.values().length);
     }
 
     @Test
     void theComputedStatisticalPowerMatchesASimulation() {
-        // Compute the sample size that should detect a 3 % excess in one of 48 buckets with a probability of 0.8, at
+        // Compute the sample size that should detect a 10 % excess in one of 48 buckets with a probability of 0.8, at
         // alpha = 0.01. About 80 % of 300 such samples must then detect it.
-        double effect = Power.effectOfOneHeavyBucket(BUCKETS, 0.03);
+        double effect = Power.effectOfOneHeavyBucket(BUCKETS, 0.1);
         int sample = (int) Power.sampleSize(BUCKETS - 1, 0.01, 0.8, effect);
         int found = 0;
         int runs = 300;
         for (int run = 0; run < runs; run++) {
             long[] hashes =
                     BucketCounts.hashes(HashAlgorithm.JUMP_BACK, KeyFamily.BIG_ENDIAN, (long) run * sample, sample);
-            long[] counts = BucketCounts.of(hashes, PowerTest::withThreePercentExcess, BUCKETS);
+            long[] counts = BucketCounts.of(hashes, PowerTest::withTenPercentExcess, BUCKETS);
             found += GoodnessOfFit.uniform(counts).pValue() <= 0.01 ? 1 : 0;
         }
         assertThat((double) found / runs).isCloseTo(0.8, within(0.1)); // The margin of 0.1 is 4.3 standard errors.
     }
 
-    private static int withThreePercentExcess(long hash, int buckets) {
-        boolean diverted = Long.remainderUnsigned(KeyFamily.mix(hash), 47_000) < 30;
+    private static int withTenPercentExcess(long hash, int buckets) {
+        boolean diverted = Long.remainderUnsigned(KeyFamily.mix(hash), 47_000) < 100;
         return diverted ? 0 : HashAlgorithm.JUMP_BACK.bucket(hash, buckets);
     }
 

@@ -1,5 +1,6 @@
 package io.jumpmq.stats;
 
+import io.jumpmq.stats.report.Report;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -37,5 +38,20 @@ final class Holm {
             rejected++;
         }
         return ranked.subList(0, rejected);
+    }
+
+    /** Begins a report with the smallest p-values and their bounds. */
+    Report report(String name, String title, double alpha) {
+        List<Case> ranked = ranked();
+        Report report = new Report(name, title)
+                .with(new Report.Cases(size(), ranked.get(0).pValue, alpha / size()))
+                .line("%d tests; family-wise error rate %.1e (Holm). Smallest p-values:", size(), alpha)
+                .line("")
+                .line("| p | case | Holm's bound |")
+                .line("|---|---|---|");
+        for (int i = 0; i < Math.min(5, size()); i++) {
+            report.line("| %.2e | %s | %.1e |", ranked.get(i).pValue, ranked.get(i).name, alpha / (size() - i));
+        }
+        return report.line("");
     }
 }

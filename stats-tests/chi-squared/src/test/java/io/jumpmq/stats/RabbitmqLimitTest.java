@@ -3,6 +3,7 @@ package io.jumpmq.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.stats.report.Report;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
