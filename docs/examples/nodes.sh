@@ -1,7 +1,9 @@
 # For the scripts beside it: nodes on this machine, which end with the script. Ports begin at $BASE (default 27000).
 set -eu
 
-jumpmq=${JUMPMQ:-$(cd "$(dirname "$0")/../.." && pwd)/jumpmq}
+home=$(cd "$(dirname "$0")/../.." && pwd)
+[ -f "$home/jumpmq" ] || home=$home/bin # In the tarball.
+jumpmq=${JUMPMQ:-$home/jumpmq}
 base=${BASE:-27000}
 folder=$(mktemp -d)
 

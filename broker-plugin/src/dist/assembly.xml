@@ -21,6 +21,11 @@
       <outputDirectory>etc</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
+    <file>
+      <source>${project.basedir}/../docs/examples/cluster.sh</source>
+      <outputDirectory>docs/examples</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
   </files>
   <fileSets>
     <fileSet>
@@ -76,10 +81,9 @@
         <include>stats-tests/results/*</include>
       </includes>
       <excludes>
-        <!-- These need a clone. -->
         <exclude>docs/examples/cluster.sh</exclude>
+        <!-- These need a clone. -->
         <exclude>docs/examples/day.sh</exclude>
-        <exclude>docs/examples/nodes.sh</exclude>
         <exclude>docs/examples/routers.sh</exclude>
       </excludes>
       <fileMode>0644</fileMode>

@@ -24,7 +24,7 @@ class DocumentsTest {
 
     static Stream<Path> documents() throws IOException {
         List<Path> all = new ArrayList<>();
-        for (String folder : List.of("", "docs", "stats-tests")) {
+        for (String folder : List.of("", "docs", "exchange-core", "stats-tests")) {
             try (Stream<Path> files = Files.walk(ROOT.resolve(folder), folder.equals("docs") ? 2 : 1)) {
                 files.filter(file -> file.toString().endsWith(".md")).forEach(all::add);
             }
@@ -92,7 +92,7 @@ class DocumentsTest {
     @Test
     void theDesignDocumentsNameOnlyClassesThatExist() throws IOException {
         List<Path> sources = new ArrayList<>(List.of(Path.of("TransportImpl.java"))); // A class of proton-j.
-        for (String module : List.of("exchange-core", "broker-plugin", "stats-tests")) {
+        for (String module : List.of("exchange-core", "broker-plugin", "stats-tests", "stats-tests/chi-squared")) {
             try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
                 files.forEach(sources::add);
             }

@@ -6,37 +6,39 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
 import java.util.Map;
 
-/** The README's Java examples as real code, so that tests can compile and run them. */
+/** The Java examples of the README and of the guides that it leads to, as real code, so that tests can compile and run them. */
 final class ReadmeExample {
     private ReadmeExample() {}
 
     static void spread(Channel channel) throws Exception {
-        // README
-        channel.exchangeDeclare("orders", "x-consistent-hash");
-        channel.queueBind("q1", "orders", "1");
-        channel.queueBind("q2", "orders", "3");
+        // In docs/ring/publishing.md
+        channel.exchangeDeclare("orders", "x-consistent-hash", true);
+        channel.queueDeclare("q1", true, false, false, null);
+        channel.queueDeclare("q2", true, false, false, null);
+        channel.queueBind("q1", "orders", "100");
+        channel.queueBind("q2", "orders", "300");
         // End.
     }
 
     static void declareElastic(Channel channel) throws Exception {
-        // README
+        // In README.md
         channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic"));
         channel.queueBind("jobs", "amq.topic", "jobs.#");
         // End.
     }
 
     static void embed(ConnectionFactory connectionFactory, Use use) throws Exception {
-        // README
-        try (JumpMq broker = JumpMq.builder().port(0).start()) {
-            connectionFactory.setUri(broker.uri());
+        // In docs/integrate/embedding.md
+        try (JumpMq broker = JumpMq.builder().port(0).host("127.0.0.1").start()) {
             // End.
+            connectionFactory.setUri(broker.uri());
             try (Connection connection = connectionFactory.newConnection()) {
                 use.of(connection);
             }
         }
     }
 
-    /** The code that the README abbreviates as "…". */
+    /** The code that uses the embedded broker. */
     interface Use {
         void of(Connection connection) throws Exception;
     }

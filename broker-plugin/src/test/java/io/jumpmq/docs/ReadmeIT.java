@@ -23,14 +23,18 @@ import org.junit.jupiter.api.io.TempDir;
 class ReadmeIT {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final String PROMPT = "    $ ";
-    private static final long PATIENCE_SECONDS = 120;
+    private static final long PATIENCE_SECONDS = 300;
+
+    /** The tour's cluster takes the 40 ports from this one on, which lie below those of {@link Ports}. */
+    private static final int CLUSTER_PORTS = 19_800;
 
     /**
-     * The pages in the order in which they run: the hashing guide starts the server, and later pages restart it with
-     * other settings.
+     * The pages in the order in which they run. The README's tour uses the server of its first command, and later pages
+     * restart it with other settings.
      */
     private static final List<String> PAGES = List.of(
             "README.md",
+            "exchange-core/README.md",
             "docs/ring/publishing.md",
             "docs/reference/queues.md",
             "docs/reference/ring-file.md",
@@ -39,7 +43,7 @@ class ReadmeIT {
             "docs/operate/security.md");
 
     /** Commands whose numbers depend on the machine. Only their words are compared. */
-    private static final Pattern MEASURED = Pattern.compile("\\./jumpmq (server|perf|demo|uniformity) .*");
+    private static final Pattern MEASURED = Pattern.compile("\\./jumpmq (server|perf|demo) .*");
 
     /** A command, and the lines that are shown below it. */
     record Example(String command, List<String> shown) {
@@ -84,9 +88,11 @@ class ReadmeIT {
 
     @Test
     void everyExamplePrintsWhatThePageShows() throws Exception {
-        Files.createSymbolicLink(folder.resolve("jumpmq"), ROOT.resolve("jumpmq"));
-        Files.createSymbolicLink(folder.resolve("docs"), ROOT.resolve("docs"));
-        List<Example> examples = new ArrayList<>();
+        for (String name : List.of("jumpmq", "docs", "broker-plugin", "stats-tests")) {
+            Files.createSymbolicLink(folder.resolve(name), ROOT.resolve(name));
+        }
+        assertThat(examples("README.md")).as("the tour").hasSizeGreaterThan(6);
+        List<Example> examples = new ArrayList<>(List.of(new Example("./jumpmq server", List.of())));
         for (String page : PAGES) {
             examples.addAll(examples(page));
         }
@@ -115,13 +121,19 @@ class ReadmeIT {
         }
         builder.environment().put("JUMPMQ_PROMETHEUS_TCP_PORT", "0");
         builder.environment().put("JUMPMQ_URI", "http://localhost:" + http);
-        builder.environment().put("JUMPMQ_JAVA_OPTS", "-Djumpmq.interactive=true");
+        builder.environment().put("JUMPMQ_AMQP_URI", "amqp://localhost:" + amqp);
+        builder.environment().put("JUMPMQ_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djumpmq.interactive=true");
+        builder.environment().put("BASE", Integer.toString(CLUSTER_PORTS));
         return builder;
     }
 
-    /** Replaces the ports in a command with free ones. */
+    /**
+     * Replaces the ports in a command with free ones. It also limits the chi-squared suite to one class, because {@code mvn
+     * verify} runs them all.
+     */
     private String here(String command) {
-        return command.replaceAll("localhost:5672\\b", "localhost:" + amqp)
+        return command.replace("chi-squared/run", "chi-squared/run -Dtest=SeedIndependenceTest")
+                .replaceAll("localhost:5672\\b", "localhost:" + amqp)
                 .replaceAll("amqp://localhost(?!:)", "amqp://localhost:" + amqp)
                 .replaceAll("localhost:15672\\b", "localhost:" + http)
                 .replaceAll("localhost:15671\\b", "localhost:" + https);
@@ -159,7 +171,7 @@ class ReadmeIT {
     /** Checks that the shown lines appear consecutively in the output. Three dots stand for omitted text. */
     static void compare(Example example, List<String> printed) {
         // The answer that a user types at a prompt is not in the output, and neither is its line break.
-        String text = String.join("\n", example.shown()).strip().replace("[y/N] y\n", "[y/N] ");
+        String text = String.join("\n", example.shown()).strip().replaceAll("\\[y/N] y(\n|$)", "[y/N] ");
         if (text.isEmpty()) {
             return;
         }
@@ -169,8 +181,13 @@ class ReadmeIT {
             String wanted = String.join(
                     "\n",
                     measured ? numberless(part.lines().toList()) : part.lines().toList());
-            assertThat(whole).as(example.command()).contains(wanted.strip());
+            assertThat(withoutLogIndex(whole)).as(example.command()).contains(withoutLogIndex(wanted.strip()));
         }
+    }
+
+    /** The length of a cluster's log depends on how its nodes have met. */
+    private static String withoutLogIndex(String text) {
+        return text.replaceAll("applied up to \\d+", "applied up to #");
     }
 
     private static List<String> numberless(List<String> lines) {

@@ -11,38 +11,52 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the README's Java code equals {@link ReadmeExample}, and that it runs. */
+/** Checks that the Java code of the README and of the pages that it leads to equals compiled code, and that it runs. */
 class ReadmeJavaTest {
+    private static final String BEGIN = "// In ";
+
     private static List<String> code(Path file) throws IOException {
         return Files.readAllLines(file).stream()
-                .map(line -> line.replaceFirst(" +// (?!README|End).*", "").strip())
+                .map(line -> line.replaceFirst("(?<=\\S) +// .*", "").strip())
                 .toList();
     }
 
     @Test
-    void theReadmesJavaIsTheCompiledExample() throws IOException {
+    void thePagesJavaIsTheCompiledExample() throws IOException {
         List<String> example = code(Path.of("src/test/java/io/jumpmq/docs/ReadmeExample.java"));
-        List<String> readme = code(Path.of("../README.md"));
         int blocks = 0;
-        for (int i = example.indexOf("// README"); i >= 0; blocks++) {
-            List<String> rest = example.subList(i + 1, example.size());
-            List<String> block = rest.subList(0, rest.indexOf("// End."));
-            assertThat(readme).containsSequence(block);
-            int next = rest.indexOf("// README");
-            i = next < 0 ? -1 : i + 1 + next;
+        for (int i = 0; i < example.size(); i++) {
+            if (example.get(i).startsWith(BEGIN)) {
+                List<String> rest = example.subList(i + 1, example.size());
+                assertThat(code(Path.of("..", example.get(i).substring(BEGIN.length()))))
+                        .containsSequence(rest.subList(0, rest.indexOf("// End.")));
+                blocks++;
+            }
         }
         assertThat(blocks).isEqualTo(3);
-        assertThat(readme.stream().filter(line -> line.startsWith("channel.") || line.startsWith("try (")))
-                .as("lines of Java")
-                .hasSize(6);
+        assertThat(code(Path.of("../README.md")))
+                .filteredOn(line -> line.startsWith("channel."))
+                .as("lines of a client's Java")
+                .hasSize(2);
+    }
+
+    /** {@link ReadmeIT} runs these programs. */
+    @Test
+    void theLibrarysExamplesAreItsPrograms() throws IOException {
+        List<String> route = code(Path.of("../docs/examples/library/Route.java"));
+        List<String> statements = route.stream()
+                .filter(line -> line.endsWith(";") && !line.startsWith("import") && !line.startsWith("System"))
+                .toList();
+
+        assertThat(code(Path.of("../README.md"))).containsSequence(statements);
+        assertThat(code(Path.of("../exchange-core/README.md")))
+                .containsSequence(code(Path.of("../docs/examples/library/Shards.java")));
     }
 
     @Test
     void theExampleRuns() throws Exception {
         ReadmeExample.embed(new ConnectionFactory(), (Connection connection) -> {
             Channel channel = connection.createChannel();
-            channel.queueDeclare("q1", false, true, true, null);
-            channel.queueDeclare("q2", false, true, true, null);
             ReadmeExample.spread(channel);
             ReadmeExample.declareElastic(channel);
             channel.confirmSelect();
