@@ -45,6 +45,10 @@
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <short.tests.tier>1</short.tests.tier>
     <test.compiler />
+    <!-- Tests allocate much and start many threads. Huge pages, which only Linux has, spare the kernel most page faults. -->
+    <test.memory>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.memory>
+    <!-- When -Pquick builds the two jars, and compares their API with the last release. -->
+    <quick.api.phase>process-classes</quick.api.phase>
 
     <amqp-client.version>5.38.0</amqp-client.version>
     <archunit.version>1.5.0</archunit.version>
@@ -491,7 +495,7 @@
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
             </systemPropertyVariables>
-            <argLine>-Xmx2g -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler} -Dtest.fork=${surefire.forkNumber}</argLine>
+            <argLine>-Xmx2g ${test.memory} ${test.compiler} -Dtest.fork=${surefire.forkNumber}</argLine>
           </configuration>
         </plugin>
         <plugin>
@@ -509,7 +513,7 @@
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
             </systemPropertyVariables>
-            <argLine>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.compiler} -Dtest.fork=${surefire.forkNumber}</argLine>
+            <argLine>-Xmx2g ${test.memory} ${test.compiler} -Dtest.fork=${surefire.forkNumber}</argLine>
           </configuration>
           <executions>
             <execution>
@@ -570,15 +574,45 @@
 
   <profiles>
     <profile>
-      <!-- mvn -Pquick: for daily work. No jar; of the broker's tests, those that its pom lists. -->
+      <!--
+        mvn -Pquick: for daily work; with -Dtest=NAME, one class. It compiles only the files that have changed, and runs one
+        seed of each story. Of the broker's tests, it runs those that its pom lists.
+      -->
       <id>quick</id>
       <properties>
-        <japicmp.skip>true</japicmp.skip>
+        <maven.compiler.useIncrementalCompilation>false</maven.compiler.useIncrementalCompilation>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <skipITs>true</skipITs>
         <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
       </properties>
       <build>
         <defaultGoal>test</defaultGoal>
+        <plugins>
+          <plugin>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- Without these lists, the next build without this profile compiles everything again. -->
+                <id>compiled-files</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}/maven-status</directory>
+                      <includes>
+                        <include>**/inputFiles.lst</include>
+                      </includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
     <!--
@@ -659,6 +693,7 @@
       </activation>
       <properties>
         <excluded.tests>long</excluded.tests>
+        <quick.api.phase>package</quick.api.phase>
       </properties>
     </profile>
     <profile>

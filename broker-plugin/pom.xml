@@ -16,7 +16,7 @@
     <dist.directory>${project.build.directory}/dist</dist.directory>
     <jumpmq.jar>${project.build.directory}/jumpmq.jar</jumpmq.jar>
     <!-- Most tests wait for sockets and processes, and run much code a few times: the second compiler would take half of the CPU. -->
-    <forkCount>3</forkCount>
+    <forkCount>4</forkCount>
     <test.compiler>-XX:TieredStopAtLevel=${short.tests.tier}</test.compiler>
   </properties>
 
@@ -336,8 +336,8 @@
               <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>src/build/java/SlowestTests.java</argument>
-                <argument>${project.build.directory}</argument>
                 <argument>${maven.build.timestamp}</argument>
+                <argument>${project.build.directory}</argument>
               </arguments>
             </configuration>
           </execution>
@@ -828,21 +828,51 @@
       </build>
     </profile>
     <profile>
-      <!-- The cores, the protocol sessions and the settings, without their longest randomized tests. -->
+      <!-- The cores, the sessions and the settings, without their longest randomized tests; the layers, the stories and the release guards. -->
       <id>quick</id>
       <build>
         <plugins>
           <plugin>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-jar</id>
+                <phase>${quick.api.phase}</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- The newest release's API includes those of the others. -->
+            <groupId>com.github.siom79.japicmp</groupId>
+            <artifactId>japicmp-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>api-0.5.0</id>
+                <phase>${quick.api.phase}</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
+              <systemPropertyVariables>
+                <seeds>1</seeds>
+              </systemPropertyVariables>
               <includes>
+                <include>io/jumpmq/architecture/*Test.java</include>
                 <include>io/jumpmq/broker/**/*Test.java</include>
                 <include>io/jumpmq/config/**/*Test.java</include>
                 <include>io/jumpmq/metrics/**/*Test.java</include>
                 <include>io/jumpmq/plugin/**/*Test.java</include>
+                <include>io/jumpmq/release/*Test.java</include>
                 <include>io/jumpmq/security/**/*Test.java</include>
                 <include>io/jumpmq/session/**/*Test.java</include>
                 <include>io/jumpmq/value/**/*Test.java</include>
+                <include>**/*StoryTest.java</include>
+                <include>**/BrokerOnDiskTest.java</include>
+                <include>**/SimulatedNodesTest.java</include>
+                <include>**/OldStoreTest.java</include>
+                <include>**/Released*Test.java</include>
               </includes>
               <excludes>
                 <exclude>**/*FuzzTest.java</exclude>
@@ -851,6 +881,41 @@
                 <exclude>**/WaitingExchangeTest.java</exclude>
               </excludes>
             </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!--
+        Slow tests mostly wait, and slow integration tests mostly compute. Failsafe runs both kinds in one pool, so that they
+        overlap. In this order, the longest classes start early.
+      -->
+      <id>slow</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <excludes>
+                <exclude>**</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default</id>
+                <configuration>
+                  <forkCount>5</forkCount>
+                  <runOrder>reversealphabetical</runOrder>
+                  <includes>
+                    <include>**/*Test.java</include>
+                    <include>**/*IT.java</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

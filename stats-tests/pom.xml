@@ -50,10 +50,45 @@
 
   <profiles>
     <profile>
+      <!-- It runs a simulation only if -Dtest names it. This module comes last, so it checks that a test has run. -->
       <id>quick</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <excludes>
+                <exclude>**</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>slowest-tests</id>
+                <phase>test</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <arguments>
+                    <argument>-XX:TieredStopAtLevel=1</argument>
+                    <argument>-Dtests.required=true</argument>
+                    <argument>../broker-plugin/src/build/java/SlowestTests.java</argument>
+                    <argument>${maven.build.timestamp}</argument>
+                    <argument>../exchange-core/target</argument>
+                    <argument>../broker-plugin/target</argument>
+                    <argument>target</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- src/bench/benchmarks.sh runs it. -->

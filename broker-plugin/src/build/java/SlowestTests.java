@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Prints the slowest test classes of a Maven run. Arguments: the build directory and the instant when the run began.
+ * Prints the slowest test classes of a Maven run. Arguments: the instant when the run began, and build directories. With
+ * {@code -Dtests.required=true}, it fails if no test has run.
  */
 public final class SlowestTests {
     private static final int SHOWN = 10;
@@ -23,16 +24,23 @@ public final class SlowestTests {
     private SlowestTests() {}
 
     public static void main(String[] arguments) throws IOException {
-        Instant began = Instant.parse(arguments[1]);
+        Instant began = Instant.parse(arguments[0]);
+        List<Path> reports = new ArrayList<>();
+        for (int i = 1; i < arguments.length; i++) {
+            reports.addAll(reportsSince(began, Path.of(arguments[i])));
+        }
         List<Timing> timings = new ArrayList<>();
-        for (Path report : reportsSince(began, Path.of(arguments[0]))) {
+        for (Path report : reports) {
             Matcher summary = SUMMARY.matcher(Files.readString(report, StandardCharsets.ISO_8859_1));
             if (summary.find()) {
                 String testClass = report.getFileName().toString().replace(".txt", "");
                 timings.add(new Timing(Double.parseDouble(summary.group(1)), testClass));
             }
         }
-        if (timings.isEmpty()) {
+        if (timings.isEmpty() && Boolean.getBoolean("tests.required")) {
+            System.out.println("No test has run: check the name that -Dtest gives.");
+            System.exit(1);
+        } else if (timings.isEmpty()) {
             return;
         }
         double total = timings.stream().mapToDouble(Timing::seconds).sum();

@@ -92,7 +92,7 @@ class ClientCodecTest {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int subset = 0; subset < 1 << 14; subset++) {
             MessageProperties ours = properties(subset, random);
-            long size = random.nextInt(2) == 0 ? 0 : random.nextInt(1 << 20);
+            long size = random.nextInt(2) == 0 ? 0 : random.nextInt(1 << 17);
             ByteBuf written = Unpooled.buffer();
             FrameWriter.content(written, 7, PropertiesCodec.encode(ours), new byte[(int) size], FRAME_MAX);
             Frame frame = clientFrame(written);

@@ -25,10 +25,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker in an application that has none of the libraries which only the command line needs. */
+@Tag("slow")
 class EmbeddingTest {
     private static final Pattern OPTIONAL =
             Pattern.compile("<artifactId>([\\w-]+)</artifactId>\\s*<optional>true</optional>");

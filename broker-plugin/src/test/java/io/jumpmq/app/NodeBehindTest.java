@@ -24,10 +24,12 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that has missed changes says neither "gone" nor "done" from its own catalog. */
+@Tag("slow")
 class NodeBehindTest {
     private static final Path ROUTES = Path.of("src/test/resources/releases/routes.txt");
 

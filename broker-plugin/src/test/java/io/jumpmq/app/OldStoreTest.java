@@ -148,12 +148,20 @@ class OldStoreTest {
         }
     }
 
-    static Stream<String> singleNodes() throws IOException {
-        return recorded().filter(name -> !name.contains("-cluster-"));
+    static Stream<String> killedNodes() throws IOException {
+        return recorded().filter(name -> name.matches("[^-]+-killed"));
     }
 
-    static Stream<String> clusters() throws IOException {
-        return recorded().filter(name -> name.contains("-cluster-"));
+    static Stream<String> stoppedNodes() throws IOException {
+        return recorded().filter(name -> name.matches("[^-]+-stopped"));
+    }
+
+    static Stream<String> killedClusters() throws IOException {
+        return recorded().filter(name -> name.endsWith("-cluster-killed"));
+    }
+
+    static Stream<String> stoppedClusters() throws IOException {
+        return recorded().filter(name -> name.endsWith("-cluster-stopped"));
     }
 
     private static Stream<String> recorded() throws IOException {
@@ -165,9 +173,20 @@ class OldStoreTest {
     }
 
     @ParameterizedTest
-    @MethodSource("singleNodes")
+    @MethodSource("killedNodes")
     void aDataDirectoryOfAnEarlierReleaseOpensWithAllItsContents(String fixture, @TempDir Path directory)
             throws Exception {
+        assertNodeOpens(fixture, directory);
+    }
+
+    @ParameterizedTest
+    @MethodSource("stoppedNodes")
+    @Tag("slow")
+    void oneThatHadStoppedCleanlyOpensToo(String fixture, @TempDir Path directory) throws Exception {
+        assertNodeOpens(fixture, directory);
+    }
+
+    private static void assertNodeOpens(String fixture, Path directory) throws Exception {
         unpack(fixture + ".zip", directory);
         assertPassesStoreCheck(directory);
         for (int start = 0; start < 2; start++) {
@@ -241,11 +260,22 @@ class OldStoreTest {
         return plan;
     }
 
-    /** The nodes start on free ports, because the ports that are stored in the fixture might be in use. */
     @ParameterizedTest
-    @MethodSource("clusters")
+    @MethodSource("killedClusters")
     @Tag("slow")
     void aClusterOfAnEarlierReleaseOpensWithAllItsContents(String fixture, @TempDir Path folder) throws Exception {
+        assertClusterOpens(fixture, folder);
+    }
+
+    @ParameterizedTest
+    @MethodSource("stoppedClusters")
+    @Tag("sweep")
+    void aClusterThatHadStoppedCleanlyOpensToo(String fixture, @TempDir Path folder) throws Exception {
+        assertClusterOpens(fixture, folder);
+    }
+
+    /** The nodes start on free ports, because the ports that are stored in the fixture might be in use. */
+    private static void assertClusterOpens(String fixture, Path folder) throws Exception {
         unpack(fixture + ".zip", folder);
         for (String node : List.of("n1", "n2", "n3")) {
             assertPassesStoreCheck(folder.resolve(node));

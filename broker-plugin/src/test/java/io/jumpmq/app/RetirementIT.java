@@ -81,6 +81,7 @@ class RetirementIT {
     }
 
     @Test
+    @Tag("slow")
     void aBacklogMovesInOrderAlthoughItsLeaderIsKilled(@TempDir Path folder) throws Exception {
         start(folder);
         fill(20_000);

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -22,9 +20,7 @@ import org.junit.jupiter.api.Test;
  * directly.
  */
 class QueueDoorTest {
-    private static final JavaClasses CLASSES = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPackages("io.jumpmq");
+    private static final JavaClasses CLASSES = ProductClasses.ALL;
 
     /** The classes whose state changes on a queue's loop, and that only the queue may use. */
     private static final Set<String> INSIDE =

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ProcessArgumentsTest {
@@ -67,6 +68,7 @@ class ProcessArgumentsTest {
     }
 
     @Test
+    @Tag("slow")
     void keysAreUtf8WhateverTheLocale() throws Exception {
         String byBytes = CommandLineRun.withInput("ü\n".getBytes(UTF_8), "ring", "locate", "--buckets", "1000")
                 .out();

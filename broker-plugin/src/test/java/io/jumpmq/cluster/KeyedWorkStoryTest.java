@@ -141,12 +141,18 @@ class KeyedWorkStoryTest {
             "pairs in order");
 
     @Test
+    void allFeaturesWorkTogetherForOneSeed() {
+        run(Seeds.from(1, 1), false, FREQUENT_EVENTS);
+    }
+
+    @Test
+    @Tag("slow")
     void allFeaturesWorkTogether() {
         run(Seeds.from(1, 7), false, FREQUENT_EVENTS);
     }
 
     @Test
-    @Tag("slow")
+    @Tag("sweep")
     void allFeaturesWorkTogetherForMoreSeeds() {
         run(Seeds.from(8, 38), false, RARE_EVENTS);
     }
@@ -155,6 +161,11 @@ class KeyedWorkStoryTest {
     @Tag("sweep")
     void allFeaturesWorkTogetherForManySeeds() {
         run(Seeds.from(100, 100), false, RARE_EVENTS);
+    }
+
+    @Test
+    void tenantsAndLimitsWorkWithAllFeaturesForOneSeed() {
+        run(Seeds.from(1, 1), true, TENANT_EVENTS);
     }
 
     @Test

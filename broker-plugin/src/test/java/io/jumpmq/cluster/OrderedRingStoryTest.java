@@ -18,7 +18,7 @@ class OrderedRingStoryTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("sweep")
     void keysStayInOrderForFurtherSeeds() {
         run(Seeds.from(4, 17));
     }

@@ -43,7 +43,7 @@ class ReplicationStoryTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("sweep")
     void invariantsHoldForMoreSeeds() {
         run(Seeds.from(7, 200));
     }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -246,6 +247,7 @@ class RestoredNodeTest extends ReplicationScenario {
      */
     @ParameterizedTest
     @CsvSource({"false, 0, 0", "false, 150, 0", "true, 0, 0", "true, 150, 0", "true, 150, 35"})
+    @Tag("slow")
     void afterAnUnmarkedRestoreTheUpToDateNodeStopsAndKeepsItsMessages(
             boolean staleLedTheCatalog, int changes, int elections) throws IOException {
         restoreBesideAStaleNode(staleLedTheCatalog);

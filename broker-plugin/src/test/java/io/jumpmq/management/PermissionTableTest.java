@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,6 +73,7 @@ class PermissionTableTest {
 
     @ParameterizedTest
     @MethodSource("rows")
+    @Tag("slow")
     void aRequestNeedsExactlyWhatItsRowLists(Row row, @TempDir Path directory) throws Exception {
         try (PermissionScene scene = new PermissionScene(directory)) {
             for (String given : row.givens) {

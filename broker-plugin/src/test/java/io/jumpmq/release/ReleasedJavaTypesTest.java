@@ -6,6 +6,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.architecture.ProductClasses;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.PublicApi;
 import java.time.Duration;
@@ -34,11 +35,10 @@ public class ReleasedJavaTypesTest {
 
     @Test
     void exactlyTheApiTypesOfInternalPackagesHaveThePublicApiAnnotation() throws Exception {
-        List<String> marked = new ClassFileImporter()
-                .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS).importPackages("io.jumpmq").stream()
-                        .filter(type -> type.isAnnotatedWith(PublicApi.class))
-                        .map(JavaClass::getName)
-                        .toList();
+        List<String> marked = ProductClasses.ALL.stream()
+                .filter(type -> type.isAnnotatedWith(PublicApi.class))
+                .map(JavaClass::getName)
+                .toList();
 
         assertThat(apiTypes())
                 .filteredOn(name -> PUBLIC_PACKAGES.stream().noneMatch(open -> name.startsWith(open + ".")))

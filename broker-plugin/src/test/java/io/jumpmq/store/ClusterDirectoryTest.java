@@ -41,6 +41,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -274,6 +275,7 @@ class ClusterDirectoryTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void aRepairThatIsInterruptedAtAnyStepHasTheSameResultWhenItIsRunAgain(Loss loss) throws IOException {
         StoreDisks found = follower(7, 7);
         // The store does not flush its watermark. If a power loss set it back, damage would pass for a torn write.

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how an elastic queue names, numbers and stores its tenants, and what happens beyond its limits on them. */
@@ -248,6 +249,7 @@ class TenantsTest {
     }
 
     @Test
+    @Tag("slow")
     void tooManyTenantsAndLinesLoseNeitherMessagesNorOrder() {
         int tenants = Tenants.NO_NUMBER + 100;
         IntStream.range(0, 40_000).forEach(i -> publish("t" + i % 10, "k" + i));

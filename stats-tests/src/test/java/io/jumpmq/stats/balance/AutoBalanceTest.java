@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * How {@code x-balance=auto} and the queue's diagnosis of its backlog respond to the consumers of a {@link Fleet}. The
  * seed is 101, or {@code -Dseed}.
  */
+@Tag("slow")
 class AutoBalanceTest {
     private static final long SEED = Long.getLong("seed", 101);
     private static final int SHARE = Workload.BUCKETS / Fleet.CONSUMERS;

@@ -103,9 +103,9 @@ class AutoTargetsTest {
         check(Case.COSTLY, 20);
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @EnumSource
+    @Tag("sweep")
     void everyCaseMeetsItsTargetWithEveryPrefetch(Case row) {
         IntStream.of(1, 20, 250).forEach(prefetch -> check(row, prefetch));
     }

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <i>item</i> is one broadcast, and a <i>burst</i> is 50 broadcasts within a second. Each number is the worst result
  * over several seeds, and is written to {@code target/gossip/}.
  */
+@Tag("slow")
 class GossipTargetsTest {
     private static final Path FOLDER = Path.of("target", "gossip");
     private static final Network USUAL = Network.tenRegions(0.01);

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks that an incident stops only what it must, and produces the figures and the chart in docs/internals/incidents.md. */
+@Tag("slow")
 class IncidentTargetsTest {
     /** Between them, these have each number of workers and handlers, and each prefetch limit. */
     private static final List<Setup> SOME = List.of(new Setup(1, 1, 20), new Setup(3, 100, 0), new Setup(12, 1, 1));
@@ -36,7 +37,7 @@ class IncidentTargetsTest {
         check(incident, SOME, "");
     }
 
-    @Tag("slow")
+    @Tag("sweep")
     @ParameterizedTest
     @MethodSource("incidents")
     void theQueueMeetsItsTargetsInEveryFleet(Incident incident) throws IOException {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that tenants and keys take turns, and prints the figures in docs/internals/turns.md. */
+@Tag("slow")
 class TenantTargetsTest {
     private static final List<Fleet> ONE = List.of(USUAL);
     private static final List<Fleet> PREFETCHES =
@@ -49,20 +50,20 @@ class TenantTargetsTest {
         check("costly-flood", ONE, Flood.COSTLY::run);
     }
 
-    @Tag("slow")
+    @Tag("sweep")
     @Test
     void aFloodDoesNotDelaySmallTenantsInOtherFleets() throws IOException {
         check("flood-all", join(PREFETCHES, BALANCES, DELAYED_ACKS), Flood.MANY_KEYS.shortened()::run);
         check("flood-concurrent", CONCURRENT, Flood.MANY_KEYS::run);
     }
 
-    @Tag("slow")
+    @Tag("sweep")
     @Test
     void aFloodOnFewKeysDoesNotDelaySmallTenantsInOtherFleets() throws IOException {
         check("flood-on-20-keys-all", join(PREFETCHES, BALANCES), Flood.FEW_KEYS.shortened()::run);
     }
 
-    @Tag("slow")
+    @Tag("sweep")
     @Test
     void aCostlyFloodDoesNotDelaySmallTenantsInOtherFleets() throws IOException {
         check("costly-flood-all", join(PREFETCHES, BALANCES, LONG_WORK), Flood.COSTLY.shortened()::run);
@@ -84,7 +85,7 @@ class TenantTargetsTest {
         check("costs", ONE, Shares::byTime);
     }
 
-    @Tag("slow")
+    @Tag("sweep")
     @Test
     void tenantsShareOtherFleetsByWeight() throws IOException {
         check("weights-all", join(PREFETCHES, BALANCES, DELAYED_ACKS.subList(2, 4), LONG_WORK), Shares::byWeight);
@@ -95,7 +96,7 @@ class TenantTargetsTest {
         check("lone-tenant", List.of(concurrent(1, 1_000, EXPONENTIAL, 20)), Shares::ofLoneTenant);
     }
 
-    @Tag("slow")
+    @Tag("sweep")
     @Test
     void aLoneTenantKeepsAllHandlersWhenTheServiceBecomesTenTimesSlower() throws IOException {
         check("slower-service", CONCURRENT, Shares::withSlowerService);
