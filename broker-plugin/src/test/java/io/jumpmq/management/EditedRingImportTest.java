@@ -1,6 +1,7 @@
 package io.jumpmq.management;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -148,6 +150,11 @@ class EditedRingImportTest extends BrokerScene {
         assertThat(buckets("%2F")).contains("'b'");
 
         run("ring set x b=0 --yes");
+        assertThat(warnings(importInto("%2F")))
+                .as("the same file brings the queue back")
+                .anyMatch(warning -> warning.contains("no binding for queue 'b'") && warning.contains("moves 33.3%"));
+
+        run("ring set x b=0 --yes");
         file = (ObjectNode) get("definitions/%2F");
         assertThat(warnings(importInto("%2F"))).isEmpty();
         assertThat(buckets("%2F")).doesNotContain("'b'");
@@ -213,6 +220,42 @@ class EditedRingImportTest extends BrokerScene {
         importInto("%2F");
 
         assertThat(get("rings/%2F/x").path("waits").toString()).contains("\"a\"", "\"d\"");
+    }
+
+    @Test
+    void anImportDoesNotCancelARetirement() {
+        api.post(
+                        "exchanges/%2F/amq.default/publish",
+                        json("{'routing_key':'c','payload':'','payload_encoding':'string','properties':{}}"))
+                .expect(200);
+        run("queues pause c --all");
+        api.post("rings/%2F/x/retirements", json("{'queues':['c']}")).expect(200);
+        addShard("d", 10);
+
+        JsonNode report = importInto("%2F");
+
+        assertThat(report.at("/skipped/0/reason").asText()).contains("queue 'c' is retiring");
+        assertThat(get("rings/%2F/x/retirements")).hasSize(1);
+        assertThat(buckets("%2F")).contains("'d'").doesNotContain("'c'");
+        run("queues resume c --all");
+        await().until(() -> buckets("%2F").contains("'c'"));
+    }
+
+    /** Either the import comes first, or it is refused for the binding that its ring lacks. */
+    @Test
+    void anImportDoesNotUndoAConcurrentBind() {
+        api.put("queues/%2F/z", "{}").expect(201);
+        for (int round = 0; round < 60; round++) {
+            file = (ObjectNode) get("definitions/%2F");
+            binding("a").put("routing_key", 11 + round);
+            CompletableFuture<?> importing =
+                    CompletableFuture.runAsync(() -> api.post("definitions/%2F", file.toString()));
+            api.post("bindings/%2F/e/x/q/z", json("{'routing_key':'3'}")).expect(201);
+            importing.join();
+
+            assertThat(buckets("%2F")).as("round %d", round).contains("'z'");
+            api.delete("bindings/%2F/e/x/q/z/3").expect(204);
+        }
     }
 
     /** The reference is what a client would get who binds as the file says, in its order. */

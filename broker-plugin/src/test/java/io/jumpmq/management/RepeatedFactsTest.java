@@ -110,6 +110,37 @@ class RepeatedFactsTest extends BrokerScene {
     }
 
     @Test
+    void theTopLevelLimitsOfRabbitMqsExportAreReportedIfTheParameterDiffers() {
+        String file = "{'limits':{'max-queues':%s},'parameters':"
+                + "[{'vhost':'/','component':'vhost-limits','name':'limits','value':{'max-queues':%s}}]}";
+        assertThat(warnings(file.formatted("100", "100"))).isEmpty();
+        assertThat(warnings(file.formatted("50", "100")))
+                .singleElement()
+                .asString()
+                .contains("ignored", "vhost-limits");
+    }
+
+    @Test
+    void theUneditedExportOfAChangedQueueGetsNoWarning() {
+        api.put("queues/%2F/q", json("{'durable':true}")).expect(201);
+        run("queues change q x-message-ttl=5000 --yes");
+        String export = get("definitions").toString();
+        assertThat(export).contains("earlier_arguments");
+        api.delete("queues/%2F/q").expect(204);
+
+        api.post("definitions", export).expect(204);
+    }
+
+    @Test
+    void aWholeNumberMayHaveAPoint() {
+        assertThat(
+                        warnings(
+                                "{'policies':[{'vhost':'/','name':'p','pattern':'x','priority':5.0,'definition':{'max-length':1}}]}"))
+                .isEmpty();
+        assertThat(get("policies/%2F/p").path("priority").asInt()).isEqualTo(5);
+    }
+
+    @Test
     void anElementThatTheFileRepeatsIsCountedOnce() {
         String policy = "{'vhost':'/','name':'p','pattern':'^q','definition':{'max-length':%d}}";
         String binding = "{'vhost':'/','source':'amq.headers','destination':'q','arguments':{'h':%d}}";

@@ -46,8 +46,9 @@ final class DefinitionImport {
      *
      * @param into the virtual host that receives all elements, whichever one they name; null to import into the whole
      *     broker
+     * @param changed the ring that has changed during each earlier attempt at this import
      */
-    DefinitionImport(Node node, Fields document, @Nullable String into, boolean isStartup) {
+    DefinitionImport(Node node, Fields document, @Nullable String into, boolean isStartup, List<ObjectName> changed) {
         this.document = document;
         this.plan = new ImportPlan(node, document, into, isStartup);
         ExportedBuffers buffers = plan.isJumpMqExport() ? ExportedBuffers.in(document) : ExportedBuffers.NONE;
@@ -55,7 +56,7 @@ final class DefinitionImport {
         this.policies = new PolicyImport(plan);
         this.shovels = new ShovelImport(plan, document, vhosts);
         this.queues = new QueueImport(plan, vhosts, buffers);
-        this.rings = new RingImport(plan, document);
+        this.rings = new RingImport(plan, document, changed);
         this.exchanges = new ExchangeImport(plan, rings, buffers);
     }
 
@@ -65,7 +66,7 @@ final class DefinitionImport {
      * @param user the user to record in the history of rings; empty at startup
      * @throws HttpError if an element is invalid; the error names it, and nothing has changed
      */
-    ImportReport load(String user) {
+    ImportReport load(String user) throws RingChangedException {
         for (DefinitionSection section : DefinitionSection.values()) {
             int index = 0;
             for (Fields fields : document.objects(section.key())) {
@@ -74,6 +75,7 @@ final class DefinitionImport {
         }
         document.node().properties().forEach(section -> skipIfUnknown(section.getKey(), section.getValue()));
         vhosts.compareWithExported(document);
+        vhosts.compareWithParameter(document);
         plan.carryOut(user);
         plan.report().log();
         return plan.report();

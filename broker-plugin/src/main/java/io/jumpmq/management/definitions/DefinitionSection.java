@@ -21,7 +21,11 @@ enum DefinitionSection {
     GLOBAL_PARAMETERS("global parameter", "name", "", "value"),
     PARAMETERS("parameter", "name", "component", "value"),
     POLICIES("policy", "name", "pattern definition", "apply-to priority"),
-    QUEUES("queue", "name", "", "type durable auto_delete arguments encoded_arguments member_weights tenant_overrides"),
+    QUEUES(
+            "queue",
+            "name",
+            "",
+            "type durable auto_delete arguments encoded_arguments earlier_arguments member_weights tenant_overrides"),
     EXCHANGES("exchange", "name", "type", "durable auto_delete internal arguments encoded_arguments"),
     BINDINGS("binding", "destination", "source", "destination_type routing_key arguments encoded_arguments"),
     RINGS("ring", "exchange", "", "");

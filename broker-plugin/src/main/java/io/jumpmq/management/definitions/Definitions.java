@@ -8,6 +8,8 @@ import io.jumpmq.management.http.Json;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -75,7 +77,7 @@ public final class Definitions {
      */
     public void load(byte[] file) {
         try {
-            new DefinitionImport(node, new Fields(parse(file)), null, true).load("");
+            load(new Fields(parse(file)), null, true, "");
         } catch (HttpError e) {
             throw new IllegalArgumentException("definitions: " + e.reason(), e);
         }
@@ -94,6 +96,18 @@ public final class Definitions {
         } catch (IllegalArgumentException e) {
             throw HttpError.badRequest(String.valueOf(e.getMessage()));
         }
-        return new DefinitionImport(node, new Fields(document), into, false).load(user);
+        return load(new Fields(document), into, false, user);
+    }
+
+    /** Starts again if a ring changes meanwhile. This ends, because {@link RingImport} skips a ring that keeps changing. */
+    private ImportReport load(Fields document, @Nullable String into, boolean isStartup, String user) {
+        List<ObjectName> changed = new ArrayList<>();
+        while (true) {
+            try {
+                return new DefinitionImport(node, document, into, isStartup, changed).load(user);
+            } catch (RingChangedException e) {
+                changed.add(e.ring());
+            }
+        }
     }
 }

@@ -1,6 +1,7 @@
 package io.jumpmq.management.definitions;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.OperatorWeight;
 import io.jumpmq.broker.catalog.Rings;
@@ -10,6 +11,7 @@ import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -18,18 +20,21 @@ final class ExistingRing {
     private final RingState<ObjectName> state;
     private final Map<ObjectName, Integer> weights;
     private final Map<ObjectName, OperatorWeight> operatorWeights;
+    private final List<ObjectName> retiring;
 
-    private ExistingRing(RingState<ObjectName> state, Map<ObjectName, OperatorWeight> operatorWeights) {
+    private ExistingRing(
+            RingState<ObjectName> state, Map<ObjectName, OperatorWeight> operatorWeights, List<ObjectName> retiring) {
         this.state = state;
         this.weights = state.weights();
         this.operatorWeights = operatorWeights;
+        this.retiring = retiring;
     }
 
     static ExistingRing of(Catalog catalog, ObjectName ring) {
         VirtualHost vhost = catalog.vhost(ring.vhost());
         ExchangeRecord exchange = vhost == null ? null : vhost.exchange(ring.name());
         if (vhost == null || exchange == null || !exchange.hasRing()) {
-            return new ExistingRing(RingState.empty(HashAlgorithm.JUMP), Map.of());
+            return new ExistingRing(RingState.empty(HashAlgorithm.JUMP), Map.of(), List.of());
         }
         Map<ObjectName, OperatorWeight> set = new LinkedHashMap<>();
         vhost.operatorWeights()
@@ -39,7 +44,14 @@ final class ExistingRing {
                 EditedRing.stateOf(
                         ring.vhost(),
                         RingDocuments.array(Rings.require(vhost, ring.name()).state())),
-                set);
+                set,
+                vhost.retirements().of(ring.name()).stream()
+                        .map(one -> new ObjectName(ring.vhost(), DestinationKind.QUEUE, one.queue()))
+                        .toList());
+    }
+
+    long epoch() {
+        return state.epoch();
     }
 
     /** A destination's weight; 0 if it is not bound. */
@@ -82,6 +94,11 @@ final class ExistingRing {
         return weights.keySet().stream()
                 .filter(destination -> !wanted.containsKey(destination))
                 .findFirst();
+    }
+
+    /** The first of its retiring queues that another ring has. Restoring that ring would cancel the retirement. */
+    Optional<ObjectName> retiringIn(RingState<ObjectName> other) {
+        return retiring.stream().filter(other.weights()::containsKey).findFirst();
     }
 
     /** The share of keys that get another destination if a ring replaces this one; 0 if this one routes no key. */

@@ -3,6 +3,7 @@ package io.jumpmq.management.definitions;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.StaleEpochException;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.catalog.log.RefusedCommandException;
@@ -26,8 +27,11 @@ final class ImportCommands {
          * max-queues}.
          */
         ACCESS,
-        /** Exchanges, and the exchange-to-exchange bindings that one of the file's policies would forbid. */
         EXCHANGES,
+        /** The checks that the rings have not changed since the import has read them. */
+        EPOCHS,
+        /** The exchange-to-exchange bindings that one of the file's policies would forbid. */
+        NESTING,
         /** Policies, then queues, whose placement depends on policies, and then bindings and rings. */
         TOPOLOGY,
         /** The limits of virtual hosts, unless they raise {@code max-queues}. */
@@ -68,9 +72,12 @@ final class ImportCommands {
             return isLooser ? Stage.ACCESS : Stage.LIMITS;
         } else if (command instanceof Command.SetShovel) {
             return Stage.SHOVELS;
-        } else if (command instanceof Command.DeclareExchange
-                || (command instanceof Command.Bind bind && isForbiddenByOrdering(bind))) {
+        } else if (command instanceof Command.DeclareExchange) {
             return Stage.EXCHANGES;
+        } else if (command instanceof Command.SetWeights) {
+            return Stage.EPOCHS;
+        } else if (command instanceof Command.Bind bind && isForbiddenByOrdering(bind)) {
+            return Stage.NESTING;
         }
         return section.isInVhost() ? Stage.TOPOLOGY : Stage.ACCESS;
     }
@@ -92,7 +99,7 @@ final class ImportCommands {
      *
      * @throws HttpError if a command is refused; the error names its element
      */
-    void carryOut(CatalogActor actor, String user) {
+    void carryOut(CatalogActor actor, String user) throws RingChangedException {
         while (!steps.isEmpty()) {
             try {
                 actor.administer(steps.stream().map(Step::command).toList(), user)
@@ -103,6 +110,10 @@ final class ImportCommands {
                     throw e.getCause() instanceof AmqpException failure ? HttpError.of(failure) : e;
                 }
                 Step step = steps.remove(refused.index());
+                if (refused.reason() instanceof StaleEpochException
+                        && step.command instanceof Command.SetWeights check) {
+                    throw new RingChangedException(ObjectName.exchange(check.vhost(), check.exchange()));
+                }
                 String reason = String.valueOf(refused.reason().getMessage());
                 if (!step.element.dispenseWith(step.command, reason)) {
                     throw HttpError.badRequest(step.element.place() + ": " + reason);

@@ -40,7 +40,7 @@ final class ImportPlan {
     private final Set<ObjectName> skipped = new HashSet<>();
 
     /** The queues and exchanges that are kept although they differ from the file. */
-    private final Set<ObjectName> kept = new HashSet<>();
+    private final Map<ObjectName, KeptObjects.Comparison> kept = new LinkedHashMap<>();
 
     /**
      * Begins a plan.
@@ -106,9 +106,7 @@ final class ImportPlan {
     }
 
     void keep(ObjectName object, KeptObjects.Comparison comparison) {
-        if (kept.add(object)) {
-            node.keptObjects().add(object.vhost(), comparison);
-        }
+        kept.putIfAbsent(object, comparison);
     }
 
     boolean isSkipped(ObjectName object) {
@@ -116,7 +114,7 @@ final class ImportPlan {
     }
 
     boolean isKept(ObjectName object) {
-        return kept.contains(object);
+        return kept.containsKey(object);
     }
 
     /** Whether the file declares an object, or the broker already has it. */
@@ -138,8 +136,9 @@ final class ImportPlan {
      *
      * @throws HttpError if a command is refused; the error names its element, and nothing has changed
      */
-    void carryOut(String user) {
+    void carryOut(String user) throws RingChangedException {
         new ImportCommands(catalog(), added).carryOut(node.broker().commands(), user);
+        kept.forEach((object, comparison) -> node.keptObjects().add(object.vhost(), comparison));
         byIdentity.values().stream()
                 .filter(element -> !element.isSkipped())
                 .forEach(element -> report.imported(element.section(), element.item()));

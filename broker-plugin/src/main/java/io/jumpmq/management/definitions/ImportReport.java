@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What became of each element of a definitions file: imported, skipped, or imported without some of its effect. */
+/** What became of each element of a definitions file: imported, skipped, or imported with a warning. */
 final class ImportReport {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.definitions");
 
@@ -60,7 +60,7 @@ final class ImportReport {
         warnings.add(new Remark(item, reason));
     }
 
-    /** Whether something in the file is not in effect. */
+    /** Whether an element was skipped or has a warning. */
     boolean hasRemarks() {
         return !skipped.isEmpty() || !warnings.isEmpty();
     }
@@ -92,7 +92,7 @@ final class ImportReport {
     void log() {
         imported.values().forEach(items -> LOG.info("Imported {}", firstNames(items)));
         log("Not imported: {}: {}", skipped);
-        log("Not fully in effect: {}: {}", warnings);
+        log("Imported with a warning: {}: {}", warnings);
         LOG.info("Definitions: {}", summary());
     }
 

@@ -35,12 +35,9 @@ final class RingRemarks {
                 .filter(entry -> entry.getValue().changed())
                 .toList();
         if (!changed.isEmpty()) {
-            double moved = existing.movedBy(edit.after());
-            element.warn("the file's bindings differ from its buckets, and the bindings apply: "
+            element.warn("its buckets differ from the file's bindings or pins, which apply: "
                     + listed(changed, entry -> describe(entry.getKey(), entry.getValue()))
-                    + (moved == 0
-                            ? ""
-                            : String.format(Locale.ROOT, ". This import moves %.1f%% of all keys", 100 * moved))
+                    + movement()
                     + ". Export the definitions again before the next edit, so that it moves few keys");
         }
         weights.forEach((destination, weight) -> {
@@ -49,6 +46,11 @@ final class RingRemarks {
                         + " that an operator had set for '" + destination.name() + "'");
             }
         });
+    }
+
+    private String movement() {
+        double moved = existing.movedBy(edit.after());
+        return moved == 0 ? "" : String.format(Locale.ROOT, ". This import moves %.1f%% of all keys", 100 * moved);
     }
 
     private static String describe(ObjectName destination, RingChange.Weight weight) {
@@ -74,7 +76,7 @@ final class RingRemarks {
                 .map(ObjectName::name)
                 .toList();
         element.warn("the file has no binding for " + listed(unbound, ObjectName::toString)
-                + ", but its ring does. An import removes no binding, so the keys stay there. To move them, "
+                + ", but its ring has buckets for it, and they are imported" + movement() + ". To remove them, "
                 + (queues.isEmpty()
                         ? "unbind the exchange"
                         : "run \"" + DefinitionDifferences.removal(ring.vhost(), ring.name(), queues) + "\"")

@@ -1,5 +1,6 @@
 package io.jumpmq.management.definitions;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -130,6 +131,21 @@ final class VhostImport {
                             new ImportReport.Item(METADATA, name, name, "virtual host '" + name + "'"),
                             "the export of one virtual host does not change its " + String.join(" or ", differing)
                                     + "; set that with PUT /api/vhosts, or import an export of the whole broker");
+        }
+    }
+
+    /** RabbitMQ's export of one virtual host repeats its limits at the top level. Only the parameter applies. */
+    void compareWithParameter(Fields document) {
+        JsonNode stated = document.node().path("limits");
+        boolean agrees = document.node()
+                .path(DefinitionSection.PARAMETERS.key())
+                .valueStream()
+                .anyMatch(parameter -> parameter.path("value").equals(stated));
+        if (!stated.isEmpty() && !agrees) {
+            plan.report()
+                    .warn(
+                            new ImportReport.Item("limits", "limits", null, "section 'limits'"),
+                            "it is ignored; set these limits in the parameter " + RuntimeParameters.LIMITS);
         }
     }
 

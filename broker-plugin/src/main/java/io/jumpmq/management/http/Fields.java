@@ -85,13 +85,13 @@ public final class Fields {
         throw wrong(name, "true or false", value);
     }
 
-    /** Reads a whole number. A string of digits is accepted too. */
+    /** Reads a whole number. A string of digits is accepted too, and so is 5.0. */
     public long number(String name, long otherwise) {
         JsonNode value = object.get(name);
         if (value == null || value.isNull()) {
             return otherwise;
         }
-        if (value.isIntegralNumber() && value.canConvertToLong()) {
+        if (value.canConvertToExactIntegral() && value.canConvertToLong()) {
             return value.longValue();
         } else if (value.isTextual()) {
             try {
