@@ -51,7 +51,7 @@ record Summary(List<Row> rows) {
 
         /** A test method's name is a sentence without spaces. */
         private String sentence() {
-            return method.replaceAll("(?<=[a-z])(?=[0-9])|(?=[A-Z])", " ")
+            return method.replaceAll("(?<=[a-zA-Z])(?=[0-9])|(?=[A-Z])", " ")
                     .strip()
                     .toLowerCase(Locale.ROOT);
         }
