@@ -68,7 +68,7 @@ class ClusterProblemsTest {
             Api first = Api.of(nodes.get(0));
             first.put("exchanges/%2F/ring", "{\"type\": \"x-consistent-hash\"}").expect(201);
             first.put("queues/%2F/q", "{\"durable\": true}").expect(201);
-            for (int start = 0; start < 3; start++) {
+            for (int start = 0; start < 4; start++) {
                 Api.of(nodes.get(start % 2))
                         .post("bindings/%2F/e/ring/q/q", "{\"routing_key\": \"%d\"}".formatted(25 - start % 2 * 5))
                         .expect(201);

@@ -26,22 +26,23 @@ class FlappingWeightTest extends BrokerScene {
     }
 
     @Test
-    void eachChangeIsLoggedAndAReturnIsAProblemUntilItsCommandIsRun() {
+    void eachChangeIsLoggedAndASecondReturnIsAProblemUntilItsCommandIsRun() {
         try (CapturedLog log = new CapturedLog("jumpmq.ring")) {
-            bindWith(25, 20, 20);
-            assertThat(problems(KIND)).isEmpty();
-            bindWith(25);
+            bindWith(25, 20, 20, 25);
+            assertThat(problems(KIND)).as("after a rollback").isEmpty();
+            bindWith(20);
             assertThat(log.lines())
                     .satisfiesExactly(
                             first -> assertThat(first).contains("INFO", "user 'guest'", "queue 'a' from 25 to 20"),
-                            second -> assertThat(second).contains("WARN", "from 20 to 25", "x a=25 --pin"));
+                            second -> assertThat(second).contains("INFO", "from 20 to 25"),
+                            third -> assertThat(third).contains("WARN", "from 25 to 20", "x a=20 --pin"));
         }
         assertThat(run("ring show x")).contains("WARNING: binds have changed the weight of queue 'a' back and forth");
         restart();
         List<JsonNode> rows = problems(KIND);
         assertThat(rows).singleElement().satisfies(row -> {
             assertThat(row.path("name").asText()).isEqualTo("a");
-            assertThat(row.path("cause").asText()).contains("ring 'x'", "from 20 to 25");
+            assertThat(row.path("cause").asText()).contains("ring 'x'", "from 25 to 20");
         });
 
         run(rows.get(0).path("command").asText().replace("jumpmq ", ""));
@@ -50,13 +51,17 @@ class FlappingWeightTest extends BrokerScene {
         bindWith(20, 25, 20);
         assertThat(get("rings/%2F/x").path("digest").asText()).isEqualTo(digest);
         assertThat(problems(KIND)).isEmpty();
+
+        run("ring unpin x a");
+        bindWith(25);
+        assertThat(problems(KIND)).as("the pin has ended the series").isEmpty();
     }
 
     @Test
     void aCycleOfThreeWeightsIsAProblemButAFallingWeightIsNot() {
         bindWith(20, 16, 14);
         assertThat(problems(KIND)).isEmpty();
-        bindWith(20);
+        bindWith(20, 16);
         assertThat(problems(KIND)).hasSize(1);
     }
 
@@ -67,16 +72,23 @@ class FlappingWeightTest extends BrokerScene {
         }
         assertThat(problems(KIND)).isEmpty();
 
-        bindWith(20, 25);
+        bindWith(20, 25, 20);
+        assertThat(problems(KIND)).hasSize(1);
         run("ring set x a=40 --yes");
         assertThat(problems(KIND)).isEmpty();
     }
 
     @Test
-    void anUnbindEndsIt() {
-        bindWith(20, 25);
-        api.delete("bindings/%2F/e/x/q/a/25").expect(204);
-        bindWith(25);
+    void anUnbindBeforeEachBindDoesNotHideIt() {
+        int bound = 25;
+        for (int weight : List.of(20, 25, 25, 20)) {
+            api.delete("bindings/%2F/e/x/q/a/" + bound).expect(204);
+            bindWith(weight);
+            bound = weight;
+        }
+        assertThat(problems(KIND)).hasSize(1);
+
+        api.delete("bindings/%2F/e/x/q/a/20").expect(204);
         assertThat(problems(KIND)).isEmpty();
     }
 }

@@ -270,8 +270,12 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean operatorWeightSet(Change.OperatorWeightSet set) {
         VirtualHost vhost = vhost(set.vhost(), set);
         vhost.requireExchange(set.exchange());
-        vhost.requireDestination(set.weight().kind(), set.weight().destination());
+        Destination destination =
+                vhost.requireDestination(set.weight().kind(), set.weight().destination());
         vhost.operatorWeights().put(set.exchange(), set.weight());
+        if (set.weight().pinned()) {
+            Rings.require(vhost, set.exchange()).rebinds().forget(destination);
+        }
         return false;
     }
 

@@ -304,12 +304,18 @@ public final class ConsistentHashExchange implements ExchangeType {
 
         @Override
         public void unbind(Binding binding) {
-            ring.remove(member(binding.destination()));
-            forget(binding.destination());
+            RingMember member = member(binding.destination());
+            rebinds.unbound(binding.destination(), ring.weight(member));
+            ring.remove(member);
+            leave(binding.destination());
         }
 
         private void forget(Destination destination) {
             rebinds.forget(destination);
+            leave(destination);
+        }
+
+        private void leave(Destination destination) {
             RingMember left = members.remove(destination);
             if (left != null) {
                 left.leave();

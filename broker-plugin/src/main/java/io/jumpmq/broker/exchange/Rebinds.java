@@ -1,6 +1,8 @@
 package io.jumpmq.broker.exchange;
 
 import io.jumpmq.plugin.Destination;
+import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,20 +14,30 @@ import org.jspecify.annotations.Nullable;
  * snapshot contains it. The catalog's loop writes it.
  */
 public final class Rebinds {
+    /** How long a return counts. It is long, because applications may bind only when they start. */
+    private static final Duration WINDOW = Duration.ofHours(24);
+
     /** How many of a destination's earlier weights are remembered. */
-    static final int MAX_EARLIER = 8;
+    private static final int MAX_EARLIER = 8;
+
+    /** How many unbound destinations are remembered, since an application may unbind before it binds. */
+    private static final int MAX_UNBOUND = 100;
 
     /**
      * A bind that has changed the weight of a destination on the ring.
      *
      * @param user who has bound it; empty if the broker did
-     * @param isReturn whether it has restored a weight that an earlier bind had replaced
+     * @param isFlap whether it has returned to an earlier weight, soon after another bind did. A single return is only a
+     *     rollback
      */
-    public record Rebind(
-            Destination destination, int before, int after, long atMillis, String user, boolean isReturn) {}
+    public record Rebind(int before, int after, long atMillis, String user, boolean isFlap) {
+        public boolean isRecent(long nowMillis) {
+            return nowMillis - atMillis < WINDOW.toMillis();
+        }
+    }
 
     /**
-     * What binds have done to one destination's weight since an operator last changed it.
+     * What binds have done to one destination's weight since an operator last changed or pinned it.
      *
      * @param weight the weight that the last of them has set
      * @param earlier the weights that they have replaced, the newest first
@@ -34,7 +46,14 @@ public final class Rebinds {
     public record Series(
             int weight, List<Integer> earlier, @Nullable Rebind lastReturn) {}
 
+    private record Name(boolean isQueue, String name) {
+        Name(Destination destination) {
+            this(destination.isQueue(), destination.name());
+        }
+    }
+
     private final Map<Destination, Series> byDestination = new ConcurrentHashMap<>();
+    private final Map<Name, Series> unbound = new LinkedHashMap<>();
     private @Nullable Rebind latest;
 
     /**
@@ -44,30 +63,49 @@ public final class Rebinds {
      * @param note the history's note of the change
      */
     void bound(Destination destination, int before, int after, RingHistory.@Nullable Note note) {
-        if (before == 0 || before == after) {
-            latest = null;
+        latest = null;
+        Series series = before == 0 ? unbound.remove(new Name(destination)) : seriesAt(destination, before);
+        if (series == null) {
+            return;
+        } else if (series.weight == after) {
+            byDestination.put(destination, series);
             return;
         }
-        Series known = byDestination.get(destination);
-        Series series = known != null && known.weight == before ? known : new Series(before, List.of(), null);
+        long atMillis = note == null ? 0 : note.atMillis();
+        boolean isReturn = series.earlier.contains(after);
         Rebind rebind = new Rebind(
-                destination,
-                before,
+                series.weight,
                 after,
-                note == null ? 0 : note.atMillis(),
+                atMillis,
                 note == null ? "" : note.user(),
-                series.earlier.contains(after));
-        List<Integer> earlier = Stream.concat(Stream.of(before), series.earlier.stream())
+                isReturn && series.lastReturn != null && series.lastReturn.isRecent(atMillis));
+        List<Integer> earlier = Stream.concat(Stream.of(series.weight), series.earlier.stream())
                 .distinct()
                 .limit(MAX_EARLIER)
                 .toList();
-        byDestination.put(destination, new Series(after, earlier, rebind.isReturn ? rebind : series.lastReturn));
+        byDestination.put(destination, new Series(after, earlier, isReturn ? rebind : series.lastReturn));
         latest = rebind;
     }
 
-    /** Call it when a destination leaves the ring. */
-    void forget(Destination destination) {
+    /** A destination's series; a new one if an operator has changed the weight since the last bind. */
+    private Series seriesAt(Destination destination, int weight) {
+        Series known = byDestination.get(destination);
+        return known != null && known.weight == weight ? known : new Series(weight, List.of(), null);
+    }
+
+    void unbound(Destination destination, int weight) {
+        Series series = seriesAt(destination, weight);
+        forget(destination);
+        unbound.put(new Name(destination), series);
+        if (unbound.size() > MAX_UNBOUND) {
+            unbound.remove(unbound.keySet().iterator().next());
+        }
+    }
+
+    /** Call it when an operator pins a destination, or takes it off the ring. */
+    public void forget(Destination destination) {
         byDestination.remove(destination);
+        unbound.remove(new Name(destination));
         latest = null;
     }
 
@@ -76,8 +114,8 @@ public final class Rebinds {
         return latest;
     }
 
-    /** The series of all destinations. One is outdated if its destination now has another weight. Any thread. */
-    public List<Series> all() {
-        return List.copyOf(byDestination.values());
+    /** The series of bound destinations. One is outdated if its destination now has another weight. Any thread. */
+    public Map<Destination, Series> all() {
+        return Map.copyOf(byDestination);
     }
 }

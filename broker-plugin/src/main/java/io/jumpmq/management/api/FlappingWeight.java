@@ -2,11 +2,10 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
-import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.Rebinds;
 import io.jumpmq.broker.exchange.RingMember;
-import java.time.Duration;
+import io.jumpmq.plugin.Destination;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -19,37 +18,33 @@ import org.jspecify.annotations.Nullable;
  * @param last the last bind that has restored an earlier weight
  * @param weight the destination's weight now
  */
-record FlappingWeight(ExchangeRecord ring, Rebinds.Rebind last, int weight) {
-    /** It is reported for this long after its last return, since the applications may bind only when they start. */
-    static final Duration REPORTED_FOR = Duration.ofHours(24);
-
+record FlappingWeight(ExchangeRecord ring, Destination destination, Rebinds.Rebind last, int weight) {
     /** Those of one exchange, sorted by destination. A pin or an operator's new weight ends one. */
-    static List<FlappingWeight> on(VirtualHost vhost, ExchangeRecord ring, long nowMillis) {
+    static List<FlappingWeight> on(ExchangeRecord ring, long nowMillis) {
         if (!(ring.router() instanceof ConsistentHashRouter router)) {
             return List.of();
         }
         List<FlappingWeight> all = new ArrayList<>();
-        for (Rebinds.Series series : router.rebinds().all()) {
+        router.rebinds().all().forEach((destination, series) -> {
             Rebinds.Rebind last = series.lastReturn();
-            if (last != null && nowMillis - last.atMillis() < REPORTED_FOR.toMillis()) {
-                all.add(new FlappingWeight(ring, last, series.weight()));
+            if (last != null && last.isFlap() && last.isRecent(nowMillis)) {
+                all.add(new FlappingWeight(ring, destination, last, series.weight()));
             }
-        }
+        });
         Map<RingMember, Integer> weights =
                 all.isEmpty() ? Map.of() : router.state().weights();
         return all.stream()
-                .filter(one -> weights.getOrDefault(new RingMember(one.last.destination()), 0) == one.weight)
-                .filter(one -> vhost.operatorWeights().pin(ring.name(), one.kind(), one.name()) == null)
+                .filter(one -> weights.getOrDefault(new RingMember(one.destination), 0) == one.weight)
                 .sorted(Comparator.comparing(FlappingWeight::name))
                 .toList();
     }
 
     private DestinationKind kind() {
-        return DestinationKind.of(last.destination());
+        return DestinationKind.of(destination);
     }
 
     private String name() {
-        return last.destination().name();
+        return destination.name();
     }
 
     /** The row has a time instead of an age, so that it is equal on all nodes that report it. */
@@ -79,7 +74,7 @@ record FlappingWeight(ExchangeRecord ring, Rebinds.Rebind last, int weight) {
     }
 
     private String advice() {
-        return "Let all applications bind with one weight, or pin the right one"
+        return "Let all applications bind with one weight, which ends this within a day, or pin the right one"
                 + (kind() == DestinationKind.QUEUE ? "" : " on the ring's page");
     }
 

@@ -117,7 +117,7 @@ final class ProblemResources {
                     .flatMap(NestedRing::starvedBy)
                     .forEach(nested -> rows.add(nested.problem()));
             vhost.exchanges().stream()
-                    .flatMap(ring -> FlappingWeight.on(vhost, ring, System.currentTimeMillis()).stream())
+                    .flatMap(ring -> FlappingWeight.on(ring, System.currentTimeMillis()).stream())
                     .forEach(flapping -> rows.add(flapping.problem()));
         }
         addOutOfService(rows, node, conditions.outOfServiceMillis());

@@ -10,6 +10,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.Rebinds;
 import io.jumpmq.broker.exchange.RingHistory;
+import io.jumpmq.plugin.Destination;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,8 +59,9 @@ public final class RingLog implements BrokerListener {
             String change = ring + ": a bind" + (rebind.user().isEmpty() ? "" : " by user '" + rebind.user() + "'")
                     + " has changed the weight of " + Documents.kind(added.kind()) + " '" + added.destination()
                     + "' from " + rebind.before() + " to " + rebind.after() + ", so keys have moved";
-            if (rebind.isReturn()) {
-                LOG.warn("{}. {}", change, new FlappingWeight(ring, rebind, rebind.after()).describe());
+            if (rebind.isFlap()) {
+                Destination destination = vhost.requireDestination(added.kind(), added.destination());
+                LOG.warn("{}. {}", change, new FlappingWeight(ring, destination, rebind, rebind.after()).describe());
             } else {
                 LOG.info("{}", change);
             }

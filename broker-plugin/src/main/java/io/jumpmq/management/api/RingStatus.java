@@ -77,7 +77,7 @@ final class RingStatus {
                 Stream.of(
                                 UndoneWeight.on(call.visibleVhost(), exchange).stream()
                                         .map(UndoneWeight::warning),
-                                FlappingWeight.on(call.visibleVhost(), exchange, System.currentTimeMillis()).stream()
+                                FlappingWeight.on(exchange, System.currentTimeMillis()).stream()
                                         .map(FlappingWeight::warning),
                                 NestedRing.starvedBy(exchange).map(NestedRing::warning))
                         .flatMap(Function.identity())
