@@ -143,6 +143,8 @@ class HashSeedTest extends BrokerScene {
         join("x", "a");
         JsonNode definitions = get("definitions");
         ((ObjectNode) definitions.at("/exchanges/0/arguments")).put("hash-seed", 7);
+        assertThat(api.post("definitions", definitions.toString()).expect(200).text())
+                .contains("hash-seed is left out", "gets 406", "delete the exchange and import the file again");
         api.delete("exchanges/%2F/x").expect(204);
         assertThat(api.post("definitions", definitions.toString()).expect(200).text())
                 .contains("hash-seed has no effect");
