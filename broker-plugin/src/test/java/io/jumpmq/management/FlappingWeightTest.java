@@ -58,6 +58,21 @@ class FlappingWeightTest extends BrokerScene {
     }
 
     @Test
+    void aRingHasOneRowWhoseCommandPinsAllOfItsFlappingWeights() {
+        for (int weight : List.of(20, 25, 20)) {
+            bind("x", "a", weight);
+            bind("x", "b", weight);
+        }
+        List<JsonNode> rows = problems(KIND);
+        assertThat(rows).hasSize(1);
+        assertThat(rows.get(0).path("cause").asText()).contains("2 of the ring's weights");
+
+        run(rows.get(0).path("command").asText().replace("jumpmq ", ""));
+
+        assertThat(problems(KIND)).isEmpty();
+    }
+
+    @Test
     void aCycleOfThreeWeightsIsAProblemButAFallingWeightIsNot() {
         bindWith(20, 16, 14);
         assertThat(problems(KIND)).isEmpty();

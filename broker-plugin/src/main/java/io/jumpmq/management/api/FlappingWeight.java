@@ -8,50 +8,64 @@ import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.plugin.Destination;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A weight on a ring that binds have changed back and forth, because applications disagree about it.
+ * The weights on a ring that binds have changed back and forth, because applications disagree about them. They share one
+ * row, which names the first, since a weight such as 100/N changes for all of a ring's queues.
  *
- * @param last the last bind that has restored an earlier weight
- * @param weight the destination's weight now
+ * @param flaps at least one
  */
-record FlappingWeight(ExchangeRecord ring, Destination destination, Rebinds.Rebind last, int weight) {
-    /** Those of one exchange, sorted by destination. A pin or an operator's new weight ends one. */
-    static List<FlappingWeight> on(ExchangeRecord ring, long nowMillis) {
-        if (!(ring.router() instanceof ConsistentHashRouter router)) {
-            return List.of();
+record FlappingWeight(ExchangeRecord ring, List<Flap> flaps) {
+    /** The most weights that the advised command pins. */
+    private static final int MAX_PINNED = 100;
+
+    /**
+     * One destination's weight.
+     *
+     * @param last the last bind that has restored an earlier weight
+     * @param weight the weight now
+     */
+    record Flap(Destination destination, Rebinds.Rebind last, int weight) {
+        private String kind() {
+            return Documents.kind(DestinationKind.of(destination));
         }
-        List<FlappingWeight> all = new ArrayList<>();
+    }
+
+    /** Those of one exchange, sorted with the queues first. A pin or an operator's new weight ends one. */
+    static Optional<FlappingWeight> on(ExchangeRecord ring, long nowMillis) {
+        if (!(ring.router() instanceof ConsistentHashRouter router)) {
+            return Optional.empty();
+        }
+        List<Flap> all = new ArrayList<>();
         router.rebinds().all().forEach((destination, series) -> {
             Rebinds.Rebind last = series.lastReturn();
             if (last != null && last.isFlap() && last.isRecent(nowMillis)) {
-                all.add(new FlappingWeight(ring, destination, last, series.weight()));
+                all.add(new Flap(destination, last, series.weight()));
             }
         });
         Map<RingMember, Integer> weights =
                 all.isEmpty() ? Map.of() : router.state().weights();
-        return all.stream()
-                .filter(one -> weights.getOrDefault(new RingMember(one.destination), 0) == one.weight)
-                .sorted(Comparator.comparing(FlappingWeight::name))
-                .toList();
+        all.removeIf(one -> weights.getOrDefault(new RingMember(one.destination), 0) != one.weight);
+        all.sort(Comparator.comparing((Flap one) -> !one.destination.isQueue())
+                .thenComparing(one -> one.destination.name()));
+        return all.isEmpty() ? Optional.empty() : Optional.of(new FlappingWeight(ring, all));
     }
 
-    private DestinationKind kind() {
-        return DestinationKind.of(destination);
-    }
-
-    private String name() {
-        return destination.name();
+    private Flap first() {
+        return flaps.get(0);
     }
 
     /** The row has a time instead of an age, so that it is equal on all nodes that report it. */
     Map<String, @Nullable Object> problem() {
         String cause = "Binds have changed its weight on the ring '" + ring.name() + "' back and forth, most recently "
-                + change() + " at " + Documents.time(last.atMillis()) + ". Each change moves keys.";
-        return new Problem(Documents.kind(kind()), ring.vhost(), name())
+                + change() + " at " + Documents.time(first().last.atMillis()) + "." + others()
+                + " Each change moves keys.";
+        return new Problem(first().kind(), ring.vhost(), first().destination.name())
                 .is(ProblemKind.WEIGHT_FLAPPING, null, cause)
                 .with("exchange", ring.name())
                 .next(advice() + ".", command());
@@ -60,8 +74,9 @@ record FlappingWeight(ExchangeRecord ring, Destination destination, Rebinds.Rebi
     RingWarnings.Warning warning() {
         return new RingWarnings.Warning(
                 ProblemKind.WEIGHT_FLAPPING.text(),
-                "binds have changed the weight of " + Documents.kind(kind()) + " '" + name()
-                        + "' back and forth, most recently " + change() + ". " + advice());
+                "binds have changed the weight of " + first().kind() + " '"
+                        + first().destination.name() + "' back and forth, most recently " + change() + "." + others()
+                        + " " + advice());
     }
 
     /** The end of the log's line. */
@@ -70,15 +85,24 @@ record FlappingWeight(ExchangeRecord ring, Destination destination, Rebinds.Rebi
     }
 
     private String change() {
-        return "from " + last.before() + " to " + last.after();
+        return "from " + first().last.before() + " to " + first().last.after();
+    }
+
+    private String others() {
+        return flaps.size() == 1 ? "" : " They do that to " + flaps.size() + " of the ring's weights.";
     }
 
     private String advice() {
         return "Let all applications bind with one weight, which ends this within a day, or pin the right one"
-                + (kind() == DestinationKind.QUEUE ? "" : " on the ring's page");
+                + (first().destination.isQueue() ? "" : " on the ring's page");
     }
 
     private NextCommand command() {
-        return UndoneWeight.pinning(ring, kind(), name(), weight);
+        Map<String, Integer> queues = new LinkedHashMap<>();
+        flaps.stream()
+                .filter(one -> one.destination.isQueue())
+                .limit(MAX_PINNED)
+                .forEach(one -> queues.put(one.destination.name(), one.weight));
+        return UndoneWeight.pinning(ring, queues);
     }
 }

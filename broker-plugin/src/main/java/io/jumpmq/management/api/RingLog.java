@@ -10,7 +10,6 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.Rebinds;
 import io.jumpmq.broker.exchange.RingHistory;
-import io.jumpmq.plugin.Destination;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,8 +59,9 @@ public final class RingLog implements BrokerListener {
                     + " has changed the weight of " + Documents.kind(added.kind()) + " '" + added.destination()
                     + "' from " + rebind.before() + " to " + rebind.after() + ", so keys have moved";
             if (rebind.isFlap()) {
-                Destination destination = vhost.requireDestination(added.kind(), added.destination());
-                LOG.warn("{}. {}", change, new FlappingWeight(ring, destination, rebind, rebind.after()).describe());
+                FlappingWeight.Flap flap = new FlappingWeight.Flap(
+                        vhost.requireDestination(added.kind(), added.destination()), rebind, rebind.after());
+                LOG.warn("{}. {}", change, new FlappingWeight(ring, List.of(flap)).describe());
             } else {
                 LOG.info("{}", change);
             }

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingHistory;
 import io.jumpmq.broker.exchange.RingMember;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -96,15 +97,18 @@ record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) {
     }
 
     private NextCommand command() {
-        return pinning(ring, set.kind(), set.destination(), set.weight());
+        return pinning(ring, set.kind() == DestinationKind.QUEUE ? Map.of(set.destination(), set.weight()) : Map.of());
     }
 
-    /** The command that pins a weight. The command line sets only the weights of queues. */
-    static NextCommand pinning(ExchangeRecord ring, DestinationKind kind, String destination, int weight) {
-        return kind == DestinationKind.QUEUE
-                ? new NextCommand("ring set", ring.vhost(), ring.name(), destination + "=" + weight)
-                        .with("--pin")
-                        .needing(Needs.RING_WEIGHT)
-                : new NextCommand("ring history", ring.vhost(), ring.name());
+    /** The command that pins queues' weights, or shows the history if there are none: it cannot pin an exchange. */
+    static NextCommand pinning(ExchangeRecord ring, Map<String, Integer> queues) {
+        if (queues.isEmpty()) {
+            return new NextCommand("ring history", ring.vhost(), ring.name());
+        }
+        List<String> names = new ArrayList<>(List.of(ring.name()));
+        queues.forEach((queue, weight) -> names.add(queue + "=" + weight));
+        return new NextCommand("ring set", ring.vhost(), names.toArray(String[]::new))
+                .with("--pin")
+                .needing(Needs.RING_WEIGHT);
     }
 }
