@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real Celery and oslo.messaging, when the node with their connections and temporary queues is killed. */
-@Tag("slow")
+@Tag("sweep")
 class FrameworkFailoverIT {
     private static final String SHORT_TIMEOUT = "cluster.exclusive_queue_timeout=5000";
 

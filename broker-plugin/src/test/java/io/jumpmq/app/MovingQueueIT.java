@@ -97,6 +97,7 @@ class MovingQueueIT {
 
     /** Kills first the target node and then the source node, while messages are in transit. */
     @Test
+    @Tag("sweep")
     void aBacklogArrivesInOrderAlthoughSourceAndTargetNodesAreKilled() throws Exception {
         try (Connection connection = NODES.get(0).connect()) {
             Channel channel = connection.createChannel();

@@ -137,6 +137,7 @@ class OverloadIT {
     }
 
     @Test
+    @Tag("sweep")
     void halfSentMessagesOnManyChannelsDoNotHarmOtherClients() throws Exception {
         during(
                 "CONTENT_TOO_LARGE - partially received and uncommitted messages of this connection",
@@ -152,6 +153,7 @@ class OverloadIT {
     }
 
     @Test
+    @Tag("sweep")
     void halfSentFramesDoNotHarmOtherClients() throws Exception {
         during("RESOURCE_ERROR - this connection holds", () -> {
             attack(1_000, out -> {

@@ -39,6 +39,7 @@ class PythonToolsIT {
     }
 
     @Test
+    @Tag("sweep")
     void anAnsiblePlaybookProvisionsTheBroker() throws Exception {
         assumeTrue(Installed.has(
                 "Ansible (ansible, python3-requests)",

@@ -141,8 +141,7 @@ final class PluginJars {
     private Path api() throws IOException {
         Path api = work.resolve("api");
         if (Files.notExists(api)) {
-            Path from = Path.of(PluginApi.class.getResource("PluginApi.class").getPath())
-                    .getParent();
+            Path from = Path.of("target/classes/io/jumpmq/plugin");
             Path into = Files.createDirectories(api.resolve("io/jumpmq/plugin"));
             try (Stream<Path> classes = Files.list(from)) {
                 for (Path file : classes.toList()) {
