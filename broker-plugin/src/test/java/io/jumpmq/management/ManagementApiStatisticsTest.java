@@ -15,6 +15,7 @@ import java.util.Date;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The statistics that dashboards read. */
@@ -83,6 +84,7 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
     }
 
     @Test
+    @Tag("slow")
     void individualObjectsReportTheirSampleHistories() throws Exception {
         String queue = queue();
         String ages =

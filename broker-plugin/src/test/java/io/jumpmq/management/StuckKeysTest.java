@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -235,6 +236,7 @@ class StuckKeysTest extends KeyScenario {
 
     @ParameterizedTest
     @CsvSource({"false, k", "true, k", "false, --stuck-keys --yes", "true, --stuck-keys --yes"})
+    @Tag("slow")
     void aSkipFailsIfItsDeadLetterWaitsForAMissingOrFullTarget(boolean exists, String keys) throws Exception {
         if (exists) {
             declareFullTarget("x-max-length");

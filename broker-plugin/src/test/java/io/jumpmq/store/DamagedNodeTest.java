@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
  * A node keeps running with unreadable messages. It quarantines and reports them, and all other messages stay intact
  * while clients consume, acknowledge, purge, delete and publish, and while the store compacts.
  */
+@Tag("slow")
 class DamagedNodeTest {
     private static final List<String> QUEUES = List.of("a", "b", "c");
     private static final long NOW = 1_700_000_000_000L;

@@ -23,6 +23,7 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Exchanges of a plugin's type, while the plugin is installed and while it is missing. */
@@ -131,6 +132,7 @@ class WaitingExchangeTest {
 
     /** One node has the plugin all the time; the other loses it and gets it back, restarts and makes snapshots. */
     @Test
+    @Tag("slow")
     void changesWhileThePluginIsMissingGiveTheSameStateAsWithIt() {
         int away = 0;
         for (long seed = 0; seed < 400; seed++) {

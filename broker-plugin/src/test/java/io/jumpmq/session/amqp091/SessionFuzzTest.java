@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * Plays partly corrupted conversations to a whole broker. For any input, the answers must be valid and well formed, the
  * allocated memory must be proportional to the bytes sent, and no state may be left behind.
  */
+@Tag("slow")
 class SessionFuzzTest {
     private static final int CONVERSATIONS_PER_BROKER = 100;
     private static final int BROKERS_PER_COLLECTION = 20;
