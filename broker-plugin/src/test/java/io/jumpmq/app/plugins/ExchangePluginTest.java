@@ -16,6 +16,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.app.startup.ProductVersion;
 import io.jumpmq.testing.Timeouts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -411,14 +412,14 @@ class ExchangePluginTest {
                          Configured: E = explicitly enabled; e = implicitly enabled
                          | Status: * = running on NODE
                          |/
-                        [E*] rabbitmq_consistent_hash_exchange development
-                        [E*] rabbitmq_delayed_message_exchange development
-                        [E*] rabbitmq_management               development
-                        [E*] rabbitmq_prometheus               development
-                        [E*] rabbitmq_shovel                   development
-                        [E*] rabbitmq_shovel_management        development
+                        [E*] rabbitmq_consistent_hash_exchange VERSION
+                        [E*] rabbitmq_delayed_message_exchange VERSION
+                        [E*] rabbitmq_management               VERSION
+                        [E*] rabbitmq_prometheus               VERSION
+                        [E*] rabbitmq_shovel                   VERSION
+                        [E*] rabbitmq_shovel_management        VERSION
                         [E*] modulus-hash                      1.0.0
-                        """.replace("NODE", name));
+                        """.replace("NODE", name).replace("VERSION", ProductVersion.get()));
         assertThat(run("list", "-m", "-q", "mod.*hash")).isEqualTo("0\nmodulus-hash\n");
         assertThat(run("list", "-E", "-e", "-s", "modulus")).isEqualTo("0\n[E*] modulus-hash 1.0.0\n");
         assertThat(run("list", "-v", "-s", "modulus"))
