@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Changes a queue in place, and takes a message out of a paused one, as an operator does. */
@@ -77,6 +78,29 @@ class QueueChangeTest extends BrokerScene {
                 .containsSubsequence("big1", "big2")
                 .containsSubsequence("small1", "small2");
         assertThat(take(2)).containsExactly("big3");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "'x-tenant-header':'account' | 'x-tenant-header':'name' | true",
+                "'x-tenant-header':'account' | 'x-tenant-header':null,'x-tenant-word':1 | true",
+                "'x-tenant-word':1 | 'x-tenant-word':2 | true",
+                "'x-tenant-word':1 | 'x-hash-header':'order' | true",
+                "'x-tenant-header':'account' | 'x-hash-header':'order' | false"
+            })
+    void aNewSourceOfTheTenantAsksIfATenantIsPaused(String declared, String change, boolean asks) {
+        declare("'x-queue-type':'elastic'," + declared).expect(201);
+        publish("1", "q");
+        assertThat(patch("{'arguments':{" + change + "},'dry_run':true}").json().path("losses"))
+                .isEmpty();
+        api.post(QUEUE + "/tenants/pause", json("{'tenant':'q'}"));
+
+        String answer = patch("{'arguments':{" + change + "}}").expect(asks ? 409 : 200).text();
+        assertThat(answer.contains("paused tenant")).isEqualTo(asks);
+        assertThat(take(1)).isEmpty();
     }
 
     @Test

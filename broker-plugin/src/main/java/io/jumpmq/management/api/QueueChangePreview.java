@@ -8,7 +8,9 @@ import io.jumpmq.broker.catalog.QueueSetting;
 import io.jumpmq.broker.catalog.UnprotectedLimit;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.settings.DeduplicationSettings;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.value.PlainValues;
 import java.util.ArrayList;
@@ -165,8 +167,23 @@ final class QueueChangePreview {
         }
         if (!after.hasTenants() && !before.tenantOverrides().isEmpty()) {
             losses.add("The tenants' weights, limits and pauses are deleted.");
+        } else if (!before.tenantOverrides().isEmpty() && !tenantSource(before).equals(tenantSource(after))) {
+            losses.add(
+                    "The tenants then come from another source. Their weights, limits and pauses stay with the old names, so the messages of a paused tenant may be delivered.");
         }
         return losses;
+    }
+
+    /** The settings that determine a message's tenant. A word of the key also depends on where the key comes from. */
+    private static List<?> tenantSource(QueueRecord queue) {
+        ElasticSettings elastic = queue.settings().elastic();
+        TenantSettings tenants = elastic == null ? null : elastic.tenants();
+        if (elastic == null || tenants == null) {
+            return List.of();
+        }
+        return tenants.header() != null
+                ? List.of(tenants.header())
+                : Arrays.asList(tenants.word(), elastic.hashHeader(), elastic.hashProperty());
     }
 
     /** How many messages the new length limits drop. For a limit in bytes, it assumes that all have the same size. */
