@@ -2,14 +2,12 @@ package io.jumpmq.session.amqp091;
 
 import io.jumpmq.broker.catalog.ConsumerTimeout;
 import io.jumpmq.metrics.NodeCounters;
-import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,8 +32,7 @@ final class AcknowledgementTimeouts {
     /** The deliveries for which the client has asked for more time, by tag. */
     private final Map<Long, Extension> extensions = new HashMap<>(0);
 
-    /** The extended deliveries that have ended. Later ones may have waited for them in the client's buffer. */
-    private final ConsumerProgress afterExtensions = new ConsumerProgress();
+    private final Handlers sharedHandler = new Handlers(1);
 
     private long nextLookMillis = NEVER;
 
@@ -67,16 +64,18 @@ final class AcknowledgementTimeouts {
     void extend(long tag, Unacked held, long millis) {
         long boundedMillis = ConsumerTimeout.bounded(millis, held.queue());
         long dueMillis = connection.nowMillis() + boundedMillis;
-        extensions.put(tag, new Extension(boundedMillis, dueMillis));
+        boolean isFirst = extensions.put(tag, new Extension(boundedMillis, dueMillis)) == null;
         nextLookMillis = Math.min(nextLookMillis, dueMillis);
-        reached(tag, held);
+        if (isFirst) { // A repetition is no progress, and must not restart the timeouts of later deliveries.
+            reached(tag, held);
+        }
     }
 
     /** Notes that a delivery is settled or taken back. */
     void ended(long tag, Unacked held) {
         if (!extensions.isEmpty() && extensions.remove(tag) != null) {
             long nowMillis = connection.nowMillis();
-            afterExtensions.settled(tag, nowMillis, held.source().timeoutMillis(connection.context()));
+            handlersOf(held).afterExtensions.settled(tag, nowMillis, held.source().timeoutMillis(connection.context()));
             nextLookMillis = Math.min(nextLookMillis, nowMillis);
         }
     }
@@ -89,10 +88,11 @@ final class AcknowledgementTimeouts {
     /** The time from which a delivery's timeout runs. A task with a countdown counts as delivered when it is due. */
     private long startOf(long tag, Unacked held) {
         ChannelConsumer consumer = held.consumer();
+        long freeMillis = handlersOf(held).afterExtensions.startOf(tag, held.deliveredMillis());
         if (consumer == null || !held.queue().settings().retry().incidents().timesOutMessages()) {
-            return afterExtensions.startOf(tag, held.deliveredMillis());
+            return freeMillis;
         }
-        long startMillis = consumer.progress.startOf(tag, held.deliveredMillis());
+        long startMillis = consumer.progress.startOf(tag, freeMillis);
         OptionalLong eta = CeleryEta.of(held.delivery().message());
         if (eta.isEmpty()) {
             return startMillis;
@@ -100,6 +100,11 @@ final class AcknowledgementTimeouts {
         long dueMillis =
                 connection.nowMillis() + eta.getAsLong() - channel.loop().wallMillis();
         return Math.max(startMillis, consumer.progressInTime.startOf(dueMillis, dueMillis));
+    }
+
+    private Handlers handlersOf(Unacked delivery) {
+        ChannelConsumer consumer = delivery.consumer();
+        return consumer == null || consumer.ownHandlers == null ? sharedHandler : consumer.ownHandlers;
     }
 
     private static boolean isPassed(long tag, Unacked delivery) {
@@ -126,10 +131,14 @@ final class AcknowledgementTimeouts {
         return first.stream().findFirst();
     }
 
-    /** A delivery after an extended one may be waiting for it in the client's buffer, so its time does not run yet. */
-    private long due(long tag, Unacked delivery, long firstExtended) {
+    /**
+     * When a delivery times out. Its time does not run while it may be waiting in the client's buffer.
+     *
+     * @param mayWait whether earlier, extended deliveries occupy all its handlers
+     */
+    private long due(long tag, Unacked delivery, boolean mayWait) {
         Extension extended = extensions.get(tag);
-        if (delivery.isTakenBack() || (extended == null && tag > firstExtended && !isPassed(tag, delivery))) {
+        if (delivery.isTakenBack() || (extended == null && mayWait && !isPassed(tag, delivery))) {
             return NEVER;
         }
         return extended == null ? due(startOf(tag, delivery), delivery.source()) : extended.dueMillis;
@@ -173,10 +182,13 @@ final class AcknowledgementTimeouts {
     private void look(long nowMillis) {
         nextLookMillis = settling.outstanding() == 0 ? NEVER : nowMillis + LOOK_MILLIS;
         Map<Long, Unacked> late = new LinkedHashMap<>();
-        long firstExtended =
-                extensions.keySet().stream().min(Comparator.naturalOrder()).orElse(Long.MAX_VALUE);
+        Map<Handlers, Integer> occupied = new HashMap<>();
         settling.forEach((tag, delivery) -> {
-            long due = due(tag, delivery, firstExtended);
+            Handlers handlers = handlersOf(delivery);
+            long due = due(tag, delivery, occupied.getOrDefault(handlers, 0) >= handlers.count);
+            if (extensions.containsKey(tag)) {
+                occupied.merge(handlers, 1, Integer::sum);
+            }
             if (due <= nowMillis) {
                 late.put(tag, delivery);
             }

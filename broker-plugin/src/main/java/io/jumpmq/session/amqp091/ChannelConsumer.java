@@ -16,6 +16,7 @@ import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.value.FieldTable;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /** A consumer of a channel. It subscribes to its queue, and receives the deliveries on the connection's loop. */
 final class ChannelConsumer implements Subscriber, Unacked.Source {
@@ -77,6 +78,9 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     /** The same by the times of the deliveries, among which a task with a countdown takes its place when it is due. */
     final ConsumerProgress progressInTime = new ConsumerProgress();
 
+    /** Null unless it states a concurrency above 1. */
+    final @Nullable Handlers ownHandlers;
+
     /** Bytes written to the socket and not yet reported to the queue. */
     private int writtenBytes;
 
@@ -100,6 +104,8 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         this.tag = terms.tag().getBytes(UTF_8);
         this.arguments = arguments;
         this.ownTimeoutMillis = ownTimeoutMillis;
+        int concurrency = terms.member().concurrency();
+        this.ownHandlers = concurrency > 1 ? new Handlers(concurrency) : null;
         this.prefetch = terms.prefetch();
         this.needsCredit = terms.needsCredit();
         this.outcomes = outcomes;

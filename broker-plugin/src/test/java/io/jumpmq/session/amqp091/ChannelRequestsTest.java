@@ -127,6 +127,61 @@ class ChannelRequestsTest {
         assertThat(after(2_000)).singleElement().asString().contains("timed out");
     }
 
+    /** Declares an elastic queue whose key is a header, and consumes from it. A concurrency of 0 is not stated. */
+    private void subscribe(String queue, int concurrency) {
+        FieldTable arguments = FieldTable.of(ELASTIC).with("x-hash-header", "key");
+        send(new Method.QueueDeclare(queue, false, true, false, false, false, arguments));
+        FieldTable stated = concurrency == 0 ? FieldTable.EMPTY : FieldTable.of(Map.of("x-concurrency", concurrency));
+        send(new Method.BasicConsume(queue, "", false, false, false, false, stated));
+    }
+
+    private void deliver(String queue, String key) {
+        assertThat(publish("", queue, Map.of("key", key))).containsExactly(queue);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, 10", "10, 0", "0, 10"})
+    void anExtensionDoesNotSuspendTheTimeoutOfADeliveryWithAnotherHandler(int ofLong, int ofShort) {
+        subscribe("long", ofLong);
+        subscribe("short", ofShort);
+        deliver("long", "a");
+        request("extend", 1, 3_600_000);
+        deliver("short", "a");
+        assertThat(after(9_000)).isEmpty();
+        assertThat(after(2_000)).singleElement().asString().contains("timed out");
+    }
+
+    @Test
+    void consumersThatStateNoConcurrencyShareOneHandler() {
+        subscribe("long", 0);
+        subscribe("short", 0);
+        deliver("long", "a");
+        request("extend", 1, 3_600_000);
+        deliver("short", "a");
+        assertThat(after(60_000)).isEmpty();
+        ack(1);
+        assertThat(after(9_000)).isEmpty();
+        assertThat(after(2_000)).singleElement().asString().contains("timed out");
+    }
+
+    @Test
+    void aDeliveryWaitsOnlyWhileExtendedOnesOccupyAllHandlersOfItsConsumer() {
+        subscribe("q", 2);
+        int warmUp = 40; // Quick jobs raise the delivery window above the concurrency.
+        for (int tag = 1; tag <= warmUp; tag++) {
+            deliver("q", "quick");
+            ack(tag);
+        }
+        List.of("a", "b", "c").forEach(key -> deliver("q", key));
+        request("extend", warmUp + 1, 3_600_000);
+        request("extend", warmUp + 2, 3_600_000);
+        assertThat(after(60_000)).isEmpty();
+        ack(warmUp + 2);
+        assertThat(after(9_000)).isEmpty();
+        request("extend", warmUp + 1, 3_600_000);
+        assertThat(after(2_000)).singleElement().asString().contains("timed out");
+    }
+
     @Test
     void aDeliveryTimesOutWhenItsExtensionEndsWhichAnOperatorPolicyBounds() {
         administer(new Command.SetPolicy(
