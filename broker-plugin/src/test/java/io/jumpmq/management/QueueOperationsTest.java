@@ -77,8 +77,6 @@ class QueueOperationsTest extends KeyScenario {
         assertThat(drain("work")).isEmpty();
         String get = "{\"count\":1,\"encoding\":\"auto\",\"ackmode\":\"ack_requeue_false\"}";
         assertThat(api.post(QUEUE + "/get", get).expect(409).text()).contains("is paused: resume it first");
-        api.post(QUEUE + "/move", "{\"exchange\":\"\",\"routing_key\":\"dead\",\"count\":1}")
-                .expect(409);
         assertThat(queues(0, "peek work")).contains("payload\t1");
 
         api.put(QUEUE + "/resume", "").expect(204);

@@ -62,7 +62,12 @@ public record ShovelSettings(Source source, Target target, AckMode ackMode, int 
             FieldTable consumerArguments,
             int prefetch,
             boolean deletesAfterQueueLength,
-            OptionalLong deleteAfterCount) {}
+            OptionalLong deleteAfterCount) {
+        /** Whether the shovel deletes itself once it has moved some messages. */
+        public boolean isOneTime() {
+            return deletesAfterQueueLength || deleteAfterCount.isPresent();
+        }
+    }
 
     /**
      * Where messages go. If the destination is not a queue, a message keeps its exchange and its routing key unless

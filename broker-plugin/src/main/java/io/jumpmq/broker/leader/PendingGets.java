@@ -11,7 +11,8 @@ import java.util.Deque;
 
 /** Answers a queue's {@code basic.get} requests in order, each once its message is in memory. On the queue's loop. */
 final class PendingGets {
-    record Get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {}
+    /** @param isMove whether it belongs to an operator's move, and so passes a pause of the queue */
+    record Get(Loop from, boolean noAck, boolean isMove, Receiver<QueueReply<Fetched>> answer) {}
 
     private final MessageQueue queue;
     private final Loop ownerLoop;
@@ -32,12 +33,13 @@ final class PendingGets {
      */
     void answer() {
         for (Get get = waiting.peek(); get != null; get = waiting.peek()) {
-            if (queue.isPaused() || queue.areConsumersPaused()) {
+            if ((queue.isPaused() && !get.isMove) || queue.areConsumersPaused()) {
                 reply(new Fetched(null, queue.ready()));
             } else if (!get.noAck && queue.deliveryMemory().isThrottled() && queue.ready() > 0) {
                 reply(Fetched.OUT_OF_MEMORY);
             } else if (!queue.awaitsLoad(!get.noAck, ownerLoop.nowMillis())) {
-                Delivery delivery = queue.get(get.noAck, ownerLoop.nowMillis());
+                long nowMillis = ownerLoop.nowMillis();
+                Delivery delivery = get.isMove ? queue.getForMove(get.noAck, nowMillis) : queue.get(get.noAck, nowMillis);
                 // The messages in memory may have turned out to be postponed.
                 if (delivery != null || !queue.awaitsLoad(!get.noAck, ownerLoop.nowMillis())) {
                     reply(new Fetched(delivery, queue.ready()));

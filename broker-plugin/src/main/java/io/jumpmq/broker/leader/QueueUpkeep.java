@@ -1,5 +1,6 @@
 package io.jumpmq.broker.leader;
 
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.runtime.QueueActivity;
 
@@ -8,6 +9,7 @@ import io.jumpmq.broker.runtime.QueueActivity;
  * queue's memory, timer and activity. It runs on the queue's loop.
  */
 final class QueueUpkeep {
+    private final Loop loop;
     private final QueueMailbox mailbox;
     private final QueueActivity activity;
     private final DeadlineTimer timer;
@@ -30,6 +32,7 @@ final class QueueUpkeep {
             PendingGets gets,
             CreditGrants grants,
             LocalPublishes publishes) {
+        this.loop = leader.loop();
         this.mailbox = leader.mailbox();
         this.activity = leader.node().queues().activity();
         this.timer = new DeadlineTimer(leader.loop(), mailbox, core);
@@ -46,6 +49,9 @@ final class QueueUpkeep {
         if (mailbox.isOpen()) {
             retirement.update();
             gets.answer();
+            if (core.suppliesShovels()) {
+                core.supplyShovels(loop.nowMillis());
+            }
             grants.update();
             publishes.update();
         }

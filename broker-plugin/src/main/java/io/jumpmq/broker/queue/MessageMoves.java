@@ -57,6 +57,10 @@ public final class MessageMoves {
         parts.deliveries().deliverReady(nowMillis);
     }
 
+    boolean isUnsettled(Delivery delivery) {
+        return parts.unacked().get(delivery.position(), delivery.attempt()) != null;
+    }
+
     /** Whether an outstanding delivery's message is suspected of making consumers go away. */
     public boolean isSuspect(Delivery delivery) {
         return parts.retries().suspects().isSuspect(delivery.position());

@@ -62,6 +62,7 @@ public final class MessageQueue {
     private final Lease lease;
     private final QueueLifecycle lifecycle;
     private final KeptDeadLetters keptDeadLetters;
+    private final OneTimeShovels shovels = new OneTimeShovels(this);
 
     // A change of the key or tenant replaces these.
     private volatile QueueParts parts;
@@ -176,14 +177,25 @@ public final class MessageQueue {
      *     tells whether one will be
      */
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
-        if (isPaused()) {
-            return null;
-        }
+        return isPaused() ? null : getForMove(noAck, nowMillis);
+    }
+
+    /** As {@link #get}, for an operator's move, which a pause of the whole queue does not stop. */
+    public @Nullable Delivery getForMove(boolean noAck, long nowMillis) {
         lease.fetched(nowMillis);
         Delivery delivery = deliveries.get(noAck, nowMillis);
         feed.followUp(deliveries, nowMillis);
         deliveries.noteBacklog(nowMillis);
         return delivery;
+    }
+
+    /** Whether {@link #supplyShovels} must be called after each piece of work; see {@link OneTimeShovels}. */
+    public boolean suppliesShovels() {
+        return shovels.needSupply();
+    }
+
+    public void supplyShovels(long nowMillis) {
+        shovels.supply(nowMillis);
     }
 
     /** As {@link #settle}, for one acknowledgement. */
@@ -279,6 +291,7 @@ public final class MessageQueue {
      * most.
      */
     public void remove(QueueConsumer consumer, long nowMillis) {
+        shovels.left(List.of(consumer));
         if (consumers.remove(List.of(consumer), false, nowMillis)) {
             consumersLeft(nowMillis);
         }
@@ -289,6 +302,7 @@ public final class MessageQueue {
      * not this queue's are ignored.
      */
     public void remove(List<QueueConsumer> leaving, List<Delivery> unacknowledged, long nowMillis) {
+        shovels.left(leaving);
         boolean any = consumers.remove(leaving, true, nowMillis);
         settle(Settlement.DEPARTURE, unacknowledged, nowMillis);
         if (any) {
@@ -365,6 +379,7 @@ public final class MessageQueue {
                 parts.retries().firstConsumerAdded(nowMillis);
             }
             consumers.add(consumer);
+            shovels.joined(consumer);
             lease.renew(nowMillis);
         }
         return outcome;
@@ -619,7 +634,7 @@ public final class MessageQueue {
 
     /** Whether a shovel of this cluster has unacknowledged deliveries. */
     public boolean hasBusyShovel() {
-        return consumers.hasBusyShovel();
+        return consumers.hasBusyShovel() || shovels.isBusy();
     }
 
     /** The single active or the exclusive consumer, if there is one. */

@@ -141,11 +141,12 @@ final class LocalEndpoint implements Endpoint {
         FieldTable arguments = settings.consumerArguments();
         broker.consuming(queue, arguments, false);
         String identity = request.shovel().vhost() + "\0" + request.shovel().name();
+        String prefix = settings.isOneTime() ? Subscription.ONE_TIME_SHOVEL_TAG_PREFIX : Subscription.SHOVEL_TAG_PREFIX;
         return new ConsumingSource(
                 loop,
                 queue,
                 new Subscription(
-                        Subscription.SHOVEL_TAG_PREFIX + UUID.nameUUIDFromBytes(identity.getBytes(UTF_8)),
+                        prefix + UUID.nameUUIDFromBytes(identity.getBytes(UTF_8)),
                         /* noAck= */ false,
                         /* exclusive= */ false,
                         settings.prefetch(),

@@ -58,7 +58,7 @@ public final class FetchingSource implements Transfer.Source {
         if (!isFetching) {
             isFetching = true;
             wasIdle = Objects.requireNonNull(transfer).held() == 0;
-            port.get(loop, false, replies);
+            port.getForMove(loop, replies);
         }
     }
 

@@ -57,9 +57,6 @@ final class MoveResources {
 
     private Answer runOnLeader(Call call, QueueRecord queue) {
         QueueLeader leader = leaders.leaderOf(queue);
-        if (leader.pausePeriod() != null) {
-            throw PauseResources.refusal(queue);
-        }
         return run(call, queue, move -> channel.move(queue, leader, move));
     }
 

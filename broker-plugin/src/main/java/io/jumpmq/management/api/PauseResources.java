@@ -42,10 +42,10 @@ final class PauseResources {
         return Answer.done();
     }
 
-    /** The error for a request that would take messages from a paused queue. */
+    /** The error for a get from a paused queue. */
     static HttpError refusal(QueueRecord queue) {
         return new HttpError(
-                409, "paused", queue + " is paused: resume it first, or peek at its messages and skip one");
+                409, "paused", queue + " is paused: resume it first, or peek at its messages, and skip or move them");
     }
 
     /** The duration of a pause; {@link Long#MAX_VALUE} if the body has none. */

@@ -203,16 +203,16 @@ final class ShovelResources {
         }
     }
 
-    /** Lists the shovels' sources that are paused queues which this node leads. */
+    /** Lists the permanent shovels' sources that are paused queues which this node leads. */
     private Answer ownPausedSources(Call call) {
         List<Map<String, String>> paused = new ArrayList<>();
         for (Shovel shovel : selected(call)) {
-            ShovelSettings.End source = shovel.settings().source().end();
-            String name = Objects.requireNonNullElseGet(source.queue(), shovel::bufferName);
-            for (ShovelUri uri : source.uris()) {
+            ShovelSettings.Source source = shovel.settings().source();
+            String name = Objects.requireNonNullElseGet(source.end().queue(), shovel::bufferName);
+            for (ShovelUri uri : source.end().uris()) {
                 VirtualHost vhost = uri.isLocal() ? node.broker().catalog().vhost(uri.vhost()) : null;
                 QueueRecord queue = vhost == null ? null : vhost.queue(name);
-                if (queue != null && isPausedHere(queue)) {
+                if (queue != null && !source.isOneTime() && isPausedHere(queue)) {
                     String reason = "source " + queue + " is paused: resume it";
                     paused.add(Map.of(
                             "vhost", shovel.vhost(), "name", shovel.name(), "src_uri", uri.shown(), "reason", reason));

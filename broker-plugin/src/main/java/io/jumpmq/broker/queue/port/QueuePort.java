@@ -146,6 +146,14 @@ public interface QueuePort extends CreditSource {
     void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer);
 
     /**
+     * As {@link #get} with an acknowledgement, for an operator's move. If this port is the queue's leader, a pause of the
+     * whole queue does not stop it.
+     */
+    default void getForMove(Loop from, Receiver<QueueReply<Fetched>> answer) {
+        get(from, false, answer);
+    }
+
+    /**
      * Passes a retiring queue's unsettled delivery to one of this queue's consumers, ahead of this queue's own messages
      * and despite its gate. This queue does not store the message, and applies none of its rules to it. It answers with
      * the consumer's settlement, or with none if no consumer has taken the message. It does not wait for a leader.

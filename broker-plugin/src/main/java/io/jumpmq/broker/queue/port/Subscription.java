@@ -26,6 +26,9 @@ public record Subscription(
      */
     public static final String SHOVEL_TAG_PREFIX = "amq.shovel-";
 
+    /** The tag of a shovel that deletes itself begins with this. Such a shovel also gets messages from a paused queue. */
+    public static final String ONE_TIME_SHOVEL_TAG_PREFIX = SHOVEL_TAG_PREFIX + "once-";
+
     /** A subscription without the options for elastic queues. */
     public Subscription(String tag, boolean noAck, boolean exclusive, int prefetch, boolean needsCredit, int priority) {
         this(tag, noAck, exclusive, prefetch, needsCredit, priority, MemberOptions.DEFAULT);
