@@ -1777,6 +1777,27 @@ const scenarios = {
     await window.close();
   },
 
+  async running(browser) {
+    for (const width of [1280, 390]) {
+      const window = await openAt(browser, {width}, 'queues', '/', 'orders');
+      const {page} = window;
+      const card = page.getByRole('region', {name: 'Running deliveries'}).first();
+      const rows = () => card.locator('tbody tr').allInnerTexts();
+      await card.getByText('12 running').waitFor();
+      assert.match((await rows())[0], /^<b>acme\.order-0\s+<b>acme\s+\d+ s\s.*<img src=x.*127\.0\.0\.1:\d+/s);
+      await page.locator('.scroll[aria-label="Members"]').getByRole('link', {name: '<img src=x'}).waitFor();
+      assert.deepStrictEqual(await page.evaluate(inaccessible), []);
+      assert.deepStrictEqual(await page.evaluate(clipped), []);
+      await page.screenshot({path: path.join(shots, `running-${width}.png`), fullPage: true});
+
+      await press(card, 'Next');
+      await eventually(async () => assert.strictEqual((await rows()).length, 2));
+      await card.getByLabel('Search deliveries by key').fill('ORDER-1');
+      await card.getByText('3 matching').waitFor();
+      await window.close();
+    }
+  },
+
   async types(browser) {
     const window = await Window.open(browser);
     const {page} = window;

@@ -1,6 +1,7 @@
 package io.jumpmq.session;
 
 import io.netty.buffer.ByteBuf;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,4 +71,9 @@ public interface Connection {
 
     /** Returns a snapshot for the management API, or null if the connection is not open. */
     @Nullable ConnectionInfo describe(ConnectionInfo.Socket socket);
+
+    /** Returns those of the selected deliveries that the client holds. */
+    default List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
+        return List.of();
+    }
 }

@@ -62,6 +62,11 @@ public record ConnectionInfo(
             return name(peer, local);
         }
 
+        /** The client's host and port. */
+        public String peerAddress() {
+            return text(peer);
+        }
+
         /** Builds the name of a connection from its two addresses. */
         public static String name(InetSocketAddress peer, InetSocketAddress local) {
             return text(peer) + " -> " + text(local);

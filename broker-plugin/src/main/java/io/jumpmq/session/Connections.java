@@ -3,6 +3,7 @@ package io.jumpmq.session;
 import io.jumpmq.broker.loop.Loop;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,11 @@ public final class Connections {
 
         /** Returns a snapshot, or null if the connection has just closed. Must be called on the connection's loop. */
         @Nullable ConnectionInfo describe();
+
+        /** See {@link Connection#unsettled}. Must be called on the connection's loop. */
+        default List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
+            return List.of();
+        }
 
         /** Closes the connection and sends the reason to its client. May be called from any thread. */
         void shutDown(String reason);

@@ -7,6 +7,7 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -445,6 +446,11 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     @Override
     public final @Nullable ConnectionInfo describe(ConnectionInfo.Socket socket) {
         return state.describe(socket);
+    }
+
+    @Override
+    public final List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
+        return state.unsettled(selection);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.jumpmq.session;
 
 import io.netty.buffer.ByteBuf;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,11 @@ public interface Stage {
     /** The current delivery of each channel or link that has one. */
     default Stream<CurrentDelivery> currentDeliveries() {
         return Stream.empty();
+    }
+
+    /** See {@link Connection#unsettled}. */
+    default List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
+        return List.of();
     }
 
     /** See {@link Connection#onLastBytes}. */

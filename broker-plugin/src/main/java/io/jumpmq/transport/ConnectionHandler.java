@@ -15,6 +15,7 @@ import io.jumpmq.session.ConnectionListener;
 import io.jumpmq.session.ConnectionOutput;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.Connections;
+import io.jumpmq.session.DeliveryInfo;
 import io.jumpmq.session.Protocol;
 import io.jumpmq.session.ProtocolNegotiation;
 import io.jumpmq.text.SocketErrors;
@@ -333,6 +334,11 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
                 counters.reads(),
                 counters.sentBytes(),
                 counters.writes()));
+    }
+
+    @Override
+    public List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
+        return connection == null ? List.of() : connection.unsettled(selection);
     }
 
     /**

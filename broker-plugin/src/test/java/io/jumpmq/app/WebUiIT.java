@@ -428,6 +428,25 @@ class WebUiIT {
     }
 
     @Test
+    void listsRunningDeliveriesWithTheirConnections() throws Exception {
+        try (JumpMq broker =
+                JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
+            ConnectionFactory factory = new ConnectionFactory();
+            factory.setUri(broker.uri());
+            try (Connection worker = factory.newConnection("<img src=x onerror=window.hacked=1>")) {
+                Channel channel = worker.createChannel();
+                channel.queueDeclare("orders", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-word", 1));
+                channel.queueBind("orders", "amq.fanout", "");
+                channel.basicConsume("orders", false, Map.of("x-concurrency", 20), (tag, got) -> {}, tag -> {});
+                for (int i = 0; i < 12; i++) {
+                    channel.basicPublish("amq.fanout", "<b>acme.order-" + i, null, new byte[0]);
+                }
+                play("running", broker);
+            }
+        }
+    }
+
+    @Test
     void declaresQueuesByTypeAndSetsLimits() throws Exception {
         play("types");
     }

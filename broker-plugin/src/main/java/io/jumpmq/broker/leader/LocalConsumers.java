@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -103,6 +104,13 @@ final class LocalConsumers {
         return active == null
                 ? known == null || !known.consumer().standsBy()
                 : known != null && known.consumer() == active;
+    }
+
+    /** See {@link QueuePort#memberOf}. Any thread. */
+    @Nullable String memberOf(long number) {
+        LocalConsumer known = byNumber.get(number);
+        ElasticMember member = known == null ? null : ElasticMember.of(known.consumer());
+        return member == null ? null : member.id();
     }
 
     /**

@@ -10,9 +10,12 @@ import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.BucketBacklog;
 import io.jumpmq.broker.queue.elastic.ElasticStatistics;
+import io.jumpmq.broker.queue.elastic.KeyLookup;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.RunningPage;
+import io.jumpmq.broker.queue.port.RunningPage.Running;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
@@ -34,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 public final class QueueStatistics {
     /** The memory that the log's index needs for a paged-out message. */
     private static final int INDEX_BYTES = 16;
+
+    /** At most half of the slots are used, so a page has about 2,000 deliveries at most. */
+    private static final int SLOTS_PER_PAGE = 4096;
 
     private final Backlog ready;
     private final UnackedMessages unacked;
@@ -145,6 +151,24 @@ public final class QueueStatistics {
         return ready instanceof BucketBacklog buckets
                 ? ElasticStatistics.tenants(buckets, count, named, nowMillis)
                 : null;
+    }
+
+    /** Reads the page of unsettled deliveries that begins at a slot. On the queue's loop. */
+    public RunningPage running(int firstSlot, long nowMillis) {
+        boolean isElastic = ready instanceof BucketBacklog;
+        List<Running> page = new ArrayList<>();
+        int next = unacked.scan(firstSlot, SLOTS_PER_PAGE, (entry, attempt) -> {
+            QueueConsumer consumer = entry.consumer();
+            page.add(new Running(
+                    entry.message(),
+                    entry.position(),
+                    attempt,
+                    isElastic ? nowMillis - entry.unsettledMillis(nowMillis) : Running.UNKNOWN,
+                    unacked.isExtended(entry),
+                    isElastic && consumer != null ? KeyLookup.nameOf(consumer) : null,
+                    consumer == null ? null : consumer.tag()));
+        });
+        return new RunningPage(page, next, unacked.slots(), nowMillis);
     }
 
     private StuckFigures stuck() {

@@ -172,12 +172,16 @@ final class KeyVerbs {
         command.print(Rows.of(List.of("name", "state", "stuck_keys", "stuck_milliseconds"), queues));
     }
 
-    /** Shows a binary key in the form that the other verbs accept. */
+    /** A listed key in the form that the other verbs accept, also if it is binary. */
+    static String typed(JsonNode key) {
+        return key.path("key").asText("--hex " + key.path("hex").asText());
+    }
+
     private static JsonNode row(JsonNode key) {
         int waiting = key.path("messages_waiting").asInt();
         int atMost = key.path("messages_waiting_at_most").asInt();
         return key.<ObjectNode>deepCopy()
-                .put("key", key.path("key").asText("--hex " + key.path("hex").asText()))
+                .put("key", typed(key))
                 .put("messages_waiting", waiting + (atMost > waiting ? " to " + atMost : ""))
                 .put("age", seconds(key.path("age_milliseconds")))
                 .put("next_attempt", seconds(key.path("next_attempt_milliseconds")));

@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
         })
 public final class QueuesCommand extends VerbCommand {
     private static final Map<String, Entry> VERBS =
-            new TreeMap<>(Stream.of(ReplicaVerbs.ALL, KeyVerbs.ALL, TenantVerbs.ALL)
+            new TreeMap<>(Stream.of(ReplicaVerbs.ALL, KeyVerbs.ALL, TenantVerbs.ALL, List.of(RunningVerb.ENTRY))
                     .flatMap(List::stream)
                     .collect(Collectors.toMap(Entry::name, entry -> entry)));
 
@@ -134,7 +134,7 @@ public final class QueuesCommand extends VerbCommand {
             names = "--limit",
             paramLabel = "N",
             description =
-                    "For peek with --all: the most messages to show, up to 10000. Default: 100. For tenants: the most backlogs, up to 1000. Default: 20.")
+                    "For peek with --all: the most messages to show, up to 10000. Default: 100. For tenants: the most backlogs, up to 1000. Default: 20. For running: the most deliveries, up to 1000, which is the default.")
     @Nullable Integer limit;
 
     /**

@@ -179,7 +179,7 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
     }
 
     private static String escapeControls(String text) {
-        return text.replace("\t", "\\t").replace("\n", "\\n").replaceAll("\\p{Cntrl}", "\uFFFD");
+        return text.replace("\t", "\\t").replace("\n", "\\n").replaceAll("\\p{Cc}", "\uFFFD");
     }
 
     private static String text(Object value) {

@@ -135,7 +135,9 @@ public final class ElasticCommands {
                             "oldest_milliseconds",
                             "load",
                             "target_load",
-                            "share"));
+                            "share",
+                            "client_name",
+                            "peer_address"));
             return ExitCodes.OK;
         }
     }

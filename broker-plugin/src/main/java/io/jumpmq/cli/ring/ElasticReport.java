@@ -124,6 +124,7 @@ final class ElasticReport {
     private static String memberTable(JsonNode queue) {
         JsonNode members = queue.path("members");
         String bar = isFree(queue) ? "load" : "share";
+        boolean isConnected = members.valueStream().anyMatch(member -> member.hasNonNull("peer_address"));
         return table(
                 members,
                 name("member", "id"),
@@ -135,7 +136,16 @@ final class ElasticReport {
                 share("load", "load"),
                 share("target", "target_load"),
                 isFree(queue) ? new Column("share", true, member -> NONE) : share("share", "share"),
-                bars(members, bar));
+                bars(members, bar),
+                new Column(isConnected ? "connection" : "", false, ElasticReport::client));
+    }
+
+    /** The name that a member's client has given its connection, and its address. */
+    private static String client(JsonNode member) {
+        String address = member.path("peer_address").asText("");
+        return member.hasNonNull("client_name")
+                ? printable(member.path("client_name").asText()) + " (" + address + ")"
+                : address;
     }
 
     private static String state(JsonNode member) {

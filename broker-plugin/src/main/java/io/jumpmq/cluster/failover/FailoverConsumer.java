@@ -68,6 +68,12 @@ final class FailoverConsumer {
         return new SplittableRandom(owner.origin.origin.id() + number).nextLong() | 1;
     }
 
+    /** The id by which the leader of an elastic queue knows its member. */
+    String member() {
+        String id = terms.member().id();
+        return id != null ? id : MemberOptions.ANONYMOUS_PREFIX + "member-" + Long.toHexString(token());
+    }
+
     boolean isAccepted() {
         return isAccepted;
     }

@@ -287,9 +287,19 @@ public final class FailoverQueue implements QueuePort {
 
     @Override
     public boolean serves(long consumer) {
-        OriginQueue queue = byLoop.get(OriginConsumers.loopOf(consumer, byLoop.length()));
-        FailoverConsumer known = queue == null ? null : queue.consumers.get(consumer);
+        FailoverConsumer known = find(consumer);
         return known != null && known.isServed();
+    }
+
+    @Override
+    public @Nullable String memberOf(long consumer) {
+        FailoverConsumer known = find(consumer);
+        return known == null ? null : known.member();
+    }
+
+    private @Nullable FailoverConsumer find(long consumer) {
+        OriginQueue queue = byLoop.get(OriginConsumers.loopOf(consumer, byLoop.length()));
+        return queue == null ? null : queue.consumers.get(consumer);
     }
 
     @Override

@@ -37,7 +37,9 @@ public final class ApiRoutes {
         QueueDocuments queues = new QueueDocuments(node, withRouters, statistics, channel);
         new QueueResources(queues, channel).addTo(routes);
         LeaderRequests leaders = new LeaderRequests(node, gathering);
-        new MemberResources(node, leaders).addTo(routes);
+        ClientLookup clients = new ClientLookup(withRouters, statistics);
+        new MemberResources(node, leaders, clients).addTo(routes);
+        new RunningResources(leaders, clients).addTo(routes.withoutQuorum());
         new TenantResources(node, leaders).addTo(routes);
         new HomeResources(node).addTo(routes);
         new BackupResources(node).addTo(routes.withoutQuorum());

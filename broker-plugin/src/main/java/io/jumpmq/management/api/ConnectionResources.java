@@ -116,9 +116,12 @@ final class ConnectionResources {
 
     private List<ConnectionInfo> visible(Call call) {
         return statistics.connections().stream()
-                .filter(connection ->
-                        call.isMonitor() || connection.user().equals(call.user().name()))
+                .filter(connection -> maySee(call, connection))
                 .toList();
+    }
+
+    static boolean maySee(Call call, ConnectionInfo connection) {
+        return call.isMonitor() || connection.user().equals(call.user().name());
     }
 
     private Answer connections(Call call, Predicate<ConnectionInfo> which) {

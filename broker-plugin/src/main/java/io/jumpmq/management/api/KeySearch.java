@@ -9,7 +9,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameter {@code search}, which selects the stuck keys that contain a text, in any case. A key that is listed in
+ * The parameter {@code search}, which selects the keys that contain a text, in any case. A key that is listed in
  * hexadecimal is searched in that form.
  *
  * @param text in upper case; empty for all keys
@@ -37,7 +37,7 @@ record KeySearch(String text) {
         return text.isEmpty() ? leader.keys() : leader.keys().matching(this::matches);
     }
 
-    private boolean matches(byte[] key) {
+    boolean matches(byte[] key) {
         String listed = KeyFields.text(key);
         return (listed == null ? HexFormat.of().withUpperCase().formatHex(key) : folded(listed)).contains(text);
     }

@@ -37,18 +37,21 @@ public final class MemberResources {
 
     private final Node node;
     private final LeaderRequests leaders;
+    private final ClientLookup clients;
 
     private interface Question {
         Object answer(Call call, QueueRecord queue, ElasticSnapshot snapshot);
     }
 
-    MemberResources(Node node, LeaderRequests leaders) {
+    MemberResources(Node node, LeaderRequests leaders, ClientLookup clients) {
         this.node = node;
         this.leaders = leaders;
+        this.clients = clients;
     }
 
     void addTo(Routes routes) {
-        routes.get(MEMBERS, onLeader("members", (call, queue, now) -> members(call, queue, now)))
+        Function<Call, Answer> members = onLeader("members", this::members);
+        routes.get(MEMBERS, call -> withConnections(call, members.apply(call)))
                 .get(
                         MEMBERS + "/locate",
                         onLeader(
@@ -84,6 +87,20 @@ public final class MemberResources {
         KeyChangeDocument.addTo(document, now.figures());
         ReportedWait.addRings(document, node.broker(), queue);
         return document;
+    }
+
+    /** Adds the members' connections to the leader's answer. */
+    private Answer withConnections(Call call, Answer ofLeader) {
+        Map<String, @Nullable Object> document = Listing.map(ofLeader.document());
+        List<Map<String, @Nullable Object>> members = Listing.maps(document.get("members"));
+        Object verdict = document.get("verdict");
+        if (!members.isEmpty()) {
+            members.forEach(clients.find(call, List.of())::addToMember);
+        }
+        if (verdict != null) { // The first releases have none.
+            VerdictDocument.nameConnection(Listing.map(verdict), members);
+        }
+        return Answer.of(document);
     }
 
     private ElasticSnapshot snapshot(Call call, QueueRecord queue) {

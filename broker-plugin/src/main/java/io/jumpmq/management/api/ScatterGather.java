@@ -109,15 +109,17 @@ final class ScatterGather {
      */
     Function<String, List<Part>> promptly(Call call, List<String> names) {
         List<MemberState> members = cluster.members();
+        List<MemberState> routers = routers();
         Map<String, Map<NodeId, CompletableFuture<Reply>>> replies = new LinkedHashMap<>();
         for (String name : names) {
-            Map<NodeId, CompletableFuture<Reply>> ofName = scatter(name, call, members, List.of());
+            Map<NodeId, CompletableFuture<Reply>> ofName = scatter(name, call, members, routers);
             ofName.replaceAll((from, reply) -> reply.orTimeout(PROMPT_MILLIS, TimeUnit.MILLISECONDS));
             replies.put(name, ofName);
         }
+        List<MemberState> asked = Stream.concat(members.stream(), routers.stream()).toList();
         Map<String, List<Part>> gathered = new LinkedHashMap<>();
         replies.forEach((name, ofName) -> gathered.put(
-                name, collect(members, Objects.requireNonNull(parts.get(name)).apply(call), ofName)));
+                name, collect(asked, Objects.requireNonNull(parts.get(name)).apply(call), ofName)));
         return name -> gathered.getOrDefault(name, List.of());
     }
 

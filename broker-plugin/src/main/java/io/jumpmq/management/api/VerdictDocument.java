@@ -17,6 +17,7 @@ import io.jumpmq.management.node.Node;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -155,7 +156,7 @@ final class VerdictDocument {
 
     /**
      * Names the member that the verdict is about. A generated id means nothing to an operator, so the consumer tag is
-     * added to it. The connection is not named, because the queue's leader does not know it.
+     * added to it. The queue's leader does not know the connection, so {@link #nameConnection} adds that later.
      */
     private static String member(Verdict verdict, ElasticSnapshot now) {
         return "'" + verdict.member() + "'"
@@ -165,6 +166,21 @@ final class VerdictDocument {
                         .findFirst()
                         .map(tag -> " (consumer tag '" + tag + "')")
                         .orElse("");
+    }
+
+    /** Adds the connection to the member that a verdict's summary names. It is the last name there, after any key. */
+    static void nameConnection(Map<String, @Nullable Object> verdict, List<Map<String, @Nullable Object>> members) {
+        String summary = String.valueOf(verdict.get("summary"));
+        String mention = "ember '" + verdict.get("member") + "'";
+        int start = summary.lastIndexOf(mention);
+        for (Map<String, @Nullable Object> member : members) {
+            Object address = member.get(QueueClients.PEER_ADDRESS);
+            if (start >= 0 && address != null && Objects.equals(member.get("id"), verdict.get("member"))) {
+                Object name = member.get(QueueClients.CLIENT_NAME);
+                String connection = (name == null ? "" : " on connection '" + name + "'") + " from " + address;
+                verdict.put("summary", new StringBuilder(summary).insert(start + mention.length(), connection).toString());
+            }
+        }
     }
 
     /**

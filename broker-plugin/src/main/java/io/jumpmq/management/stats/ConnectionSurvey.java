@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
@@ -29,15 +30,23 @@ final class ConnectionSurvey {
      * must not be an event loop.
      */
     static void forEach(Collection<Connections.Live> connections, Consumer<ConnectionInfo> action) {
+        forEach(connections, (live, description) -> description, action);
+    }
+
+    /** @param question runs on the connection's loop, and its answer is passed to the action */
+    static <T> void forEach(
+            Collection<Connections.Live> connections,
+            BiFunction<Connections.Live, ConnectionInfo, T> question,
+            Consumer<T> action) {
         Map<Loop, Queue<Connections.Live>> unasked = new LinkedHashMap<>();
         for (Connections.Live connection : connections) {
             unasked.computeIfAbsent(connection.loop(), unused -> new ArrayDeque<>())
                     .add(connection);
         }
         while (!unasked.isEmpty()) {
-            List<CompletableFuture<List<ConnectionInfo>>> answers = new ArrayList<>();
+            List<CompletableFuture<List<T>>> answers = new ArrayList<>();
             unasked.forEach((loop, its) -> answers.add(
-                    CompletableFuture.supplyAsync(() -> describeSome(its), task -> runBehindSockets(loop, task))));
+                    CompletableFuture.supplyAsync(() -> askSome(its, question), task -> runBehindSockets(loop, task))));
             answers.forEach(answer -> Call.await(answer).forEach(action));
             unasked.values().removeIf(Queue::isEmpty);
         }
@@ -51,13 +60,15 @@ final class ConnectionSurvey {
         loop.submit(later -> loop.schedule(later, 0), task);
     }
 
-    private static List<ConnectionInfo> describeSome(Queue<Connections.Live> unasked) {
-        List<ConnectionInfo> described = new ArrayList<>();
+    private static <T> List<T> askSome(
+            Queue<Connections.Live> unasked, BiFunction<Connections.Live, ConnectionInfo, T> question) {
+        List<T> described = new ArrayList<>();
         int work = 0;
         while (work < PER_TURN && !unasked.isEmpty()) {
-            ConnectionInfo connection = unasked.remove().describe();
+            Connections.Live live = unasked.remove();
+            ConnectionInfo connection = live.describe();
             if (connection != null) {
-                described.add(connection);
+                described.add(question.apply(live, connection));
                 work += 1 + connection.channels().size();
             }
         }

@@ -15,11 +15,13 @@ import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.metrics.StoreFigures;
 import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConnectionInfo;
+import io.jumpmq.session.DeliveryInfo;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Samples the node's counters every few seconds, and adds them to documents with their rates and histories. */
@@ -159,6 +161,19 @@ public final class Statistics {
         List<ConnectionInfo> all = new ArrayList<>();
         ConnectionSurvey.forEach(node.connections().all(), all::add);
         return all;
+    }
+
+    /** Passes each open connection to the action, with those of the selected deliveries that it holds. */
+    public void forEachConnection(
+            DeliveryInfo.Selection selection, BiConsumer<ConnectionInfo, List<DeliveryInfo>> action) {
+        ConnectionSurvey.forEach(
+                node.connections().all(),
+                (live, connection) -> {
+                    boolean mayHold = !selection.positions().isEmpty()
+                            && connection.vhost().equals(selection.queue().vhost());
+                    return Map.entry(connection, mayHold ? live.unsettled(selection) : List.<DeliveryInfo>of());
+                },
+                answer -> action.accept(answer.getKey(), answer.getValue()));
     }
 
     /**

@@ -71,6 +71,10 @@ final class AcknowledgementTimeouts {
         }
     }
 
+    boolean isExtended(long tag) {
+        return extensions.containsKey(tag);
+    }
+
     /** Notes that a delivery is settled or taken back. */
     void ended(long tag, Unacked held) {
         if (!extensions.isEmpty() && extensions.remove(tag) != null) {

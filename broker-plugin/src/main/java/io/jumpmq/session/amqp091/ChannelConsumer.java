@@ -228,6 +228,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         return new ConsumerInfo(
                 queueRecord,
                 terms.tag(),
+                queue.memberOf(number),
                 terms.noAck(),
                 terms.exclusive(),
                 prefetch,

@@ -11,6 +11,7 @@ import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.CurrentDelivery;
+import io.jumpmq.session.DeliveryInfo;
 import io.jumpmq.session.Departure;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -247,6 +248,10 @@ final class ChannelMachine {
 
     Optional<CurrentDelivery> currentDelivery() {
         return settling.timeouts().currentDelivery();
+    }
+
+    List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
+        return settling.unsettled(selection);
     }
 
     /** Called when the socket becomes writable again. */

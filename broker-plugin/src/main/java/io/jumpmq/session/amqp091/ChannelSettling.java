@@ -12,9 +12,12 @@ import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.AckBarrier;
+import io.jumpmq.session.DeliveryInfo;
 import io.jumpmq.session.Returns;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Handles a channel's basic.get, acknowledgements and rejections. Belongs to its connection's loop. */
@@ -106,6 +109,18 @@ final class ChannelSettling {
     /** Visits all unacknowledged deliveries, oldest first. */
     void forEach(UnackedDeliveries.Taker<Unacked> visitor) {
         unacked.forEach(visitor);
+    }
+
+    List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
+        List<DeliveryInfo> found = new ArrayList<>();
+        long nowMillis = loop.nowMillis();
+        unacked.forEach((tag, held) -> {
+            if (selection.includes(held.queue(), held.delivery()) && !held.isTakenBack()) {
+                long ageMillis = nowMillis - held.deliveredMillis();
+                found.add(new DeliveryInfo(held.delivery().position(), ageMillis, timeouts.isExtended(tag)));
+            }
+        });
+        return found;
     }
 
     /** Removes all unacknowledged deliveries, and passes each to the taker. */

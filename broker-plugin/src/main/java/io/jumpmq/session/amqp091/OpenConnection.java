@@ -9,6 +9,7 @@ import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionOutput;
 import io.jumpmq.session.Countdown;
 import io.jumpmq.session.CurrentDelivery;
+import io.jumpmq.session.DeliveryInfo;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.HeldMemory;
 import io.jumpmq.session.MessageSizeLimit;
@@ -179,6 +180,13 @@ final class OpenConnection extends Admitted implements ConnectionState {
     @Override
     public Stream<CurrentDelivery> currentDeliveries() {
         return channels.values().stream().flatMap(channel -> channel.currentDelivery().stream());
+    }
+
+    @Override
+    public List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
+        return channels.values().stream()
+                .flatMap(channel -> channel.unsettled(selection).stream())
+                .toList();
     }
 
     @Override

@@ -19,6 +19,7 @@ import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.session.CurrentDelivery;
+import io.jumpmq.session.DeliveryInfo;
 import io.jumpmq.session.DeliveryRequests;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
@@ -505,6 +506,17 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         return Optional.empty();
     }
 
+    List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
+        List<DeliveryInfo> found = new ArrayList<>();
+        long nowMillis = loop.nowMillis();
+        forEachUnsettled(ours -> {
+            if (!closed && selection.includes(record, ours.delivery)) {
+                found.add(new DeliveryInfo(ours.delivery.position(), nowMillis - ours.sinceMillis, false));
+            }
+        });
+        return found;
+    }
+
     private long timeoutMillis() {
         return session.connection().context().consumerTimeoutMillis(record, ownTimeoutMillis);
     }
@@ -555,6 +567,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         return new ConsumerInfo(
                 record,
                 terms.tag(),
+                queue.memberOf(number),
                 presettled,
                 terms.exclusive(),
                 terms.prefetch(),

@@ -9,6 +9,7 @@ import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.Countdown;
 import io.jumpmq.session.CurrentDelivery;
+import io.jumpmq.session.DeliveryInfo;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.amqp10.management.ManagementNode;
 import io.jumpmq.value.AmqpException;
@@ -481,6 +482,14 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         return sessions().stream()
                 .flatMap(session -> session.links(ConsumingLink.class).stream())
                 .flatMap(link -> link.currentDelivery().stream());
+    }
+
+    @Override
+    public List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
+        return sessions().stream()
+                .flatMap(session -> session.links(ConsumingLink.class).stream())
+                .flatMap(link -> link.unsettled(selection).stream())
+                .toList();
     }
 
     /**

@@ -5,7 +5,7 @@ import { h, patch } from "./dom.js";
 import { byteRate, bytes, count, dateTime, duration, rate } from "./format.js";
 import { ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
-import { attempt, badge, badges, card, confirmByName, facts, notice, pairs, table } from "./parts.js";
+import { attempt, badge, badges, card, confirmByName, facts, notice, pairs, table, unbroken } from "./parts.js";
 import { href } from "./routes.js";
 import { CHANNEL_RATES, chartsCard, DATA_RATES } from "./traffic.js";
 
@@ -197,4 +197,13 @@ export function channelPage(view) {
             table({ caption: "Consumers", columns: CONSUMERS_OF_CHANNEL, rows: c.consumer_details ?? [], key: consumerKey }),
         );
     });
+}
+
+/** The connection of a member or a delivery: the name that its client gave, and its address. Null if it is not known. */
+export function shownClient({ connection, client_name: name, peer_address: address }) {
+    const link = text => h("a", { href: href("connections", connection) }, unbroken(text));
+    if (!connection) {
+        return null;
+    }
+    return name ? [link(name), h("div", null, h("small", null, address))] : link(address);
 }

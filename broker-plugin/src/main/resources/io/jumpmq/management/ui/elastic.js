@@ -1,6 +1,7 @@
 // The members of an elastic queue: their shares of keys and messages, their backlogs, hand-overs and hot keys.
 
 import { comparison, swatch } from "./charts.js";
+import { shownClient } from "./clients.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration, percent } from "./format.js";
 import { help, helpFor } from "./help.js";
@@ -156,12 +157,12 @@ export class ElasticMembers {
         return id === null ? "–" : unbroken(id, [swatch(this.#tones.of(keyOfMember(id))), id]);
     }
 
-    /** The connection name of a member's active consumer, if the consumer tag and member id identify one. */
-    #connection({ id, named, consumer_tags }) {
+    /** The connection name of a member's active consumer, which for a node of an earlier release is found by tag and member id. */
+    #connection({ id, named, consumer_tags, connection }) {
         const [consumer, other] = this.#consumers.filter(
             one => one.consumer_tag === consumer_tags[0] && (!named || String(one.arguments?.["x-member-id"]) === id),
         );
-        return !other && consumer?.channel_details?.connection_name;
+        return connection ?? (!other && consumer?.channel_details?.connection_name);
     }
 
     #link(member) {
@@ -215,7 +216,8 @@ export class ElasticMembers {
             { title: "Oldest", numeric: true, cell: member => duration(member.oldest_milliseconds) },
             { title: "Keys", numeric: true, minor: true, cell: member => percent(balance === "free" ? null : member.share) },
             { title: "Load / target", numeric: true, cell: load },
-        ];
+            members.some(member => member.connection) && { title: "Connection", cell: member => shownClient(member) ?? "–" },
+        ].filter(Boolean);
         patch(
             this.#members,
             shortTable({ caption: "Members", columns, rows: members.slice(0, MOST_ROWS), empty: "No consumers. Messages wait until one subscribes." }),

@@ -24,6 +24,7 @@ import { changeForm, keyChangeBanner } from "./queue-change.js";
 import { replicaBanners, replicaCount, replicasCard } from "./replicas.js";
 import { waitNotes } from "./ring-order.js";
 import { href } from "./routes.js";
+import { RunningDeliveries } from "./running.js";
 import { StuckKeys } from "./stuck.js";
 import { Tenants } from "./tenants.js";
 import { chartsCard, FAILURES, messageRates, QUEUED_MESSAGES } from "./traffic.js";
@@ -196,6 +197,7 @@ export function queuePage(view) {
     const settings = h("div");
     const members = new ElasticMembers(view, vhost, name);
     const stuck = new StuckKeys(view, vhost, name);
+    const running = new RunningDeliveries(view, vhost, name);
     const tenants = new Tenants(view, vhost, name);
     const consumers = h("div");
     const bindings = h("div");
@@ -232,6 +234,7 @@ export function queuePage(view) {
         stuck.element,
         charts.element,
         members.element,
+        running.element,
         h(
             "div",
             { class: "card folds" },
@@ -251,6 +254,7 @@ export function queuePage(view) {
             reported.elastic && !isDown(reported) ? members.fetch() : null,
             tenants.update(reported),
             ringsThatFeed(view, current(reported), bound),
+            running.update(current(reported)),
         ]);
         const queue = { ...reported, verdict: snapshot?.verdict?.kind ?? reported.verdict, stuck_keys: stuckKeys.total };
         const known = current(queue);

@@ -28,7 +28,7 @@ const RULES = {
 
 /** A name as text. Characters that cannot be seen are shown as escapes. */
 const visible = name => name.replace(/\p{Cc}|^\s|\s$/gu, escaped);
-const shown = name => (name === "" ? h("i", null, "no tenant") : unbroken(visible(name), h("code", null, visible(name))));
+export const shownTenant = name => (name === "" ? h("i", null, "no tenant") : unbroken(visible(name), h("code", null, visible(name))));
 const rules = values => Object.entries(values).map(([name, value]) => `${name.replace("_", " ")} ${value}`).join(", ");
 
 function hold(row) {
@@ -83,7 +83,7 @@ export class Tenants {
             button("Manage…", () => this.manage(tenant)),
         ];
         const columns = [
-            { title: "Tenant", cell: row => shown(row.tenant) },
+            { title: "Tenant", cell: row => shownTenant(row.tenant) },
             { title: "Ready", numeric: true, cell: row => count(row.messages_ready) },
             { title: "Unacked", numeric: true, minor: true, cell: row => count(row.messages_unacknowledged) },
             { title: "Oldest", numeric: true, cell: row => duration(row.oldest_milliseconds) },
@@ -108,7 +108,7 @@ export class Tenants {
         const time = durationField("Pause the tenant for");
         patch(this.#result);
         this.#chosen.replaceChildren(
-            h("h3", null, "Tenant ", shown(tenant)),
+            h("h3", null, "Tenant ", shownTenant(tenant)),
             form({
                 button: "Save the overrides",
                 fields: inputs.map(([name, input]) => field(RULES[name][0], input, RULES[name][1])),
@@ -142,7 +142,7 @@ export class Tenants {
     }
 
     purge(tenant, result = this.#result) {
-        return purgeAfterPreview(this.#view, this.#path, { tenant }, ["the tenant ", shown(tenant)], result);
+        return purgeAfterPreview(this.#view, this.#path, { tenant }, ["the tenant ", shownTenant(tenant)], result);
     }
 
     async #send(method, verb, body, done) {

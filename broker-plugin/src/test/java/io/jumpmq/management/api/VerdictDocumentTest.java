@@ -17,6 +17,7 @@ import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.Traffic;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -40,6 +41,19 @@ class VerdictDocumentTest {
         Map<Integer, byte[]> lineKeys = Map.of(3, "acme".getBytes(StandardCharsets.UTF_8));
         return VerdictDocument.of(
                 new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load, lineKeys, Map.of()));
+    }
+
+    @Test
+    void theConnectionFollowsTheMemberAndNotAKeyThatLooksLikeIt() {
+        Map<String, Object> verdict =
+                new HashMap<>(Map.of("member", "w", "summary", "The key 'member 'w'' is too hot for member 'w'."));
+        VerdictDocument.nameConnection(
+                verdict,
+                List.of(
+                        Map.of("id", "w", "client_name", "billing", "peer_address", "10.0.0.1:1"),
+                        Map.of("id", "other", "peer_address", "10.0.0.2:2")));
+        assertThat(verdict.get("summary"))
+                .isEqualTo("The key 'member 'w'' is too hot for member 'w' on connection 'billing' from 10.0.0.1:1.");
     }
 
     @Test

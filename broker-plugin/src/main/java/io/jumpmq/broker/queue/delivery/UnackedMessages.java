@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -172,6 +173,26 @@ public final class UnackedMessages {
     /** All entries, in no particular order. */
     public Stream<QueueEntry> entries() {
         return Arrays.stream(entries).filter(Objects::nonNull);
+    }
+
+    /** The size of the table. */
+    public int slots() {
+        return entries.length;
+    }
+
+    /**
+     * Visits the entries in at least {@code count} slots with their attempt numbers, and returns the slot at which to go on.
+     * It stops at an empty slot, so that no removal moves an entry that it has not reached into those that it has passed.
+     */
+    public int scan(int firstSlot, int count, ObjIntConsumer<QueueEntry> visitor) {
+        int at = firstSlot;
+        for (; at < entries.length && (at - firstSlot < count || entries[at] != null); at++) {
+            QueueEntry entry = entries[at];
+            if (entry != null) {
+                visitor.accept(entry, attempts[at]);
+            }
+        }
+        return at;
     }
 
     /** Replaces each entry with another for the same message, the oldest first. */

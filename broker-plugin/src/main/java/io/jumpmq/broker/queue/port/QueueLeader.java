@@ -139,6 +139,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
      */
     boolean pauseDeadLetters();
 
+    /** Reads a page of the unsettled deliveries. The first page begins at slot 0. Any loop may call it. */
+    void running(Loop from, int firstSlot, Receiver<QueueReply<RunningPage>> answer);
+
     /** Reads a page of messages from a position on, and changes nothing. From any loop. */
     void browse(Loop from, long position, Receiver<QueueReply<Browsed>> answer);
 

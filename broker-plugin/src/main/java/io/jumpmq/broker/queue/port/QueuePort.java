@@ -139,6 +139,14 @@ public interface QueuePort extends CreditSource {
     boolean serves(long consumer);
 
     /**
+     * The id of the member that a consumer of an elastic queue belongs to; null if this port does not know it. Any thread
+     * may call it.
+     */
+    default @Nullable String memberOf(long consumer) {
+        return null;
+    }
+
+    /**
      * Fetches a message.
      *
      * @param noAck whether the message counts as acknowledged at once

@@ -31,6 +31,28 @@ class UnackedMessagesTest {
     }
 
     @Test
+    void aScanInSmallStepsFindsEachDeliveryOnceWhileOthersAreSettled() {
+        SplittableRandom random = new SplittableRandom(1);
+        List<Long> positions =
+                random.longs(4_000, 0, Long.MAX_VALUE).boxed().toList();
+        positions.forEach(position -> unacked.add(entry(position)));
+        List<Long> found = new ArrayList<>();
+        for (int slot = 0; slot < unacked.slots(); ) {
+            List<Long> step = new ArrayList<>();
+            slot = unacked.scan(slot, 3, (entry, attempt) -> step.add(entry.position()));
+            assertThat(step).hasSizeLessThan(100);
+            for (long position : step) {
+                found.add(position);
+                if (random.nextBoolean()) {
+                    unacked.take(position, unacked.attemptAt(position));
+                }
+            }
+        }
+        assertThat(found.stream().sorted().toList())
+                .isEqualTo(positions.stream().sorted().toList());
+    }
+
+    @Test
     void aDeliveryIsRemovedOnlyOnceAndOnlyByItsOwnAttemptNumber() {
         QueueEntry entry = entry(5);
         int first = unacked.add(entry);
