@@ -33,7 +33,8 @@ class RunningThroughRoutersTest extends RouterScenario {
     @Order(1)
     void aOneTimeShovelEmptiesAPausedQueueOnAnyNode() throws Exception {
         Api api = Api.of(node);
-        List<String> bodies = IntStream.range(0, 200).mapToObj(Integer::toString).toList();
+        List<String> bodies =
+                IntStream.range(0, 200).mapToObj(Integer::toString).toList();
         for (JumpMq leader : nodes) {
             String queue = "paused" + leader.port();
             Channel channel = channel(leader);
@@ -49,7 +50,9 @@ class RunningThroughRoutersTest extends RouterScenario {
                     + "','dest-uri':'amqp://','dest-queue':'target','src-delete-after':'queue-length'}}";
             api.put("parameters/shovel/%2F/once", shovel.replace('\'', '"')).expect(201);
             await().until(() -> api.get("parameters/shovel/%2F/once").status() == 404);
-            assertThat(drain(channel, "target")).extracting(got -> new String(got.getBody(), UTF_8)).isEqualTo(bodies);
+            assertThat(drain(channel, "target"))
+                    .extracting(got -> new String(got.getBody(), UTF_8))
+                    .isEqualTo(bodies);
         }
     }
 
@@ -88,12 +91,20 @@ class RunningThroughRoutersTest extends RouterScenario {
     }
 
     private static JsonNode awaitList(JumpMq asked) {
-        JsonNode rows = await().until(() -> listed(asked), found -> found.size() == 2 && found.valueStream().allMatch(row -> row.hasNonNull("connection")));
+        JsonNode rows = await().until(
+                        () -> listed(asked),
+                        found ->
+                                found.size() == 2 && found.valueStream().allMatch(row -> row.hasNonNull("connection")));
         assertThat(column(rows, "key")).containsExactly("fetched", "consumed");
         assertThat(column(rows, "extended")).containsExactly("true", "false");
-        assertThat(rows.at("/0/connection").asText()).endsWith(":" + nodes.get(1).port());
+        assertThat(rows.at("/0/connection").asText())
+                .endsWith(":" + nodes.get(1).port());
         assertThat(rows.at("/1/connection").asText()).endsWith(":" + router.port());
-        await().until(() -> Api.of(asked).get("queues/%2F/jobs/members").json().at("/members/0/connection").equals(rows.at("/1/connection")));
+        await().until(() -> Api.of(asked)
+                .get("queues/%2F/jobs/members")
+                .json()
+                .at("/members/0/connection")
+                .equals(rows.at("/1/connection")));
         return rows;
     }
 }

@@ -435,7 +435,8 @@ class WebUiIT {
             factory.setUri(broker.uri());
             try (Connection worker = factory.newConnection("<img src=x onerror=window.hacked=1>")) {
                 Channel channel = worker.createChannel();
-                channel.queueDeclare("orders", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-word", 1));
+                channel.queueDeclare(
+                        "orders", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-word", 1));
                 channel.queueBind("orders", "amq.fanout", "");
                 channel.basicConsume("orders", false, Map.of("x-concurrency", 20), (tag, got) -> {}, tag -> {});
                 for (int i = 0; i < 12; i++) {

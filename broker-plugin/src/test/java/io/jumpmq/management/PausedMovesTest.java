@@ -29,8 +29,10 @@ class PausedMovesTest extends KeyScenario {
     private List<String> fill(String type, int count) throws Exception {
         declare("work", Map.of("x-queue-type", type));
         queues(0, "pause work --all");
-        channel.basicConsume("work", (tag, got) -> consumed.add(got.getEnvelope().getDeliveryTag()), tag -> {});
-        List<String> bodies = IntStream.range(0, count).mapToObj(Integer::toString).toList();
+        channel.basicConsume(
+                "work", (tag, got) -> consumed.add(got.getEnvelope().getDeliveryTag()), tag -> {});
+        List<String> bodies =
+                IntStream.range(0, count).mapToObj(Integer::toString).toList();
         publish("", "work", Map.of(), bodies.toArray(String[]::new));
         return bodies;
     }
@@ -54,7 +56,9 @@ class PausedMovesTest extends KeyScenario {
     }
 
     private static JsonNode move(int count) {
-        return api.post(QUEUE + "/move", BrokerScene.json("{'exchange':'','routing_key':'target','count':" + count + "}"))
+        return api.post(
+                        QUEUE + "/move",
+                        BrokerScene.json("{'exchange':'','routing_key':'target','count':" + count + "}"))
                 .expect(200)
                 .json();
     }
@@ -102,8 +106,8 @@ class PausedMovesTest extends KeyScenario {
         List<String> bodies = fill("quorum", 30);
         declareTarget(Map.of("x-max-length", 2, "x-overflow", "reject-publish"));
         shovel("once", "target", "'queue-length'");
-        await().until(() -> status("once").path("state").asText().equals("flow")
-                && channel.messageCount("work") == 30 - 2 - 5);
+        await().until(() ->
+                status("once").path("state").asText().equals("flow") && channel.messageCount("work") == 30 - 2 - 5);
 
         api.delete(SHOVELS + "once").expect(204);
         await().until(() -> channel.messageCount("work") == 28);
@@ -127,8 +131,13 @@ class PausedMovesTest extends KeyScenario {
     void aShovelLoadsMessagesThatArePagedOut() throws Exception {
         fill("classic", 0);
         declareTarget(Map.of());
-        List<String> bodies = IntStream.range(0, 300).mapToObj(Integer::toString).toList();
-        publish("", "work", Map.of(), bodies.stream().map(body -> body + " ".repeat(50_000)).toArray(String[]::new));
+        List<String> bodies =
+                IntStream.range(0, 300).mapToObj(Integer::toString).toList();
+        publish(
+                "",
+                "work",
+                Map.of(),
+                bodies.stream().map(body -> body + " ".repeat(50_000)).toArray(String[]::new));
         await().until(() -> api.get(QUEUE).json().path("messages_paged_out").asInt() > 0);
 
         shovel("once", "target", "'queue-length'");

@@ -98,7 +98,8 @@ class QueueChangeTest extends BrokerScene {
                 .isEmpty();
         api.post(QUEUE + "/tenants/pause", json("{'tenant':'q'}"));
 
-        String answer = patch("{'arguments':{" + change + "}}").expect(asks ? 409 : 200).text();
+        String answer =
+                patch("{'arguments':{" + change + "}}").expect(asks ? 409 : 200).text();
         assertThat(answer.contains("paused tenant")).isEqualTo(asks);
         assertThat(take(1)).isEmpty();
     }

@@ -54,11 +54,18 @@ class RunningDeliveriesTest extends KeyScenario {
     }
 
     private static List<JsonNode> rows(Api as, String query) {
-        return as.get(DELIVERIES + query).expect(200).json().path("deliveries").valueStream().toList();
+        return as.get(DELIVERIES + query)
+                .expect(200)
+                .json()
+                .path("deliveries")
+                .valueStream()
+                .toList();
     }
 
     private static List<String> column(String field, String query) {
-        return rows(api, query).stream().map(row -> row.path(field).asText(null)).toList();
+        return rows(api, query).stream()
+                .map(row -> row.path(field).asText(null))
+                .toList();
     }
 
     private static List<JsonNode> members(Api as) {
@@ -81,7 +88,10 @@ class RunningDeliveriesTest extends KeyScenario {
         JsonNode row = rows(api, "").get(0);
         assertThat(row.path("tenant").asText()).isEqualTo("acme");
         assertThat(row.path("member")).isEqualTo(members(api).get(0).path("id"));
-        JsonNode shown = api.get("connections/" + Api.encoded(row.path("connection").asText())).expect(200).json();
+        JsonNode shown = api.get(
+                        "connections/" + Api.encoded(row.path("connection").asText()))
+                .expect(200)
+                .json();
         String address = "127.0.0.1:" + shown.path("peer_port").asInt();
         long age = row.path("age_milliseconds").asLong();
         await().until(() -> rows(api, "").get(0).path("age_milliseconds").asLong() > age);
@@ -118,10 +128,13 @@ class RunningDeliveriesTest extends KeyScenario {
         declareWith(Map.of(), "a");
         try (JMSContext jms = new JmsConnectionFactory("amqp://127.0.0.1:" + broker.port())
                 .createContext("guest", "guest", JMSContext.CLIENT_ACKNOWLEDGE)) {
-            assertThat(jms.createConsumer(jms.createQueue("/queues/work")).receive(60_000)).isNotNull();
+            assertThat(jms.createConsumer(jms.createQueue("/queues/work")).receive(60_000))
+                    .isNotNull();
 
             assertThat(column("age_milliseconds", "")).hasSize(1).doesNotContainNull();
-            JsonNode shown = api.get("connections/" + Api.encoded(column("connection", "").get(0))).json();
+            JsonNode shown = api.get("connections/"
+                            + Api.encoded(column("connection", "").get(0)))
+                    .json();
             assertThat(shown.path("protocol").asText()).isEqualTo("AMQP 1-0");
         }
     }
@@ -135,7 +148,9 @@ class RunningDeliveriesTest extends KeyScenario {
         consume(worker("standby"), Map.of("x-member-id", "named"));
 
         assertThat(members(api))
-                .extracting(member -> member.path("named").asBoolean(), member -> member.path("client_name").asText())
+                .extracting(
+                        member -> member.path("named").asBoolean(),
+                        member -> member.path("client_name").asText())
                 .containsExactly(tuple(false, "one"), tuple(false, "two"), tuple(true, "active"));
     }
 
@@ -145,9 +160,14 @@ class RunningDeliveriesTest extends KeyScenario {
         Channel worker = worker("broken");
         worker.basicQos(1);
         consume(worker, Map.of());
-        publish("", "work", Map.of(), IntStream.range(0, 300).mapToObj(Integer::toString).toArray(String[]::new));
+        publish(
+                "",
+                "work",
+                Map.of(),
+                IntStream.range(0, 300).mapToObj(Integer::toString).toArray(String[]::new));
 
-        await().untilAsserted(() -> assertThat(api.get(MEMBERS).json().at("/verdict/summary").asText())
+        await().untilAsserted(() -> assertThat(
+                        api.get(MEMBERS).json().at("/verdict/summary").asText())
                 .containsPattern("ember 'amq.member-\\w+' on connection 'broken' from 127.0.0.1:\\d+"));
     }
 
@@ -156,7 +176,9 @@ class RunningDeliveriesTest extends KeyScenario {
         declareWith(TENANTS, "a");
         consume(worker("secret"), Map.of());
         await().until(() -> rows(api, "").size() == 1);
-        assertThat(user("", "").get(DELIVERIES).status()).isEqualTo(user("", "").get("queues/%2F/work/keys/stuck").status()).isNotEqualTo(200);
+        assertThat(user("", "").get(DELIVERIES).status())
+                .isEqualTo(user("", "").get("queues/%2F/work/keys/stuck").status())
+                .isNotEqualTo(200);
         Api reader = user("work", "");
         assertThat(reader.get(DELIVERIES).text()).contains("secret");
 
@@ -186,10 +208,12 @@ class RunningDeliveriesTest extends KeyScenario {
         consume(worker, Map.of());
         await().until(() -> api.get(DELIVERIES).json().path("total").asInt() == 6_000);
 
-        assertThat(column("key", "")).isEqualTo(IntStream.range(0, 1_000).mapToObj(i -> "k" + i).toList());
+        assertThat(column("key", ""))
+                .isEqualTo(IntStream.range(0, 1_000).mapToObj(i -> "k" + i).toList());
         assertThat(column("key", "?offset=998&count=5")).containsExactly("k998", "k999");
         assertThat(column("key", "?search=K599&offset=1&count=2")).containsExactly("k5990", "k5991");
-        assertThat(api.get(DELIVERIES + "?search=K599").json().path("total").asInt()).isEqualTo(11);
+        assertThat(api.get(DELIVERIES + "?search=K599").json().path("total").asInt())
+                .isEqualTo(11);
         api.get(DELIVERIES + "?count=1001").expect(400);
         api.get("queues/%2F/missing/deliveries").expect(404);
     }

@@ -39,7 +39,8 @@ final class PendingGets {
                 reply(Fetched.OUT_OF_MEMORY);
             } else if (!queue.awaitsLoad(!get.noAck, ownerLoop.nowMillis())) {
                 long nowMillis = ownerLoop.nowMillis();
-                Delivery delivery = get.isMove ? queue.getForMove(get.noAck, nowMillis) : queue.get(get.noAck, nowMillis);
+                Delivery delivery =
+                        get.isMove ? queue.getForMove(get.noAck, nowMillis) : queue.get(get.noAck, nowMillis);
                 // The messages in memory may have turned out to be postponed.
                 if (delivery != null || !queue.awaitsLoad(!get.noAck, ownerLoop.nowMillis())) {
                     reply(new Fetched(delivery, queue.ready()));

@@ -27,12 +27,14 @@ final class RunningVerb {
             throw CtlException.usage("--limit must be from 1 to " + MAX_LISTED + ", not " + limit);
         }
         JsonNode running = command.client()
-                .get(ManagementClient.path("queues", command.vhost, arguments.get(0), "deliveries") + "?count=" + limit);
+                .get(ManagementClient.path("queues", command.vhost, arguments.get(0), "deliveries") + "?count="
+                        + limit);
         if (command.asJson()) {
             command.print(running, "");
             return;
         }
-        List<JsonNode> rows = running.path("deliveries").valueStream().map(RunningVerb::row).toList();
+        List<JsonNode> rows =
+                running.path("deliveries").valueStream().map(RunningVerb::row).toList();
         int total = running.path("total").asInt();
         command.banner(command.line("Running deliveries: %,d", total)
                 + (total > rows.size() ? command.line("; these %,d are the oldest", rows.size()) : ""));

@@ -56,8 +56,12 @@ final class ClientLookup {
             if (!consumers.isEmpty() || !deliveries.isEmpty()) {
                 Map<String, @Nullable Object> client =
                         ConnectionResources.maySee(call, connection) ? identity(connection) : new LinkedHashMap<>();
-                client.put("consumers", consumers.stream().map(ClientLookup::document).toList());
-                client.put("deliveries", deliveries.stream().map(ClientLookup::document).toList());
+                client.put(
+                        "consumers",
+                        consumers.stream().map(ClientLookup::document).toList());
+                client.put(
+                        "deliveries",
+                        deliveries.stream().map(ClientLookup::document).toList());
                 clients.add(client);
             }
         });

@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.cluster.MemberState;
@@ -41,9 +42,6 @@ final class LeaderRequests {
     /** The first catalog version whose nodes can pause a queue, and act on many keys or messages at once. */
     static final int QUEUE_OPERATIONS = 7;
 
-    /** A {@linkplain #route route} that release 0.5.0 has, that changes nothing, and that needs read permission. */
-    private static final String RELEASED_ROUTE = "keys/stuck";
-
     private final Node node;
     private final ScatterGather gathering;
 
@@ -76,15 +74,10 @@ final class LeaderRequests {
      * @param name identifies the handler in requests between nodes
      */
     Function<Call, Answer> route(String name, BiFunction<Call, QueueRecord, Answer> handler) {
-        return route(name, handler, call -> runOnLeader(name, handler, call));
-    }
-
-    private Function<Call, Answer> route(
-            String name, BiFunction<Call, QueueRecord, Answer> handler, Function<Call, Optional<Answer>> run) {
         gathering.part(
                 name, call -> runHere(handler, call, QueueSelection.named(call)).orElseThrow(HttpError::notFound));
         return call -> {
-            Supplier<Optional<Answer>> attempt = () -> run.apply(call);
+            Supplier<Optional<Answer>> attempt = () -> runOnLeader(name, handler, call);
             return retry(attempt.get(), attempt, Optional::isPresent, HAND_OVER_MILLIS)
                     .orElseThrow(() -> unreachable(QueueSelection.named(call)));
         };
@@ -104,26 +97,16 @@ final class LeaderRequests {
         };
     }
 
-    /**
-     * As {@link #route}, for a handler that reads a queue, and that release 0.5.0 lacks. The request is refused only while
-     * such a node leads the queue. That node answers as if the leader were changing, but does answer a released request.
-     *
-     * @param feature names the request in the refusal
-     */
-    Function<Call, Answer> newRoute(String name, String feature, BiFunction<Call, QueueRecord, Answer> handler) {
-        return route(name, handler, call -> {
-            Optional<Answer> answer = runOnLeader(name, handler, call);
-            NodeId leader = leaderNode(call);
-            if (answer.isPresent() || gathering.forward(RELEASED_ROUTE, leader, call.withoutQuery()).isEmpty()) {
-                return answer;
-            }
-            answer = gathering.forward(name, leader, call); // The leader may have just started.
-            if (answer.isEmpty() && leader.equals(leaderNode(call))) {
-                throw HttpError.badRequest(
-                        feature + " is not supported by the node that leads the queue: finish the upgrade first");
-            }
-            return answer;
-        });
+    /** Refuses a feature while the queue's leader runs a release that does not know this catalog version. */
+    void requireLeaderKnows(int catalogVersion, String feature, Call call) {
+        ClusterRecord cluster = node.broker().catalog().cluster();
+        NodeId leader = leaderNode(call);
+        if (cluster.member(leader) != null
+                && cluster.versionOf(leader) < catalogVersion
+                && !leader.equals(node.cluster().self())) {
+            throw HttpError.badRequest(
+                    feature + " is not supported by the node that leads the queue: finish the upgrade first");
+        }
     }
 
     /** Refuses a feature while the cluster has a node of release 0.3.0 or earlier. */

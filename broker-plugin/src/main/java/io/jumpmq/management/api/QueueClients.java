@@ -16,7 +16,14 @@ final class QueueClients {
     static final String CLIENT_NAME = "client_name";
     static final String PEER_ADDRESS = "peer_address";
 
-    private record Consumer(Map<String, @Nullable Object> client, @Nullable Object member, boolean isActive) {}
+    /**
+     * The connections are asked up to this long after the leader. The leader's ages are all from one moment, and so give the
+     * exact order. They stay unless a connection knows a much higher one, as after a failover.
+     */
+    private static final long LOOKUP_MILLIS = 1_000;
+
+    private record Consumer(
+            Map<String, @Nullable Object> client, @Nullable Object member, boolean isActive) {}
 
     private record Held(Map<String, @Nullable Object> client, long ageMillis, boolean isExtended) {}
 
@@ -58,7 +65,10 @@ final class QueueClients {
         if (held == null) {
             copy(clientOf(delivery.get("consumer_tag"), delivery.get("member")), delivery);
         } else {
-            delivery.put(RunningResources.AGE, held.ageMillis);
+            if (!(delivery.get(RunningResources.AGE) instanceof Number known)
+                    || held.ageMillis > known.longValue() + LOOKUP_MILLIS) {
+                delivery.put(RunningResources.AGE, held.ageMillis);
+            }
             delivery.put("extended", held.isExtended);
             copy(held.client, delivery);
         }
@@ -66,11 +76,14 @@ final class QueueClients {
 
     /** Tags are unique only within a channel. The result is empty unless exactly one consumer fits. */
     private Map<String, @Nullable Object> clientOf(@Nullable Object tag, @Nullable Object member) {
-        List<Consumer> fitting = (tag instanceof String text ? byTag.getOrDefault(text, List.of()) : List.<Consumer>of())
+        List<Consumer> fitting = (tag instanceof String text
+                        ? byTag.getOrDefault(text, List.of())
+                        : List.<Consumer>of())
                 .stream()
-                .filter(one -> member == null || one.member == null || member.equals(one.member))
-                .toList();
-        List<Consumer> best = fitting.size() > 1 ? fitting.stream().filter(Consumer::isActive).toList() : fitting;
+                        .filter(one -> member == null || one.member == null || member.equals(one.member))
+                        .toList();
+        List<Consumer> best =
+                fitting.size() > 1 ? fitting.stream().filter(Consumer::isActive).toList() : fitting;
         return best.size() == 1 ? best.get(0).client : new HashMap<>();
     }
 

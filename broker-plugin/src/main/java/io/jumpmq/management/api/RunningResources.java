@@ -29,6 +29,9 @@ final class RunningResources {
     /** Only this many of the oldest deliveries can be listed. */
     private static final int MAX_LISTED = 1_000;
 
+    /** The first catalog version whose nodes have the list. */
+    private static final int FIRST_VERSION = 9;
+
     private static final String DELIVERIES = "deliveries";
     private static final String POSITION = "position";
 
@@ -41,7 +44,7 @@ final class RunningResources {
     }
 
     void addTo(Routes routes) {
-        Function<Call, Answer> onLeader = leaders.newRoute(DELIVERIES, "listing running deliveries", this::oldest);
+        Function<Call, Answer> onLeader = leaders.route(DELIVERIES, this::oldest);
         routes.get("/queues/{vhost}/{name}/deliveries", call -> list(call, onLeader));
     }
 
@@ -49,11 +52,14 @@ final class RunningResources {
         QueueSelection.requireReadable(call);
         long offset = call.number("offset", 0, 0, MAX_LISTED - 1);
         long count = call.number("count", MAX_LISTED, 1, MAX_LISTED);
-        Map<String, @Nullable Object> document = Listing.map(onLeader.apply(call).document());
+        leaders.requireLeaderKnows(FIRST_VERSION, "listing running deliveries", call);
+        Map<String, @Nullable Object> document =
+                Listing.map(onLeader.apply(call).document());
         List<Map<String, @Nullable Object>> rows = Listing.maps(document.get(DELIVERIES));
         if (!rows.isEmpty()) {
             QueueClients found = clients.find(
-                    call, rows.stream().map(row -> Listing.number(row, POSITION)).toList());
+                    call,
+                    rows.stream().map(row -> Listing.number(row, POSITION)).toList());
             for (Map<String, @Nullable Object> row : rows) {
                 found.addToDelivery(row, Listing.number(row, POSITION));
                 row.remove(POSITION);
@@ -61,7 +67,9 @@ final class RunningResources {
         }
         // After a failover, only the connections know the ages.
         Comparator<Map<String, @Nullable Object>> byAge = Comparator.comparingLong(row -> -Listing.number(row, AGE));
-        document.put(DELIVERIES, rows.stream().sorted(byAge).skip(offset).limit(count).toList());
+        document.put(
+                DELIVERIES,
+                rows.stream().sorted(byAge).skip(offset).limit(count).toList());
         return Answer.of(document);
     }
 

@@ -116,7 +116,8 @@ final class ScatterGather {
             ofName.replaceAll((from, reply) -> reply.orTimeout(PROMPT_MILLIS, TimeUnit.MILLISECONDS));
             replies.put(name, ofName);
         }
-        List<MemberState> asked = Stream.concat(members.stream(), routers.stream()).toList();
+        List<MemberState> asked =
+                Stream.concat(members.stream(), routers.stream()).toList();
         Map<String, List<Part>> gathered = new LinkedHashMap<>();
         replies.forEach((name, ofName) -> gathered.put(
                 name, collect(asked, Objects.requireNonNull(parts.get(name)).apply(call), ofName)));

@@ -178,7 +178,11 @@ final class VerdictDocument {
             if (start >= 0 && address != null && Objects.equals(member.get("id"), verdict.get("member"))) {
                 Object name = member.get(QueueClients.CLIENT_NAME);
                 String connection = (name == null ? "" : " on connection '" + name + "'") + " from " + address;
-                verdict.put("summary", new StringBuilder(summary).insert(start + mention.length(), connection).toString());
+                verdict.put(
+                        "summary",
+                        new StringBuilder(summary)
+                                .insert(start + mention.length(), connection)
+                                .toString());
             }
         }
     }

@@ -79,7 +79,9 @@ final class AcknowledgementTimeouts {
     void ended(long tag, Unacked held) {
         if (!extensions.isEmpty() && extensions.remove(tag) != null) {
             long nowMillis = connection.nowMillis();
-            handlersOf(held).afterExtensions.settled(tag, nowMillis, held.source().timeoutMillis(connection.context()));
+            handlersOf(held)
+                    .afterExtensions
+                    .settled(tag, nowMillis, held.source().timeoutMillis(connection.context()));
             nextLookMillis = Math.min(nextLookMillis, nowMillis);
         }
     }

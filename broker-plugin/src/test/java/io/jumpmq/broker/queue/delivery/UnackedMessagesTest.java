@@ -33,8 +33,7 @@ class UnackedMessagesTest {
     @Test
     void aScanInSmallStepsFindsEachDeliveryOnceWhileOthersAreSettled() {
         SplittableRandom random = new SplittableRandom(1);
-        List<Long> positions =
-                random.longs(4_000, 0, Long.MAX_VALUE).boxed().toList();
+        List<Long> positions = random.longs(4_000, 0, Long.MAX_VALUE).boxed().toList();
         positions.forEach(position -> unacked.add(entry(position)));
         List<Long> found = new ArrayList<>();
         for (int slot = 0; slot < unacked.slots(); ) {
