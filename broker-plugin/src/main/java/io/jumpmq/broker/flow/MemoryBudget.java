@@ -51,6 +51,7 @@ public final class MemoryBudget {
     private final Signal alarmChanges = new Signal();
     private final ConnectionMemory connections;
     private final IdMemory ids = new IdMemory();
+    private final KeyMemory keys = new KeyMemory(ids);
     private final Signal deliveryShortages = new Signal();
 
     // The usage in two parts: unsettled deliveries and loads, and everything else.
@@ -92,11 +93,17 @@ public final class MemoryBudget {
         this.connections = new ConnectionMemory(connectionBytes, this, ids);
         this.keepBytes = keepBytes(0, limitBytes);
         ids.follow(limitBytes);
+        keys.follow(limitBytes);
     }
 
     /** The part of the budget that connections hold. */
     public ConnectionMemory connections() {
         return connections;
+    }
+
+    /** The part of the budget that parked keys hold. */
+    public KeyMemory keys() {
+        return keys;
     }
 
     /** How many bytes one connection may always hold, so that the largest message fits. */
@@ -125,6 +132,7 @@ public final class MemoryBudget {
         requireNotNegative(bytes);
         limitBytes = bytes;
         ids.follow(bytes);
+        keys.follow(bytes);
         add(0);
     }
 
@@ -244,11 +252,15 @@ public final class MemoryBudget {
         return reserveBytes + unused - deliveryBytes.get();
     }
 
-    /** The threshold above which queues page out. Deduplication ids do not count towards it. */
+    /** The threshold above which queues page out. Deduplication ids and parked keys do not count towards it. */
     private long atHandBytes() {
-        long available = Math.max(0, limitBytes - ids.heldBytes());
+        long available = Math.max(0, limitBytes - unpageableBytes());
         long wanted = Math.max(Math.max(2, loops) * LOOP_BYTES, available / RESIDENT_DIVISOR);
         return Math.min(available / 2, wanted);
+    }
+
+    private long unpageableBytes() {
+        return ids.heldBytes() + keys.heldBytes();
     }
 
     /** How much one queue should hold at most, if it can page out. Any thread. */
@@ -263,7 +275,7 @@ public final class MemoryBudget {
             return SOME_BYTES;
         }
         long atHand = atHandBytes();
-        return held - ids.heldBytes() > atHand ? Math.min(SOME_BYTES, limit / 8) : Math.min(atHand / 2, QUEUE_BYTES);
+        return held - unpageableBytes() > atHand ? Math.min(SOME_BYTES, limit / 8) : Math.min(atHand / 2, QUEUE_BYTES);
     }
 
     /** Whether publishers have to wait. Any thread. */

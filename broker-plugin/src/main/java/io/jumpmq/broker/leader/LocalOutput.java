@@ -169,6 +169,16 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     }
 
     @Override
+    public void holdKeys(long bytes) {
+        memory.holdKeys(bytes);
+    }
+
+    @Override
+    public boolean hasKeyMemory() {
+        return memory.hasKeyMemory();
+    }
+
+    @Override
     public void wake() {
         wake.run();
     }

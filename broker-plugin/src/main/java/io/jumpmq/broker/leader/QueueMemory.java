@@ -28,6 +28,7 @@ final class QueueMemory {
     private volatile boolean awaitsShortage;
 
     private long idBytes;
+    private long keyBytes;
 
     /** @param onRelease schedules a tick of the queue; called on any thread when a refused reservation may succeed */
     QueueMemory(MemoryBudget budget, Runnable onRelease) {
@@ -47,6 +48,16 @@ final class QueueMemory {
         long before = idBytes;
         idBytes = bytes;
         return budget.resizeIds(before, bytes);
+    }
+
+    /** Reports the memory of parked and failing keys, which is also part of the queue's footprint. */
+    void holdKeys(long bytes) {
+        budget.keys().add(bytes - keyBytes);
+        keyBytes = bytes;
+    }
+
+    boolean hasKeyMemory() {
+        return budget.keys().hasRoom(keyBytes);
     }
 
     /** Cancels the queue's waits for the budget, after the queue was deleted or abandoned. */

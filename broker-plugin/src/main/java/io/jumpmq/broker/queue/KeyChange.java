@@ -53,7 +53,12 @@ record KeyChange(QueueParts before, QueueParts after) {
         QueueStorage storage = before.storage();
         BucketBacklog ready = (BucketBacklog) after.ready();
         storage.log().detachEntries();
-        long seen = before.ready().noteSeen(false, storage.nextPosition());
+        long seen = -1;
+        if (before.ready() instanceof BucketBacklog elastic) {
+            ready.inheritSeen(elastic.seenPositions()); // It has not delivered in the order of positions.
+        } else {
+            seen = before.ready().noteSeen(false, storage.nextPosition());
+        }
         List<QueueEntry> unlogged = closeEarlierParts();
 
         STATE_OF_KEYS.forEach(storage.states()::clear);

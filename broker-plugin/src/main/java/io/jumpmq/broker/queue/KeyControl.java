@@ -16,6 +16,7 @@ import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.KeyRange;
 import io.jumpmq.broker.queue.retry.ChosenTimes;
 import io.jumpmq.broker.queue.retry.KeyState;
+import io.jumpmq.broker.queue.retry.OldestKeys;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKey;
@@ -27,9 +28,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +91,7 @@ public final class KeyControl {
     }
 
     private Stream<KeyState> selectedFailing() {
-        return retries.stuck().values().stream().filter(state -> selection.test(state.key()));
+        return retries.stuck().filter(state -> selection.test(state.key()));
     }
 
     private List<QueueEntry> selectedOverdue(long minAgeMillis, long nowMillis) {
@@ -146,16 +150,16 @@ public final class KeyControl {
 
     /** See {@link KeyOperations#actOnAll}. */
     public int actOnAll(Action action, long nowMillis) {
-        List<Long> ids = affected(action).map(KeyState::id).toList();
+        long[] ids = affected(action).mapToLong(KeyState::id).toArray();
         for (long id : ids) {
             switch (action) {
-                case RETRY -> retries.actions().retry(id);
+                case RETRY -> retries.actions().retryInTurn(id, nowMillis);
                 case RESUME -> retries.actions().resume(id);
                 case PAUSE, SKIP -> throw new IllegalArgumentException(action + " takes one key");
             }
         }
         deliveries.deliverReady(nowMillis);
-        return ids.size();
+        return ids.length;
     }
 
     private Stream<KeyState> affected(Action action) {
@@ -203,11 +207,7 @@ public final class KeyControl {
      * id, because it may be a shortened key, or stand for a value that is not a string.
      */
     private List<Long> idsOf(byte[] key) {
-        List<Long> listed = retries.keys()
-                .filter(state -> state.hasKey(key))
-                .map(KeyState::id)
-                .sorted()
-                .toList();
+        List<Long> listed = retries.idsOf(key).sorted().boxed().toList();
         if (!listed.isEmpty()) {
             return listed;
         }
@@ -321,10 +321,7 @@ public final class KeyControl {
 
     /** See {@link KeyOperations#paused}. */
     public List<byte[]> paused() {
-        return retries.stuck().values().stream()
-                .filter(KeyState::isPaused)
-                .map(KeyState::key)
-                .toList();
+        return retries.paused().map(KeyState::key).toList();
     }
 
     /** The parked keys of an elastic queue that have a message before a position. */
@@ -358,43 +355,63 @@ public final class KeyControl {
 
     /** See {@link KeyOperations#stuck}. */
     public StuckKeys stuck(long minAgeMillis, int limit, long nowMillis) {
-        List<Long> failing = selectedFailing().map(KeyState::id).toList();
+        OldestKeys failing = OldestKeys.of(selectedFailing(), limit);
         List<QueueEntry> held = selectedOverdue(minAgeMillis, nowMillis);
         List<Long> ids = Stream.concat(
-                        failing.stream().limit(limit),
-                        held.stream().limit(limit).map(this::idOf))
+                        failing.ids().stream(), held.stream().limit(limit).map(this::idOf))
                 .toList();
         List<StuckKey> oldest = describe(ids, nowMillis)
                 .sorted(Comparator.comparingLong(StuckKey::ageMillis).reversed())
                 .limit(limit)
                 .toList();
-        return new StuckKeys(failing.size() + held.size(), oldest);
+        return new StuckKeys(failing.total() + held.size(), oldest);
     }
 
     /** See {@link KeyOperations#affected}. */
     public StuckKeys affected(Action action, int offset, int limit, long nowMillis) {
-        List<QueueEntry> held =
-                action == Action.SKIP ? selectedOverdue(KeyOperations.OVERDUE_MILLIS, nowMillis) : List.of();
-        List<Long> ids = Stream.concat(
-                        affected(action).map(KeyState::id), held.stream().map(this::idOf))
-                .toList();
-        List<StuckKey> keys = describe(ids, nowMillis)
-                .filter(key -> action != Action.SKIP || !key.mayBeHealthy())
+        boolean skips = action == Action.SKIP;
+        List<Long> held = (skips ? selectedOverdue(KeyOperations.OVERDUE_MILLIS, nowMillis) : List.<QueueEntry>of())
+                .stream().map(this::idOf).toList();
+        Set<Long> spared = skips ? possiblyHealthy(held, nowMillis) : Set.of();
+        OldestKeys failing =
+                OldestKeys.of(affected(action).filter(state -> !spared.contains(state.id())), (long) offset + limit);
+        List<Long> overdue = held.stream().filter(id -> !spared.contains(id)).toList();
+        List<Long> page = Stream.concat(failing.ids().stream(), overdue.stream())
+                .skip(offset)
+                .limit(limit)
                 .toList();
         return new StuckKeys(
-                keys.size(), keys.stream().skip(offset).limit(limit).toList());
+                failing.total() + overdue.size(), describe(page, nowMillis).toList());
+    }
+
+    /** The overdue and the failing keys whose message may be healthy. */
+    private Set<Long> possiblyHealthy(List<Long> overdueIds, long nowMillis) {
+        List<Long> ids = Stream.concat(
+                        overdueIds.stream(),
+                        unacked.entries().map(this::idOf).filter(id -> retries.stuckKey(id) != null))
+                .toList();
+        List<StuckKey> keys = describe(ids, nowMillis).toList();
+        return IntStream.range(0, ids.size())
+                .filter(index -> keys.get(index).mayBeHealthy())
+                .mapToObj(ids::get)
+                .collect(Collectors.toSet());
     }
 
     private Stream<StuckKey> describe(List<Long> ids, long nowMillis) {
         Map<Long, QueueEntry> unsettled = new HashMap<>();
         unacked.entries()
                 .forEach(entry -> unsettled.merge(idOf(entry), entry, (a, b) -> a.position() < b.position() ? a : b));
-        Map<Long, KeyState> failing = retries.stuck();
+
         Map<Long, Integer> counts = elastic == null ? Map.of() : elastic.countReady(ids);
         Predicate<QueueEntry> mayBeBlameless = overdue.mayBeBlameless(nowMillis);
         return ids.stream()
                 .map(id -> describe(
-                        id, failing.get(id), unsettled.get(id), mayBeBlameless, counts.getOrDefault(id, 0), nowMillis));
+                        id,
+                        retries.stuckKey(id),
+                        unsettled.get(id),
+                        mayBeBlameless,
+                        counts.getOrDefault(id, 0),
+                        nowMillis));
     }
 
     private StuckKey describe(

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Backlog;
@@ -177,13 +178,17 @@ public final class MessageQueue {
      *     tells whether one will be
      */
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
-        return isPaused() ? null : getForMove(noAck, nowMillis);
+        return fetch(Recipient.GET, noAck, nowMillis);
     }
 
     /** As {@link #get}, for an operator's move, which a pause of the whole queue does not stop. */
     public @Nullable Delivery getForMove(boolean noAck, long nowMillis) {
+        return fetch(Recipient.MOVE, noAck, nowMillis);
+    }
+
+    private @Nullable Delivery fetch(Recipient asking, boolean noAck, long nowMillis) {
         lease.fetched(nowMillis);
-        Delivery delivery = deliveries.get(noAck, nowMillis);
+        Delivery delivery = deliveries.get(asking, noAck, nowMillis);
         feed.followUp(deliveries, nowMillis);
         deliveries.noteBacklog(nowMillis);
         return delivery;
@@ -250,7 +255,7 @@ public final class MessageQueue {
 
     /** Looks for consumers that hang, or whose settings limit an elastic queue. It is called periodically. */
     public void reviewConsumers(long nowMillis) {
-        deliveries.noteBacklog(nowMillis); // A purge has no time at which to note it.
+        deliveries.noteBacklog(nowMillis); // Covers purges, which are not given the time and so cannot call this.
         keptDeadLetters.review(parts);
         parts.overdue().review(nowMillis);
         statistics().reviewConsumers(nowMillis);

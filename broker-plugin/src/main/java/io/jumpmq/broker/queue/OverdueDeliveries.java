@@ -50,6 +50,7 @@ final class OverdueDeliveries {
     }
 
     void review(long nowMillis) {
+        retries.review(nowMillis);
         if (ready instanceof BucketBacklog) {
             List<QueueEntry> overdue = find(KeyOperations.OVERDUE_MILLIS, nowMillis);
             oldestSinceMillis = overdue.isEmpty() ? QueueEntry.NEVER : nowMillis - ageMillis(overdue.get(0), nowMillis);
@@ -86,7 +87,7 @@ final class OverdueDeliveries {
                 .sorted(orderOfDelivery(nowMillis))
                 .filter(entry -> {
                     long id = ready.keyId(entry.message(), entry.position());
-                    return !retries.stuck().containsKey(id) && seen.add(id);
+                    return retries.stuckKey(id) == null && seen.add(id);
                 })
                 .toList();
     }

@@ -89,7 +89,7 @@ final class QueueAssembly {
             feed = new HeadFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage, output);
             ready = backlog;
         } else {
-            BucketBacklog backlog = new BucketBacklog(name, elastic, storage, output, interruptions(control));
+            BucketBacklog backlog = new BucketBacklog(name, elastic, storage, output, control, interruptions(control));
             this.consumers = new Consumers(false, backlog.members(), control);
             this.gate = new Gate(settings, backlog, storage);
             feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
@@ -114,7 +114,7 @@ final class QueueAssembly {
     /** Creates an empty elastic backlog and the parts that depend on it, around the queue's other parts. */
     QueueParts withNewKeys(QueueSettings settings) {
         BucketBacklog backlog = new BucketBacklog(
-                name, Objects.requireNonNull(settings.elastic()), storage, output, interruptions(control));
+                name, Objects.requireNonNull(settings.elastic()), storage, output, control, interruptions(control));
         return connect(settings, backlog, new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters));
     }
 

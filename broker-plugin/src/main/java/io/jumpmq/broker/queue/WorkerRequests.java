@@ -27,16 +27,22 @@ public final class WorkerRequests {
             parts.deliveries().postpone(delivery, nowMillis, nowMillis); // It may still hold its bucket.
             return Outcome.NOT_HELD;
         } else if (request.verb() == DeliveryRequest.Verb.BACK_OFF) {
-            parts.backOffs()
-                    .add(parts.ready().tenantOf(held), nowMillis + Math.min(millis, retry.maxMillis()), nowMillis);
-            // A back-off holds its message with all others, so that an operator can release them together.
-            parts.deliveries().postpone(delivery, nowMillis, nowMillis);
+            backOff(delivery, held, Math.min(millis, retry.maxMillis()), nowMillis);
             return Outcome.DONE;
         }
-        // Beyond the limit on parked keys, a key stops its whole bucket, so it must not wait for long.
-        long grantedMillis = parts.retries().hasRoomFor(held) ? millis : Math.min(millis, retry.minMillis());
-        parts.deliveries().postpone(delivery, nowMillis + grantedMillis, nowMillis);
-        return grantedMillis < millis || held.relayed() ? Outcome.RETURNED : Outcome.DONE;
+        parts.deliveries().postpone(delivery, nowMillis + millis, nowMillis);
+        return held.relayed() ? Outcome.RETURNED : Outcome.DONE;
+    }
+
+    private void backOff(Delivery delivery, QueueEntry held, long millis, long nowMillis) {
+        OptionalLong ownMillis = parts.retries().backedOff(held, nowMillis);
+        if (ownMillis.isPresent()) {
+            parts.deliveries().postpone(delivery, nowMillis + Math.max(millis, ownMillis.getAsLong()), nowMillis);
+        } else {
+            parts.backOffs().add(parts.ready().tenantOf(held), nowMillis + millis, nowMillis);
+            // A back-off holds its message with all others, so that an operator can release them together.
+            parts.deliveries().postpone(delivery, nowMillis, nowMillis);
+        }
     }
 
     /** Runs an action once the log has been given the effects of all requests so far. */

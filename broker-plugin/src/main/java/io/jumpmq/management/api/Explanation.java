@@ -3,6 +3,8 @@ package io.jumpmq.management.api;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stats.LateMessage;
+import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.node.Node;
 import java.util.Optional;
@@ -15,12 +17,22 @@ interface Explanation {
 
     String advice();
 
-    /** What replaces the verdict that a queue keeps up; empty for any other verdict. Call it on the queue's leader. */
+    /** Whether the queue is behind only because it waits for a change of a ring. */
+    static boolean explainsWait(Verdict verdict) {
+        LateMessage late = verdict.late();
+        return verdict.kind() == Verdict.Kind.BEHIND && late != null && late.waitsFor() == Obstacle.GATE;
+    }
+
+    /** What replaces the verdict that a queue keeps up, or is behind because of a ring; empty for any other verdict. Call it on the queue's leader. */
     static Optional<Explanation> insteadOf(Verdict verdict, Node node, QueueRecord queue) {
         QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
         VirtualHost vhost = node.broker().catalog().vhost(queue.vhost());
-        if (verdict.kind() != Verdict.Kind.KEEPS_UP || leader == null || vhost == null) {
+        if (leader == null || vhost == null) {
             return Optional.empty();
+        } else if (verdict.kind() != Verdict.Kind.KEEPS_UP) {
+            return explainsWait(verdict)
+                    ? RingWaitExplanation.of(vhost, queue, leader).map(wait -> wait)
+                    : Optional.empty();
         }
         return Optional.ofNullable(leader.giveUps(node.clock().nowMillis()))
                 .<Explanation>map(giveUps -> new GiveUpDocument(giveUps, queue.settings()))

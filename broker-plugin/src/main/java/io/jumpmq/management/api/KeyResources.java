@@ -245,7 +245,7 @@ final class KeyResources {
             case OTHER_POSITION -> "the key has another first message now, so nothing was skipped";
             case NOT_PARKED -> "nothing to do: retry needs a delayed key, and resume a paused one";
             case PAUSED -> "an operator has paused this key: resume it instead";
-            case TOO_MANY_KEYS -> "the limit of " + KeyOperations.MAX_PARKED_KEYS + " parked keys is reached";
+            case TOO_MANY_KEYS -> "the node has no memory for another parked key; raise its memory watermark";
             case NOT_ELASTIC -> "only an elastic queue can pause a key; any queue can be paused as a whole";
         };
         if (problem != null) {

@@ -79,6 +79,7 @@ public final class MemberResources {
             verdict.put("summary", state.summary());
             verdict.put("advice", state.advice());
         });
+        LateMessageDocument.addToVerdict(verdict, now.figures().verdict(), mayRead(call, queue));
         TenantFigures tenants = now.figures().tenants();
         if (tenants != null) {
             TenantDocuments.addToVerdict(verdict, now.figures().verdict(), tenants, mayRead(call, queue));

@@ -52,7 +52,12 @@ final class Problem {
 
     /** The same for a kind that has two severities. */
     Problem is(ProblemKind kind, boolean isAcute, @Nullable Long ageMillis, String cause) {
-        row.put("severity", kind.severity(isAcute).text());
+        return is(kind, kind.severity(isAcute), ageMillis, cause);
+    }
+
+    /** The same with one of the kind's {@linkplain ProblemKind#severities severities}. */
+    Problem is(ProblemKind kind, Severity severity, @Nullable Long ageMillis, String cause) {
+        row.put("severity", severity.text());
         row.put("kind", kind.text());
         row.put("age_milliseconds", ageMillis == null ? null : Long.valueOf(Math.max(0, ageMillis)));
         row.put("cause", TenantDocuments.printable(cause));

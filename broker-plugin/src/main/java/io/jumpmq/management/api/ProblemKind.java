@@ -1,12 +1,13 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.queue.stats.Verdict;
+import java.util.EnumSet;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * The states that need an operator, each with its name and severity. The list of problems, the queues' documents, the pages
- * and the metrics all take them from here, and tests compare the alert rules and the runbook with it. A kind with two
- * severities has the second while it is <i>acute</i>; the runbook says when that is.
+ * and the metrics all take them from here, and tests compare the alert rules and the runbook with it. A kind with two severities has the second while it is <i>acute</i>, and may also have one between them; the runbook says when.
  */
 public enum ProblemKind {
     NODE_ABSENT(Severity.CRITICAL),
@@ -26,6 +27,8 @@ public enum ProblemKind {
     DROPPING(Severity.CRITICAL),
     DEAD_LETTERING(Severity.WARNING),
     DEAD_LETTERS_WAITING(Severity.WARNING),
+    KEY_MEMORY(Severity.CRITICAL),
+    BEHIND(Severity.INFO, Severity.CRITICAL),
     NO_CONSUMERS(Severity.WARNING, Severity.CRITICAL),
     NEEDS_CONSUMERS(Severity.WARNING, Severity.CRITICAL),
     HOT_KEY(Severity.WARNING, Severity.CRITICAL),
@@ -92,5 +95,10 @@ public enum ProblemKind {
 
     public Severity severity(boolean isAcute) {
         return isAcute ? acute : usual;
+    }
+
+    /** All severities that it can have. */
+    public Set<Severity> severities() {
+        return EnumSet.range(acute, usual);
     }
 }

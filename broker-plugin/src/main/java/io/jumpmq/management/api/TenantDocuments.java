@@ -6,6 +6,7 @@ import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.stats.TenantFigures;
 import io.jumpmq.broker.queue.stats.TenantFigures.Backlog;
 import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
+import io.jumpmq.broker.queue.stats.TenantFigures.Occupation;
 import io.jumpmq.broker.queue.stats.Verdict;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class TenantDocuments {
     /** The verdicts that a flood can cause. */
     private static final Set<Verdict.Kind> OVERLOADS = EnumSet.of(
+            Verdict.Kind.BEHIND,
             Verdict.Kind.NEEDS_CONSUMERS,
             Verdict.Kind.HOT_KEY,
             Verdict.Kind.NO_KEY,
@@ -29,6 +31,9 @@ final class TenantDocuments {
     /** Turns do not take a handler from a message that is being processed, so slow messages can occupy all of them. */
     private static final String FLOOD_ADVICE = "The other tenants still get their turns. If they wait too long for a"
             + " free handler, limit this tenant's unacknowledged messages.";
+
+    static final String OCCUPATION_ADVICE =
+            "To keep handlers free for the other tenants, give this one a max-unacked. Its running jobs are not interrupted.";
 
     static final String FAILURE_ADVICE =
             "If the service behind the consumers limits this tenant, give it that limit as its rate, or let the consumers back off.";
@@ -94,6 +99,14 @@ final class TenantDocuments {
             append(document, "summary", sentence(flooding, showsNames));
             append(document, "advice", FLOOD_ADVICE);
         }
+        Occupation occupation = occupation(verdict, tenants);
+        document.put(
+                "occupying_tenant",
+                occupation == null ? null : showsNames ? occupation.tenant().tenant() : KeyFields.HIDDEN);
+        if (occupation != null) {
+            append(document, "summary", sentence(occupation, showsNames));
+            append(document, "advice", flooding == null ? OCCUPATION_ADVICE : "");
+        }
         if (limited != null) {
             append(document, "summary", sentence(limited, showsNames));
         }
@@ -104,6 +117,22 @@ final class TenantDocuments {
 
     static @Nullable Backlog floodingTenant(Verdict verdict, TenantFigures tenants) {
         return OVERLOADS.contains(verdict.kind()) ? tenants.flooding() : null;
+    }
+
+    /** Null unless the other tenants wait for consumers, and not for a pause or an outage. */
+    static @Nullable Occupation occupation(Verdict verdict, TenantFigures tenants) {
+        return OVERLOADS.contains(verdict.kind()) || verdict.kind() == Verdict.Kind.SLOW_MEMBER
+                ? tenants.occupation()
+                : null;
+    }
+
+    static String sentence(Occupation occupation, boolean showsName) {
+        return String.format(
+                Locale.ROOT,
+                "%s has %,d of the %,d running deliveries, while other tenants wait.",
+                subject(occupation.tenant(), showsName),
+                occupation.tenant().unsettled(),
+                occupation.unsettled());
     }
 
     /** While all keys fail, no tenant is the cause. */

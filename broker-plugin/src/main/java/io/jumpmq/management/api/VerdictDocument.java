@@ -40,9 +40,6 @@ final class VerdictDocument {
             + KeyOperations.OVERDUE_MILLIS / 1000
             + " s, and skip the message. A consumer with one handler then needs another restart.";
 
-    static final String HELD_BUCKETS_ADVICE =
-            "Let fewer keys wait: back off instead of postponing, and schedule jobs with a delayed exchange.";
-
     static final String BACKS_OFF = "The queue backs off at a consumer's request.";
     static final String BACK_OFF_ADVICE =
             "Deliveries resume by themselves, and start gradually; more consumers would not help.";
@@ -104,6 +101,9 @@ final class VerdictDocument {
         Verdict verdict = figures.verdict();
         return switch (verdict.kind()) {
             case KEEPS_UP -> "The queue keeps up.";
+            case BEHIND ->
+                "The queue is behind"
+                        + (Objects.requireNonNull(verdict.late()).isShrinking() ? ", and its backlog shrinks." : ".");
             case HOT_KEY -> hotKey + " is too hot for member " + member + ".";
             case NO_KEY ->
                 "The messages have no key, or the queue's name as their key, so member " + member
@@ -136,8 +136,8 @@ final class VerdictDocument {
     }
 
     static String heldBuckets(int count) {
-        return "More than " + Problem.counted(KeyOperations.MAX_PARKED_KEYS, "key")
-                + " are postponed or stuck, so the other keys of " + Problem.counted(count, "bucket") + " wait too.";
+        return "The node's memory for postponed and stuck keys is used up, so the other keys of "
+                + Problem.counted(count, "bucket") + " wait too.";
     }
 
     static String paused(PausePeriod pause) {
@@ -211,7 +211,7 @@ final class VerdictDocument {
         String remedy = remedy(figures, balance);
         return switch (verdict.kind()) {
             case KEEPS_UP -> remedy;
-            case STUCK_KEYS -> remedy + " 'jumpmq queues stuck' lists the stuck ones.";
+            case STUCK_KEYS -> sentences(remedy, "'jumpmq queues stuck' lists the stuck ones.");
             case FREQUENT_FAILURES, OUTAGE ->
                 sentences(lag(verdict), remedy, "'jumpmq queues stuck' shows how the keys fail.");
             case PAUSED -> sentences(lag(verdict), remedy, "Resume the queue when the maintenance is over.");
@@ -230,6 +230,7 @@ final class VerdictDocument {
         String useAuto = balance == Balance.AUTO ? "" : ", or set the policy key balance to auto";
         return switch (verdict.kind()) {
             case KEEPS_UP -> "";
+            case BEHIND -> LateMessageDocument.remedy(Objects.requireNonNull(verdict.late()), balance);
             case HOT_KEY ->
                 "A key is never split: use a finer key or a faster consumer" + useAuto + ". " + UNORDERED_ADVICE;
             case NO_KEY ->
@@ -242,7 +243,10 @@ final class VerdictDocument {
                 "Check its consumer" + useAuto + "." + (verdict.isStall() ? " " + HANG_ADVICE : "")
                         + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));
             case BUSY_MEMBER -> (verdict.missesTurns() ? "Raise the limit" : "Wait for it to catch up") + useAuto + ".";
-            case STUCK_KEYS -> figures.heldBuckets() == 0 ? "No other key is behind." : HELD_BUCKETS_ADVICE;
+            case STUCK_KEYS ->
+                figures.heldBuckets() > 0
+                        ? QueueProblems.KEY_MEMORY_ADVICE
+                        : verdict.late() == null ? "No other key is behind." : "";
             case NEEDS_CONSUMERS ->
                 "Add consumers, or make them faster." + (figures.tenants() == null ? TENANTS_ADVICE : "");
             case NO_CONSUMERS -> "Start a consumer.";

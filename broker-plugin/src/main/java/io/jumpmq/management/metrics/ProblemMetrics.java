@@ -4,7 +4,6 @@ import io.jumpmq.management.api.ProblemCounts;
 import io.jumpmq.management.api.ProblemKind;
 import io.jumpmq.management.api.ProblemKind.Severity;
 import io.jumpmq.management.node.Node;
-import java.util.EnumSet;
 
 /** The number of this node's problems of each kind, and a series for each of the most serious problems of its queues. */
 final class ProblemMetrics {
@@ -33,7 +32,7 @@ final class ProblemMetrics {
                         "severity",
                         problem.severity()));
         for (ProblemKind kind : ProblemCounts.KINDS) {
-            for (Severity severity : EnumSet.of(kind.severity(false), kind.severity(true))) {
+            for (Severity severity : kind.severities()) {
                 families.gauge(
                         "problems",
                         "Problems of this node and of the queues that it leads, as 'jumpmq problems' lists them",

@@ -205,7 +205,8 @@ export class Incident {
     }
 
     #tenantButtons(verdict, listed) {
-        const [failing, flooding, limited] = [verdict?.failing_tenant, verdict?.flooding_tenant, verdict?.limited_tenant].map(name => listed.find(row => row.tenant === name));
+        const names = [verdict?.failing_tenant, verdict?.flooding_tenant ?? verdict?.occupying_tenant, verdict?.limited_tenant];
+        const [failing, flooding, limited] = names.map(name => listed.find(row => row.tenant === name));
         const tenants = this.#tenants;
         if (failing) {
             return [button("Limit the tenant…", () => tenants.manage(failing.tenant, "rate"))];

@@ -12,13 +12,15 @@ import java.util.stream.IntStream;
  */
 final class CapacityModel {
     final Capacities limits;
+    final int maxParkedKeys;
 
     private final ElasticModel model;
     private final NumberedKeys keys;
     private final BitSet seenTenants = new BitSet();
     private boolean hasReachedLines;
 
-    CapacityModel(Capacities limits, ElasticModel model, NumberedKeys keys) {
+    CapacityModel(Capacities limits, int maxParkedKeys, ElasticModel model, NumberedKeys keys) {
+        this.maxParkedKeys = maxParkedKeys;
         this.limits = limits;
         this.model = model;
         this.keys = keys;
@@ -44,7 +46,7 @@ final class CapacityModel {
     }
 
     private boolean mayBeBehindParkedKey(int key) {
-        return model.retries.parkedKeys() > limits.parkedKeys()
+        return model.retries.parkedKeys() > maxParkedKeys
                 && IntStream.range(0, keys.count())
                         .anyMatch(other -> model.retries.isParked(other)
                                 && model.shareTenant(key, other)

@@ -82,7 +82,7 @@ class DeliveryWindowsTest {
         }
         test.publish(keys);
 
-        test.pass(7_000);
+        test.pass(4_999); // After that, the other consumer may take its keys.
 
         assertThat(consumer.unacknowledged()).isBetween(least, most);
     }

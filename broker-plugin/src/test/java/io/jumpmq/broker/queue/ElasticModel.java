@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -18,9 +19,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -47,7 +51,7 @@ import java.util.stream.Stream;
  * </ol>
  *
  * <p>With {@link Balance#LOAD} and {@link Balance#AUTO}, 5 and 6 hold apart from the balancer's moves. With {@link
- * Balance#FREE}, every member counts as the owner of every bucket.
+ * Balance#FREE}, every member counts as the owner of every bucket, and so it does of a lent bucket.
  */
 final class ElasticModel {
     /** A published message. */
@@ -115,10 +119,15 @@ final class ElasticModel {
     boolean hasRestarted;
 
     ElasticModel(
-            ElasticSettings settings, Capacities limits, RetryModel retries, NumberedKeys keys, EventCounts counts) {
+            ElasticSettings settings,
+            Capacities limits,
+            int maxParkedKeys,
+            RetryModel retries,
+            NumberedKeys keys,
+            EventCounts counts) {
         this.keys = keys;
         this.counts = counts;
-        this.capacities = new CapacityModel(limits, this, keys);
+        this.capacities = new CapacityModel(limits, maxParkedKeys, this, keys);
         this.trials = new TrialModel(keys, counts);
         trials.hasTenants = settings.tenants() != null;
         this.retries = retries;
@@ -523,15 +532,26 @@ final class ElasticModel {
     }
 
     boolean owns(Assignment assignment, QueueConsumer consumer, int bucket) {
+        if (lenders().contains(assignment.ownerOf(bucket))) {
+            return ElasticMember.of(consumer).borrows();
+        }
         return settings.balance() == Balance.FREE || idOf(consumer).equals(assignment.ownerOf(bucket));
+    }
+
+    /** The ids of the members that lend their buckets. {@code LendingTest} checks when they do. */
+    Set<String> lenders() {
+        return consumers.stream()
+                .filter(consumer -> ElasticMember.of(consumer).lends())
+                .map(ElasticModel::idOf)
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
     void checkParked(StuckFigures figures, long nowMillis) {
         require(!retries.release(nowMillis), "9: a delay has outlasted its time", nowMillis);
-        int limit = capacities.limits.parkedKeys();
+        int limit = capacities.maxParkedKeys;
         require(figures.parkedKeys() == Math.min(retries.parkedKeys(), limit), "9: wrong parked keys", figures);
         require((figures.heldBuckets() > 0) == (retries.parkedKeys() > limit), "9: wrong held buckets", figures);
-        counts.add("buckets held beyond the limit on parked keys", figures.heldBuckets());
+        counts.add("buckets held for lack of memory", figures.heldBuckets());
         require(
                 figures.pausedKeys()
                         == IntStream.range(0, bucketOfKey.length)

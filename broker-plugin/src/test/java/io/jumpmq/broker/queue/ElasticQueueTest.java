@@ -133,7 +133,7 @@ class ElasticQueueTest {
     void membersBeyondTheNumberOfBucketsStandBy() {
         List<QueueConsumer> all =
                 IntStream.range(0, BUCKETS + 2).mapToObj(i -> join("m" + i)).toList();
-
+        test.pass(100); // The joins of a large fleet share their reassignments.
         assertThat(all).filteredOn(QueueConsumer::standsBy).hasSize(2);
         assertThat(snapshot().members())
                 .filteredOn(member -> member.state() == State.STANDBY)

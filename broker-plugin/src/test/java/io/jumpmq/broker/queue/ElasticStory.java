@@ -69,7 +69,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private static final long NEVER = Long.MAX_VALUE;
 
     private final NumberedKeys keys = new NumberedKeys(1 + random.nextInt(60), oneOf(2, 3, 3, 6, 15));
-    private final Capacities capacities = DrawnCapacities.from(random);
+    private final Capacities capacities = DrawnCapacities.withoutLateRetries(random);
+    private final int maxParkedKeys = DrawnCapacities.parkedKeys(random);
     private final int namedPercent = oneOf(0, 50, 100);
     private final boolean isQuorum = random.nextBoolean();
     private final long maxLength = oneOf(5, 40, 1_000_000, 1_000_000);
@@ -105,9 +106,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                     oneOf(List.of(Balance.values())),
                     percent(50) ? tenants() : null),
             capacities,
+            maxParkedKeys,
             new RetryModel(retry, deliveryLimit),
             keys,
             counts);
+    private Set<String> lenders = new HashSet<>();
     private final BucketLog log = new BucketLog();
     private final RecordingTarget target = new RecordingTarget(this::deadLetter);
     private final List<QueueEntry> deadLetters = new ArrayList<>();
@@ -363,6 +366,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     @Override
+    public boolean hasKeyMemory() {
+        return queue.keys().figures().parkedKeys() < maxParkedKeys;
+    }
+
+    @Override
     public long keepBytes() {
         return keepBytes;
     }
@@ -439,12 +447,16 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private void checkReceivers(Assignment owners) {
+        lenders.addAll(model.lenders());
         Map<String, QueueConsumer> active = model.activeConsumers();
         receivers.forEach((bucket, consumer) -> require(
-                active.containsValue(consumer) && model.owns(owners, consumer, bucket),
+                active.containsValue(consumer)
+                        && (model.owns(owners, consumer, bucket) || lenders.contains(owners.ownerOf(bucket))),
                 "delivered to another than the owner",
                 bucket));
         receivers.clear();
+        lenders = model.lenders();
+        counts.add("members that lend", lenders.size());
     }
 
     private void confirmDeadLetters() {
@@ -654,7 +666,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         KeyControl control = queue.keys();
         List<Outcome> both = switch (action) {
             case RETRY -> List.of(model.retries.retry(key), control.retry(name, now));
-            case PAUSE -> List.of(model.retries.pause(key, capacities.parkedKeys()), control.pause(name, now));
+            case PAUSE -> List.of(model.retries.pause(key, maxParkedKeys), control.pause(name, now));
             case RESUME -> List.of(model.retries.resume(key), control.resume(name, now));
             case SKIP ->
                 List.of(model.first(key) == null ? Outcome.NO_MESSAGE : Outcome.DONE, skip(name, model.first(key)));

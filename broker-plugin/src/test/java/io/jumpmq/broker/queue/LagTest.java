@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -201,17 +202,26 @@ class LagTest {
     }
 
     @Test
-    void aStalledMemberGetsNoBucketsFromOneThatLeaves() {
+    void theOthersServeTheKeysOfAStalledMemberAlsoWhenItGetsFurtherBuckets() {
         joinWorking("a");
         QueueConsumer leaving = joinWorking("b");
-        join("stalled", new RecordingChannel());
+        QueueConsumer stalled = join("stalled", new RecordingChannel(), 100);
         run(30, test::acknowledge);
-        assertThat(snapshot().assignment().bucketsOf("stalled")).isZero();
         assertThat(verdict().kind()).isEqualTo(Kind.SLOW_MEMBER);
         assertThat(verdict().member()).isEqualTo("stalled");
+        int held = stalled.unacknowledged();
+        Set<Integer> heldBuckets = snapshot().buckets().stream()
+                .filter(bucket -> "stalled".equals(bucket.holder()))
+                .map(ElasticSnapshot.Bucket::number)
+                .collect(Collectors.toSet());
 
         test.queue.remove(leaving, test.now);
-        assertThat(snapshot().assignment().bucketsOf("a")).isEqualTo(256);
+        run(10, test::acknowledge);
+
+        assertThat(stalled.unacknowledged()).isEqualTo(held).isLessThan(100);
+        assertThat(snapshot().buckets())
+                .filteredOn(bucket -> !heldBuckets.contains(bucket.number()))
+                .allMatch(bucket -> bucket.ready() == 0);
     }
 
     @Test
@@ -269,17 +279,6 @@ class LagTest {
             test.acknowledge(delivery);
         }
         assertThat(verdict().lagMillis()).isGreaterThan(2_000);
-    }
-
-    @Test
-    void aMemberWhoseOnlyPrefetchSlotWaitsLosesItsBuckets() {
-        working.add(new RecordingChannel());
-        join("a", working.get(0), 1);
-        joinWorking("b");
-        run(5, test::acknowledge);
-        publishFor("a", 1);
-        idle(30);
-        assertThat(snapshot().assignment().bucketsOf("a")).isZero();
     }
 
     @ParameterizedTest

@@ -63,7 +63,7 @@ class LineLimitTest {
 
     private static MessageQueue withLines(int lines, BucketLog log) {
         RecordingOutput output = new RecordingOutput();
-        output.capacities = new Capacities(lines, 2, 2, 2, 2, 2);
+        output.capacities = new Capacities(lines, 2, 2, 2, 2, 2, 2);
         return new MessageQueue(
                 "q", KeyedQueue.withTenants(Balance.KEYS, Map.of()).settings(), output, log, NOW);
     }

@@ -118,7 +118,8 @@ final class MeteredWorkload {
                 situation == Situation.BEYOND_LINES ? 32 : usual.lines(),
                 usual.tenantNumbers(),
                 usual.rememberedTenants(),
-                usual.parkedKeys(),
+                usual.unpackedKeys(),
+                usual.dueKeys(),
                 usual.keysInFlight(),
                 16);
         queue = new MessageQueue("q", rules(balance).settings(), output, log, now);

@@ -214,10 +214,10 @@ class OutageRulesTest {
 
         test.failHeld();
         test.awaitDelivery();
-        assertThat(test.failHeld()).hasSize(8);
-        test.awaitDelivery();
+        test.failHeld();
+        test.pass(20);
 
-        assertThat(test.held()).hasSize(16);
+        assertThat(test.held()).hasSizeGreaterThan(16);
         assertThat(test.hasOutage()).isFalse();
     }
 

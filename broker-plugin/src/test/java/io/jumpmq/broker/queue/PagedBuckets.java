@@ -69,13 +69,13 @@ final class PagedBuckets {
         this.log = log;
         output.capacities = capacities;
         storage = new QueueStorage(KeyedQueue.rules(settings).settings(), log, output);
-        buckets = new Buckets(settings, capacities, this::move);
+        buckets = new Buckets(settings, capacities, () -> true, this::move);
         pager = new Pager(0, storage, total);
         tenants = hasTenants
                 ? new Tenants<>(declared, storage.states(), 100, 100, name -> buckets.newTenant(name, false))
                 : null;
         entries = new EntrySource(buckets, new MessageKeys(settings), new KeySpread(settings, event -> {}), tenants);
-        paging = new BucketPaging(buckets, pager, entries, storage);
+        paging = new BucketPaging(buckets, pager, entries, storage, capacities.unpackedKeys());
         loads = new BucketLoads(buckets, paging, pager, output);
         IntStream.range(0, memberCount).forEach(i -> members.add(newMember()));
         buckets.reassign(bucket -> memberCount == 0 ? null : members.get(bucket % memberCount), 0);
@@ -83,7 +83,7 @@ final class PagedBuckets {
 
     /** The default capacities, except for the number of shared lines and the messages in a load. */
     static Capacities capacities(int lines, int loadMessages) {
-        return new Capacities(lines, 100, 100, 100, 64, loadMessages);
+        return new Capacities(lines, 100, 100, 100, 100, 64, loadMessages);
     }
 
     private LineOwner newMember() {

@@ -213,9 +213,10 @@ class ParkedKeysTest {
     }
 
     @Test
-    void beyondTheLimitOfParkedKeysAFailingKeyBlocksItsBucketUntilAnotherResumes() {
+    void withoutMemoryAFailingKeyBlocksItsBucketUntilAnotherResumes() {
         start(16, Balance.KEYS, RETRY);
-        for (int i = 0; i < KeyOperations.MAX_PARKED_KEYS; i++) {
+        test.output.keyMemory = () -> test.queue.keys().figures().parkedKeys() < 10_000;
+        for (int i = 0; i < 10_000; i++) {
             publish("bad" + i);
             work(1, 0);
         }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Workers postpone keys beside failures, outages, back-offs and failovers, in a queue with small internal limits. A
  * postponement that the queue has granted must hold and be counted, each key must stay in order, and those that it has
- * granted for years must stop no other key.
+ * granted for years must stop no other key while the node has memory.
  */
 class PostponementStoryTest {
     @Test
@@ -34,11 +34,10 @@ class PostponementStoryTest {
         Seeds.from(1, 100).run(Run::new, counts -> {
             System.out.println(counts);
             Stream.of(
-                            "postponements: DONE",
-                            "postponements: RETURNED",
+                            "postponements",
                             "postponements in an outage",
                             "failovers",
-                            "keys parked beyond the limit by a new leader",
+                            "buckets held for lack of memory",
                             "exact counts")
                     .forEach(event -> assertThat(counts.of(event)).as(event).isPositive());
         });
@@ -58,13 +57,11 @@ class PostponementStoryTest {
         /** The time before which the queue has promised not to deliver a key. */
         private final Map<String, Long> promised = new HashMap<>();
 
-        /** The time until which a key waits, including those whose postponement the queue has shortened. */
-        private final Map<String, Long> waiting = new HashMap<>();
-
         /** The keys whose messages the workers always postpone for years. */
         private final Set<String> unwanted = new HashSet<>();
 
         private boolean hasFailedOver;
+        private boolean hasBackedOff;
         private int published;
 
         Run(long seed) {
@@ -77,6 +74,7 @@ class PostponementStoryTest {
                     .elastic(new ElasticSettings(
                             16, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of(), balance, tenants)));
             test.output.capacities = DrawnCapacities.from(random);
+            test.limitParkedKeys(DrawnCapacities.parkedKeys(random));
             test.failOver(); // The new queue has those limits.
         }
 
@@ -137,6 +135,7 @@ class PostponementStoryTest {
                 postpone(name, oneOf(500, 5_000, 60_000));
             } else if (choice < 17) {
                 trace("back off " + name);
+                hasBackedOff = true;
                 assertThat(test.request(BACK_OFF, name, 2_000)).isEqualTo(Outcome.DONE);
             } else if (random.nextInt(100) < failingPercent) {
                 trace("fail " + name);
@@ -147,16 +146,11 @@ class PostponementStoryTest {
         }
 
         private void postpone(String name, long millis) {
-            boolean hasRoom = test.queue.keys().figures().parkedKeys() < test.output.capacities.parkedKeys();
+            counts.add("postponements");
             counts.add("postponements in an outage", test.hasOutage() ? 1 : 0);
-            Outcome outcome = test.request(POSTPONE, name, millis);
-            trace("postpone " + name + " for " + millis + ": " + outcome);
-            counts.add("postponements: " + outcome);
-            assertThat(outcome).isEqualTo(hasRoom || millis <= 1_000 ? Outcome.DONE : Outcome.RETURNED);
-            waiting.put(keyOf(name), test.now + (outcome == Outcome.DONE ? millis : 1_000));
-            if (outcome == Outcome.DONE) {
-                promised.put(keyOf(name), test.now + millis);
-            }
+            trace("postpone " + name + " for " + millis);
+            assertThat(test.request(POSTPONE, name, millis)).isEqualTo(Outcome.DONE);
+            promised.put(keyOf(name), test.now + millis);
         }
 
         private void acknowledge(String name) {
@@ -176,18 +170,23 @@ class PostponementStoryTest {
                         .as("the time of %s", name)
                         .isGreaterThanOrEqualTo(promised.getOrDefault(keyOf(name), 0L));
             }
-            int postponed = (int)
-                    waiting.values().stream().filter(due -> due > test.now).count();
-            // A new leader counts a key only once it has offered its message.
-            assertThat(test.queue.keys().figures().postponedKeys()).isBetween(hasFailedOver ? 0 : postponed, postponed);
+            int postponed = (int) promised.entrySet().stream()
+                    .filter(key ->
+                            key.getValue() > test.now && !test.stuckKeys().contains(key.getKey()))
+                    .count();
+            // A new leader counts a key only once it has offered its message. A due key counts until it is its turn.
+            boolean mayBeLate = test.output.capacities.dueKeys() < keys || hasBackedOff;
+            assertThat(test.queue.keys().figures().postponedKeys())
+                    .isBetween(hasFailedOver ? 0 : postponed, mayBeLate ? keys : postponed);
             counts.add("exact counts", hasFailedOver ? 0 : postponed);
             counts.add(
-                    "keys parked beyond the limit by a new leader",
-                    Math.max(0, test.queue.keys().figures().parkedKeys() - test.output.capacities.parkedKeys()));
+                    "buckets held for lack of memory",
+                    test.queue.keys().figures().heldBuckets());
         }
 
-        /** The consumer acknowledges everything. Only the keys that were promised a wait of years may remain. */
+        /** The node has memory, and the consumer acknowledges everything. Only the keys that were promised a wait of years may remain. */
         private void drain() {
+            test.limitParkedKeys(Integer.MAX_VALUE);
             for (int seconds = 0; !expectedMessages().isEmpty(); seconds++) {
                 assertThat(seconds).as("the wait of %s", expectedMessages()).isLessThan(600);
                 test.pass(1_000);

@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /** A fake {@link QueueOutput} that records the queue's calls. */
 final class RecordingOutput implements QueueOutput {
@@ -27,6 +28,8 @@ final class RecordingOutput implements QueueOutput {
     long lastOutstandingBytes;
     long idBytes;
     long maxIdBytes = Long.MAX_VALUE;
+    long keyBytes;
+    BooleanSupplier keyMemory = () -> true;
 
     /** A queue reads them when it is created. */
     Capacities capacities = Capacities.DEFAULT;
@@ -40,6 +43,16 @@ final class RecordingOutput implements QueueOutput {
     public long holdIds(long bytes) {
         idBytes = bytes;
         return maxIdBytes;
+    }
+
+    @Override
+    public void holdKeys(long bytes) {
+        keyBytes = bytes;
+    }
+
+    @Override
+    public boolean hasKeyMemory() {
+        return keyMemory.getAsBoolean();
     }
 
     @Override

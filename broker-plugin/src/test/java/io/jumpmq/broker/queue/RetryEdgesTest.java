@@ -9,7 +9,6 @@ import static io.jumpmq.broker.queue.port.DeliveryRequest.Verb.POSTPONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.MessageHeader;
-import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -148,10 +147,9 @@ class RetryEdgesTest {
     // Pauses.
 
     @Test
-    void atTheLimitOnParkedKeysOnlyAKeyThatIsParkedAlreadyCanBePaused() {
+    void withoutMemoryOnlyAKeyThatIsParkedAlreadyCanBePaused() {
         test = new ScriptedQueue(elastic());
-        test.output.capacities = new Capacities(100, 100, 100, 2, 64, 100);
-        test.failOver();
+        test.limitParkedKeys(2);
         test.consume("c", 0);
         test.publish("retried");
         test.fail("retried");

@@ -89,6 +89,11 @@ final class ScriptedQueue implements ConsumerEndpoint {
         queue.update(rules.settings(), now);
     }
 
+    /** Gives the node memory for only this many parked keys. */
+    void limitParkedKeys(int count) {
+        output.keyMemory = () -> queue.keys().figures().parkedKeys() < count;
+    }
+
     // Publishers and consumers.
 
     /** The prefix with each number from 0 to {@code count - 1}. */

@@ -138,7 +138,7 @@ class SmallFleetTest {
 
     @Test
     void consumersAreNeededWhenTheOtherKeysFallBehindBesideAHotOne() {
-        start(Balance.AUTO, 0, 110);
+        start(Balance.AUTO, 1, 110);
         run(90, this::mostlyHot);
         Verdict verdict = run(45, this::anyKey).get(44);
         assertThat(verdict.kind()).isEqualTo(Kind.NEEDS_CONSUMERS);

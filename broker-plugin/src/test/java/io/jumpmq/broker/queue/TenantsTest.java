@@ -100,6 +100,7 @@ class TenantsTest {
                     .isEqualTo(Integer.parseInt(words[2]));
             tenants.add(words[0]);
             test.queue.acknowledge(delivery, test.now);
+            test.pass(0); // Further keys become due.
         }
         return tenants;
     }
@@ -161,6 +162,7 @@ class TenantsTest {
     void aTenantWithMoreFailingKeysThanCanBeParkedStopsOnlyItself() {
         RetrySettings slow = new RetrySettings(RetrySettings.Type.ALL, 60_000, 60_000, RetrySettings.LINEAR, false);
         test = new QueueUnderTest(rules(TenantRules.DEFAULT, Map.of()).retry(slow), log);
+        test.output.keyMemory = () -> test.queue.keys().figures().parkedKeys() < 10_000;
         IntStream.range(0, 20_000).forEach(i -> publish("bad", "k" + i));
         join(1);
         for (receive(); !buffer.isEmpty(); receive()) {

@@ -11,7 +11,6 @@ import static io.jumpmq.broker.queue.port.DeliveryRequest.Verb.EXTEND;
 import static io.jumpmq.broker.queue.port.DeliveryRequest.Verb.POSTPONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Outcome;
@@ -86,64 +85,49 @@ class WorkerRequestsTest {
 
     private void deliverWithRoomForTwoKeys(Rules rules, String... messages) {
         test = new ScriptedQueue(rules);
-        test.output.capacities = new Capacities(100, 100, 100, 2, 64, 100);
-        test.failOver();
+        test.limitParkedKeys(2);
         test.consume("c", 200);
         test.publish(messages);
     }
 
     @Test
-    void atTheLimitOnParkedKeysAPostponementLastsOnlyTheMinimumDelay() {
-        deliverWithRoomForTwoKeys(elastic(), "a", "b", "refused", "short", "backs off");
-        assertThat(test.request(POSTPONE, "a", 600_000)).isEqualTo(Outcome.DONE);
-        assertThat(test.request(POSTPONE, "b", 600_000)).isEqualTo(Outcome.DONE);
+    void withoutMemoryAPostponedKeyHoldsItsBucketUntilItIsDueAndIsNotRepeated() {
+        deliverWithRoomForTwoKeys(elastic().elastic(FEW_BUCKETS), "a", "b", "further");
+        test.request(POSTPONE, "a", 900_000);
+        test.request(POSTPONE, "b", 900_000);
 
-        assertThat(test.request(POSTPONE, "refused", 1_001)).isEqualTo(Outcome.RETURNED);
-        assertThat(test.request(POSTPONE, "short", 1_000)).isEqualTo(Outcome.DONE);
+        assertThat(test.request(POSTPONE, "further", 600_000)).isEqualTo(Outcome.DONE);
+        test.publish(names("k", 100));
+        assertThat(test.queue.keys().figures().heldBuckets()).isOne();
+        assertThat(test.held()).hasSizeBetween(80, 99);
+        test.held().forEach(test::ack);
 
-        assertThat(test.awaitDelivery()).isEqualTo(1_000);
-        assertThat(test.held()).contains("refused", "short");
+        assertThat(test.awaitDelivery()).isEqualTo(600_000);
+        assertThat(test.held()).startsWith("further").hasSizeGreaterThan(1);
         assertThat(test.failures().attempts()).isZero();
-        assertThat(test.request(BACK_OFF, "backs off", 5_000)).isEqualTo(Outcome.DONE);
     }
 
     @Test
-    void otherKeysAreDeliveredTogetherWithThoseThatCannotBePostponed() {
-        deliverWithRoomForTwoKeys(elastic().elastic(FEW_BUCKETS), names("unwanted", 40));
+    void heldBucketsContinueWithinASecondOfGettingMemory() {
+        deliverWithRoomForTwoKeys(elastic().elastic(FEW_BUCKETS), names("unwanted", 100));
         test.held().forEach(name -> test.request(POSTPONE, name, 600_000));
         test.publish(names("k", 100));
+        assertThat(test.held()).hasSizeLessThan(10);
 
+        test.limitParkedKeys(1_000);
         test.pass(1_000);
 
-        assertThat(test.held()).contains(names("k", 100));
+        assertThat(test.held()).containsExactlyInAnyOrder(names("k", 100));
+        assertThat(test.queue.keys().figures().heldBuckets()).isZero();
     }
 
     @Test
-    void aPlainQueueHasNoLimitOnPostponedMessages() {
+    void aPlainQueueNeedsNoKeyMemory() {
         deliverWithRoomForTwoKeys(plain(), "a", "b", "c");
         for (String name : test.held()) {
             assertThat(test.request(POSTPONE, name, 600_000)).isEqualTo(Outcome.DONE);
         }
         assertThat(test.awaitDelivery()).isEqualTo(600_000);
-    }
-
-    @Test
-    void aPostponementFromBeforeAFailoverStopsNoOtherKeyEvenIfItsPlaceIsTaken() {
-        deliverWithRoomForTwoKeys(elastic().elastic(FEW_BUCKETS), "a", "old");
-        test.request(POSTPONE, "old", 600_000);
-        test.failOver();
-        test.queue.keys().pause(key("x"), test.now);
-        test.queue.keys().pause(key("y"), test.now);
-        test.consume("c", 200);
-        test.publish(names("k", 100));
-        assertThat(test.held()).hasSize(101).doesNotContain("old");
-
-        // The limit still applies to the other keys.
-        test.fail("a");
-        test.queue.keys().resume(key("x"), test.now);
-        assertThat(test.queue.keys().figures().heldBuckets()).isOne();
-        test.queue.keys().resume(key("y"), test.now);
-        assertThat(test.queue.keys().figures().heldBuckets()).isZero();
     }
 
     private void beginOutage(String type, int keys) {

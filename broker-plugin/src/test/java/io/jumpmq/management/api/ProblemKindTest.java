@@ -40,7 +40,7 @@ class ProblemKindTest {
         List<String> severities = alertSeverities(kind);
 
         assertThat(severities)
-                .isSubsetOf(kind.severity(false).text(), kind.severity(true).text());
+                .isSubsetOf(kind.severities().stream().map(Severity::text).toList());
         assertThat(severities.contains("critical")).isEqualTo(kind.severity(true) == Severity.CRITICAL);
     }
 
@@ -54,7 +54,7 @@ class ProblemKindTest {
 
         assertThat(cells).hasSize(1);
         assertThat(Stream.of(Severity.values()).filter(severity -> cells.get(0).contains(severity.text())))
-                .containsOnly(kind.severity(false), kind.severity(true));
+                .containsExactlyElementsOf(kind.severities());
     }
 
     @ParameterizedTest

@@ -16,7 +16,8 @@ class TenantDocumentsTest {
             1,
             new Backlog("slow", 1, 0, 0, 0, 0, 0, TenantFigures.Hold.RATE),
             null,
-            new Backlog("big\n\u202e", 30_000, 0, 0, 0, 0, 0, null));
+            new Backlog("big\n\u202e", 30_000, 0, 0, 0, 0, 0, null),
+            null);
 
     private static Map<String, Object> verdict(Verdict.Kind kind, boolean showsNames) {
         return verdict(kind, TENANTS, showsNames);
@@ -56,7 +57,7 @@ class TenantDocumentsTest {
     @Test
     void anOutageOfTheWholeQueueIsNotBlamedOnOneTenant() {
         TenantFigures tenants = new TenantFigures(
-                9, 1, new Backlog("big", 2_000, 0, 0, 0, 0, 0, TenantFigures.Hold.OUTAGE), null, null);
+                9, 1, new Backlog("big", 2_000, 0, 0, 0, 0, 0, TenantFigures.Hold.OUTAGE), null, null, null);
 
         assertThat(verdict(Verdict.Kind.OUTAGE, tenants, true))
                 .containsEntry("summary", "Summary.")
@@ -67,7 +68,7 @@ class TenantDocumentsTest {
     @Test
     void anOutageOfTheOnlyTenantWithMessagesNamesIt() {
         TenantFigures tenants = new TenantFigures(
-                1, 1, new Backlog("big", 2_000, 0, 0, 0, 0, 0, TenantFigures.Hold.OUTAGE), null, null);
+                1, 1, new Backlog("big", 2_000, 0, 0, 0, 0, 0, TenantFigures.Hold.OUTAGE), null, null, null);
 
         assertThat(verdict(Verdict.Kind.OUTAGE, tenants, true)).containsEntry("limited_tenant", "big");
     }

@@ -1,5 +1,6 @@
 package io.jumpmq.stats.balance;
 
+import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import static io.jumpmq.stats.balance.Scenario.EVEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,16 +32,19 @@ class AutoBalanceTest {
     }
 
     @Test
-    void aStalledMemberLosesAllBucketsAndGetsItsShareBackSlowly() {
+    void theOthersServeAStalledMembersKeysAndItHasThemBackWhenItWorksAgain() {
         Fleet fleet = new Fleet(EVEN.withLoad(0.7), Balance.AUTO, 20, SEED).runUntil(10);
         fleet.setSpeed(0, 0);
-        assertThat(bucketsOfTheFirst(fleet.runUntil(25))).isZero();
-        assertThat(bucketsOfTheFirst(fleet.runUntil(60))).isZero();
-        assertThat(fleet.snapshot().figures().verdict().member()).isEqualTo(Fleet.id(0));
+        ElasticSnapshot stalled = fleet.runUntil(60).snapshot();
+        assertThat(stalled.figures().verdict().member()).isEqualTo(Fleet.id(0));
+        assertThat(stalled.buckets())
+                .filteredOn(bucket -> Fleet.id(0).equals(bucket.owner()) && bucket.holder() == null)
+                .hasSizeGreaterThan(SHARE / 2)
+                .allMatch(bucket -> bucket.ready() < 5);
 
         fleet.setSpeed(0, 1);
-        assertThat(bucketsOfTheFirst(fleet.runUntil(100))).isLessThan(SHARE / 2);
         assertThat(bucketsOfTheFirst(fleet.runUntil(270))).isBetween(SHARE * 8 / 10, SHARE * 11 / 10);
+        assertThat(fleet.p99(200, 270)).isLessThan(1);
     }
 
     @Test

@@ -67,7 +67,10 @@ public interface Backlog {
         return false;
     }
 
-    /** Whether a message's tenant, or its queue without tenants, has ready messages in other buckets, and not only parked ones. */
+    /**
+     * Whether a message's tenant, or its queue without tenants, has ready messages of other keys that are not parked. An
+     * elastic queue counts only those in other buckets.
+     */
     default boolean hasOtherReadyKeys(QueueEntry entry) {
         return false;
     }
@@ -79,6 +82,11 @@ public interface Backlog {
 
     /** The same for the other tenants, apart from the ready messages that a pause or a limit holds back. */
     default boolean hasOtherTenants(QueueEntry entry) {
+        return false;
+    }
+
+    /** Whether the queue has a consumer, and no pause or limit holds back a tenant, or with null a queue without tenants. */
+    default boolean mayDeliver(@Nullable Tenant tenant, long nowMillis) {
         return false;
     }
 
@@ -135,8 +143,17 @@ public interface Backlog {
 
     default void unpark(long keyId) {}
 
-    /** Lets the other keys of its bucket pass a parked key, even if it is beyond the limit on parked keys. */
-    default void exemptFromLimit(long keyId) {}
+    /**
+     * Notes that a key's delay has ended at this time, so that its first message has waited only since then.
+     *
+     * @param wasPostponed whether a worker has chosen the delay. The key's other messages then have not waited either
+     */
+    default void delayEnded(long keyId, long dueMillis, boolean wasPostponed) {}
+
+    /** The part of {@link #indexBytes} that single keys take. */
+    default long keyBytes() {
+        return 0;
+    }
 
     /**
      * Lets a key that has been unparked go before all others, as soon as its consumer and the limits allow. Returns false,

@@ -1,21 +1,26 @@
 package io.jumpmq.broker.queue.backlog;
 
-import io.jumpmq.broker.queue.port.KeyOperations;
-
 /**
- * The limits on an elastic queue's internal structures. They are not settings: a broker always uses the {@link #DEFAULT},
- * and simulations choose small ones, so that the code beyond each limit runs all the time. Each must be at least 2.
+ * The limits on an elastic queue's internal structures. They are not settings: a broker always uses the {@link #DEFAULT}, and
+ * simulations choose small ones, so that the code beyond each limit runs all the time. Each must be at least 2. The manual
+ * says what happens beyond each: {@code docs/operate/sizing.md}.
  *
  * @param lines once the tenants together have waiting messages in this many buckets, a tenant gets no more than its share
  * @param tenantNumbers how many tenants the log's index can tell apart
  * @param rememberedTenants beyond this many tenants, each new one replaces idle ones
- * @param parkedKeys how many keys can wait without stopping the other keys of their buckets
+ * @param unpackedKeys beyond this many parked keys, the queue packs them into a smaller and slower form
+ * @param dueKeys how many keys whose delay has ended compete for the consumers at once. The tenants share this number
  * @param keysInFlight how many keys of one bucket may have an unsettled delivery
  * @param loadMessages how many messages one load reads for each of its purposes
  */
 public record Capacities(
-        int lines, int tenantNumbers, int rememberedTenants, int parkedKeys, int keysInFlight, int loadMessages) {
-
+        int lines,
+        int tenantNumbers,
+        int rememberedTenants,
+        int unpackedKeys,
+        int dueKeys,
+        int keysInFlight,
+        int loadMessages) {
     public static final Capacities DEFAULT =
-            new Capacities(100_000, 65_535, 16_384, KeyOperations.MAX_PARKED_KEYS, 64, Pager.MAX_LOAD_MESSAGES);
+            new Capacities(100_000, 65_535, 16_384, 4_096, 1_024, 64, Pager.MAX_LOAD_MESSAGES);
 }

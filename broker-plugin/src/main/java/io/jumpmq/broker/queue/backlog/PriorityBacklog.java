@@ -194,6 +194,11 @@ public final class PriorityBacklog implements Backlog {
     }
 
     @Override
+    public boolean hasOtherReadyKeys(QueueEntry entry) {
+        return count() - parkedCount() > 1;
+    }
+
+    @Override
     public Parked parked() {
         return new Parked(parkedCount(), parkedCount(), 0);
     }

@@ -73,6 +73,14 @@ public interface QueueOutput extends ForwardOutput {
         return Long.MAX_VALUE;
     }
 
+    /** Reports how much of the queue's memory its parked and failing keys take. */
+    default void holdKeys(long bytes) {}
+
+    /** Whether the node has memory for another parked key of this queue. */
+    default boolean hasKeyMemory() {
+        return true;
+    }
+
     /** Asks for a {@link MessageQueue#tick} soon. */
     default void wake() {}
 

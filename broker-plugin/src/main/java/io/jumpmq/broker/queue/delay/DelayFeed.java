@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.delay;
 
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
@@ -104,7 +105,7 @@ public final class DelayFeed implements Feed {
     }
 
     @Override
-    public @Nullable QueueEntry fetch(long nowMillis) {
+    public @Nullable QueueEntry fetch(Recipient recipient, long nowMillis) {
         return null;
     }
 

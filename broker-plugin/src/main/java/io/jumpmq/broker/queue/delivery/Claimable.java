@@ -32,9 +32,10 @@ public interface Claimable {
     int keep(Delivery delivery, @Nullable QueueConsumer consumer);
 
     /**
-     * Handles a claim to a message that the queue no longer has. Returns {@code Resumed.GONE}, unless an elastic queue
-     * keeps the message's bucket with that consumer, to preserve order. It then returns {@linkplain
-     * Resumed#holdsBucketOnly an attempt number} whose settlement frees the bucket.
+     * Answers a consumer that still works on a message which this leader does not have. An elastic queue gives the message's
+     * bucket to no other consumer meanwhile, so that the key stays in order. It returns
+     * {@linkplain Resumed#holdsBucketOnly an attempt number}, whose settlement frees the bucket. A plain queue returns
+     * {@code Resumed.GONE}, and so does any queue for a message that an operator has skipped.
      */
     int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer);
 

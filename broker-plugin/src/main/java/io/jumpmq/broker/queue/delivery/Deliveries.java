@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryHolder;
@@ -12,7 +13,6 @@ import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.retry.ChosenTimes;
-import io.jumpmq.broker.queue.retry.Recipient;
 import io.jumpmq.broker.queue.retry.Requeue;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stats.ConsumerCapacity;
@@ -34,6 +34,7 @@ public final class Deliveries implements Claimable {
     private final Retries retries;
     private final Relays relays;
     private final QueueStorage storage;
+    private final SkippedDeliveries skipped;
     private final QueueCounters counters;
     private final ConsumerCapacity capacity;
 
@@ -58,6 +59,7 @@ public final class Deliveries implements Claimable {
         this.retries = retries;
         this.relays = relays;
         this.storage = storage;
+        this.skipped = new SkippedDeliveries(storage.states());
         this.counters = counters;
         this.capacity = capacity;
     }
@@ -67,6 +69,7 @@ public final class Deliveries implements Claimable {
     public void deliverReady(long nowMillis) {
         relays.deliver(this, nowMillis);
         feed.deliver(this, nowMillis);
+        retries.reportMemory();
         noteBacklog(nowMillis);
     }
 
@@ -109,11 +112,13 @@ public final class Deliveries implements Claimable {
         consumer.endpoint().deliver(consumer, delivery);
     }
 
-    public @Nullable Delivery get(boolean noAck, long nowMillis) {
-        QueueEntry entry = consumers.control().mayFetch(nowMillis) ? feed.fetch(nowMillis) : null;
-        while (entry != null && retries.keepsPostponed(entry, nowMillis)) {
+    /** @param asking a client's get or an operator's move */
+    public @Nullable Delivery get(Recipient asking, boolean noAck, long nowMillis) {
+        Recipient recipient = consumers.control().recipientOf(asking);
+        QueueEntry entry = feed.fetch(recipient, nowMillis);
+        while (entry != null && retries.keepsWaiting(entry, nowMillis)) {
             ready.restoreParked(entry);
-            entry = feed.fetch(nowMillis);
+            entry = feed.fetch(recipient, nowMillis);
         }
         if (entry == null) {
             counters.countEmptyGet();
@@ -237,7 +242,7 @@ public final class Deliveries implements Claimable {
 
     @Override
     public int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer) {
-        return feed.holdBucket(claim, consumer);
+        return skipped.has(claim.position()) ? Resumed.GONE : feed.holdBucket(claim, consumer);
     }
 
     // Settling. A delivery that is not outstanding is ignored.
@@ -309,6 +314,9 @@ public final class Deliveries implements Claimable {
         if (holder != null) {
             holder.notePossibleSkip();
         }
+        if (held != null) {
+            skipped.add(stored.position());
+        }
         if (entry != null) {
             counters.countSkip();
             deadLetters.die(entry, DeathReason.REJECTED);
@@ -342,12 +350,11 @@ public final class Deliveries implements Claimable {
         deliverReady(nowMillis);
     }
 
-    /** A queue's consumers are paused while it retires, and it then fetches its messages itself. */
     private Recipient recipientOf(@Nullable QueueEntry held) {
         if (held == null || held.consumer() != null) {
             return Recipient.CONSUMER;
         }
-        return consumers.control().isPaused(DeliveryControl.Pause.RETIREMENT) ? Recipient.RELAY : Recipient.GET;
+        return consumers.control().recipientOf(Recipient.GET);
     }
 
     /** Puts a message back without a failure. Its key waits until the given time. */

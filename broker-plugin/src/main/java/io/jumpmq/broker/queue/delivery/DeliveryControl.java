@@ -2,9 +2,12 @@ package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.queue.limit.BackOff;
 import io.jumpmq.broker.queue.limit.Limiter;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
+import java.util.EnumSet;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,27 +19,31 @@ public final class DeliveryControl {
     /** A message that waits this long after the latest delivery shows that the queue is at its rate. */
     private static final long LONG_WAIT_MILLIS = 1_000;
 
-    /** A reason for which no consumer gets a message. */
+    /** A reason for which the queue hands out no message. Each lists the recipients that still get messages. */
     public enum Pause {
         /** An operator has paused the queue. */
-        OPERATOR,
-        /** The queue retires, and fetches its messages itself. */
-        RETIREMENT,
-        /** The queue has used up the deliveries that it allows during an outage and the recovery from it. */
-        OUTAGE,
-        /** A consumer works on a message from before a change of the key, which the queue no longer has. Its key could be any. */
-        UNKNOWN_KEY;
+        OPERATOR(Recipient.MOVE),
 
-        @SuppressWarnings("EnumOrdinal") // The bits are never stored.
-        private int bit() {
-            return 1 << ordinal();
+        /** The queue retires, and fetches its messages itself. */
+        RETIREMENT(Recipient.RELAY),
+
+        /** The queue has used up the deliveries that it allows during an outage and the recovery from it. */
+        OUTAGE(Recipient.GET, Recipient.MOVE, Recipient.RELAY),
+
+        /** A consumer works on a message from before a change of the key, which the queue no longer has. Its key could be any. */
+        UNKNOWN_KEY();
+
+        @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable.
+        private final Set<Recipient> exempt;
+
+        Pause(Recipient... exempt) {
+            this.exempt = Set.of(exempt);
         }
     }
 
     private final UnackedMessages unacked;
 
-    /** One bit for each {@link Pause} that is in effect. */
-    private int pauses;
+    private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
 
     /** Null if the queue has no limits. */
     private @Nullable Limiter limiter;
@@ -89,25 +96,49 @@ public final class DeliveryControl {
                 : OptionalLong.empty();
     }
 
-    /** Adds or removes a reason to stop all deliveries to consumers. After the last, the caller must deliver. */
+    /** Adds or removes a reason to hand out no message. After the last, the caller must deliver. */
     public void setPaused(Pause reason, boolean on) {
-        pauses = on ? pauses | reason.bit() : pauses & ~reason.bit();
+        if (on) {
+            pauses.add(reason);
+        } else {
+            pauses.remove(reason);
+        }
     }
 
     public boolean isPaused(Pause reason) {
-        return (pauses & reason.bit()) != 0;
+        return pauses.contains(reason);
     }
 
-    /** Whether a consumer may get a waiting message now. If only time must pass, this sets {@link #nextDeadline}. */
-    public boolean mayDeliver(long nowMillis) {
-        if (pauses != 0 || isFull()) {
+    /** Who gets a fetched message, if that is a client or an operator. A queue that retires refuses both, and fetches for itself. */
+    public Recipient recipientOf(Recipient asking) {
+        return isPaused(Pause.RETIREMENT) ? Recipient.RELAY : asking;
+    }
+
+    /** Whether a message may leave now. A relay passes it to another queue, so of the limits only a back-off's wait applies. */
+    public boolean allows(Recipient recipient, long nowMillis) {
+        if (!pauses.isEmpty() && !pauses.stream().allMatch(pause -> pause.exempt.contains(recipient))) {
             return false;
-        } else if (nowMillis >= nextMillis()) {
-            return true;
         }
-        isWaiting = true;
-        backedOffMillis = nowMillis < backOffNextMillis() ? backOffNextMillis() : backedOffMillis;
-        return false;
+        return recipient == Recipient.RELAY
+                ? backOffMillis(nowMillis).orElse(0) == 0
+                : !isFull() && nowMillis >= nextMillis();
+    }
+
+    /** As {@link #allows}, for a consumer that otherwise {@linkplain #await waits} for the message. */
+    public boolean mayDeliver(long nowMillis) {
+        boolean allows = allows(Recipient.CONSUMER, nowMillis);
+        if (!allows) {
+            await(nowMillis);
+        }
+        return allows;
+    }
+
+    /** Notes that it keeps a message from a consumer. If only time must pass, this sets {@link #nextDeadline}. */
+    public void await(long nowMillis) {
+        if (pauses.isEmpty() && !isFull()) {
+            isWaiting = true;
+            backedOffMillis = nowMillis < backOffNextMillis() ? backOffNextMillis() : backedOffMillis;
+        }
     }
 
     private boolean isFull() {
@@ -129,13 +160,6 @@ public final class DeliveryControl {
         return !isWaiting && mayDeliver(nowMillis);
     }
 
-    /** Whether the limits allow a get. A retirement passes the messages to other queues, so it only waits for a back-off. */
-    public boolean mayFetch(long nowMillis) {
-        return isPaused(Pause.RETIREMENT)
-                ? backOffMillis(nowMillis).orElse(0) == 0
-                : !isFull() && nowMillis >= nextMillis();
-    }
-
     /** Counts a delivery or a get against the rate. */
     void delivered(long nowMillis) {
         if (limiter != null && !isPaused(Pause.RETIREMENT)) {
@@ -150,12 +174,12 @@ public final class DeliveryControl {
 
     /** Whether a pause or a limit is in effect. Consumers then take turns after each delivery. */
     public boolean isRestricted() {
-        return pauses != 0 || limiter != null || backOff != null;
+        return !pauses.isEmpty() || limiter != null || backOff != null;
     }
 
     /** Whether a pause or a limit holds back the ready messages now. */
     boolean holdsBack() {
-        return pauses != 0 || isWaiting || isFull();
+        return !pauses.isEmpty() || isWaiting || isFull();
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.delivery;
 
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
@@ -49,8 +50,8 @@ public interface Feed {
      */
     void followUp(Deliveries deliveries, long nowMillis);
 
-    /** Removes the message for a get; null if there is none in memory. */
-    @Nullable QueueEntry fetch(long nowMillis);
+    /** Removes the message for a get; null if there is none in memory that may leave now. */
+    @Nullable QueueEntry fetch(Recipient recipient, long nowMillis);
 
     /** Whether a get must wait because the next message is paged out; see {@code MessageQueue.awaitsLoad}. */
     boolean awaitsLoad(boolean accumulates, long nowMillis);

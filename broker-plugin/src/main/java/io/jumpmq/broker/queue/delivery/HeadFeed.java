@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.delivery;
 
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.backlog.Pager;
@@ -149,8 +150,8 @@ public final class HeadFeed implements Feed {
     }
 
     @Override
-    public @Nullable QueueEntry fetch(long nowMillis) {
-        return next(nowMillis) == null ? null : ready.take();
+    public @Nullable QueueEntry fetch(Recipient recipient, long nowMillis) {
+        return consumers.control().allows(recipient, nowMillis) && next(nowMillis) != null ? ready.take() : null;
     }
 
     @Override

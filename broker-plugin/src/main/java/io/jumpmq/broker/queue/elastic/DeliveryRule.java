@@ -7,74 +7,86 @@ import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
+import io.jumpmq.broker.queue.elastic.lines.UnsortedLine;
+import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
 import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.limit.Recipient;
+import io.jumpmq.broker.queue.stats.Obstacle;
+import io.jumpmq.broker.queue.tenant.Tenant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether a message may leave an elastic queue now. Every delivery, get, retry and relay asks here. */
 final class DeliveryRule {
-    /** What keeps a message from leaving. If several things do, the first applies. */
-    enum Obstacle {
-        /** Its tenant is paused, limited, or held back for an outage or a trial. */
-        TENANT,
-        /** It is newer than a change of a ring, for which the queue waits. */
-        GATE,
-        /** Its key is parked, or unsettled deliveries of its key or bucket must be settled first. */
-        ORDER,
-        /** The whole queue is paused or limited. */
-        QUEUE,
-        NONE
-    }
-
     private final Buckets buckets;
+    private final ElasticMembers members;
     private final DeliveryControl control;
 
-    DeliveryRule(Buckets buckets, DeliveryControl control) {
+    DeliveryRule(Buckets buckets, ElasticMembers members, DeliveryControl control) {
         this.buckets = buckets;
+        this.members = members;
         this.control = control;
     }
 
-    /** For a line's first message, which may be paged out. The taker is null for a get. */
-    Obstacle obstacleTo(MessageLine line, @Nullable LineOwner taker, long nowMillis) {
+    /** For a line's first message, which may be paged out, and a taker that has room. */
+    Obstacle obstacleTo(MessageLine line, LineOwner taker, long nowMillis) {
         SharedLine shared = line.shared();
-        return obstacle(shared.tenant(), shared.bucket(), line.headPosition(), line.head(), taker, nowMillis);
+        Obstacle obstacle =
+                obstacle(shared.tenant(), shared.bucket(), line.headPosition(), line.head(), taker, nowMillis);
+        return shared.isBlocked() && obstacle.compareTo(Obstacle.MEMORY) > 0 ? Obstacle.MEMORY : obstacle;
     }
 
     /** For a new or relayed message, which is in no line and is meant for its bucket's owner. */
     Obstacle obstacleTo(BucketEntry entry, long nowMillis) {
         BucketLine bucket = buckets.line(entry.bucket());
-        LineOwner owner =
-                Objects.requireNonNullElse(bucket.owner(), buckets.turns().pool());
-        return obstacle(entry.tenant(), bucket, entry.position(), entry, owner, nowMillis);
+        return obstacle(entry.tenant(), bucket, entry.position(), entry, ownerOf(bucket), nowMillis);
     }
 
-    /** If only time must pass for a consumer's message, this sets the queue's timer. */
     private Obstacle obstacle(
             TenantBacklog tenant,
             BucketLine bucket,
             long position,
             @Nullable BucketEntry entry,
-            @Nullable LineOwner taker,
+            LineOwner taker,
             long nowMillis) {
-        boolean isGet = taker == null;
-        if (isGet
-                ? fetchableAtMillis(tenant) > nowMillis
-                : !buckets.restraints().allows(tenant, nowMillis)) {
+        Recipient recipient = taker == buckets.gets() ? buckets.gets().recipient() : Recipient.CONSUMER;
+        if (tenant.opensAtMillis(recipient) > nowMillis) {
             return Obstacle.TENANT;
         } else if (buckets.order().isGated(position) && (entry == null || !entry.relayed())) {
             return Obstacle.GATE;
         } else if (!buckets.order().allows(bucket, position, entry, taker)) {
             return Obstacle.ORDER;
         }
-        return (isGet ? control.mayFetch(nowMillis) : control.mayDeliver(nowMillis)) ? Obstacle.NONE : Obstacle.QUEUE;
+        return control.allows(recipient, nowMillis) ? Obstacle.NONE : Obstacle.QUEUE;
     }
 
-    /** When a tenant is no obstacle to a get any more. */
-    long fetchableAtMillis(TenantBacklog tenant) {
-        return tenant.fetchableAtMillis(isRetiring());
+    /** Whether neither the queue nor this tenant, if there is one, keeps all its messages from the consumers. */
+    boolean isOpen(@Nullable Tenant tenant, long nowMillis) {
+        return (tenant == null || tenant.opensAtMillis() <= nowMillis) && control.allows(Recipient.CONSUMER, nowMillis);
     }
 
-    boolean isRetiring() {
-        return control.isPaused(DeliveryControl.Pause.RETIREMENT);
+    /** What a line's first message waits for, including what the turns check before they offer it to a consumer. */
+    Obstacle waitOf(MessageLine line, long nowMillis) {
+        if (line instanceof UnsortedLine) {
+            return Obstacle.SORTING;
+        } else if (line.shared().tenant().hasOutage()) {
+            return Obstacle.TENANT; // Even while a probe may leave.
+        }
+        BucketLine bucket = line.shared().bucket();
+        Obstacle obstacle = obstacleTo(line, ownerOf(bucket), nowMillis);
+        if (obstacle == Obstacle.ORDER && bucket.unsettled() == 0) {
+            return Obstacle.CONSUMER; // The bucket's owner has no consumer.
+        } else if (obstacle != Obstacle.NONE) {
+            return obstacle;
+        } else if (buckets.order().awaitsOwnKey(line)) {
+            return Obstacle.ORDER;
+        } else if (!members.hasRoom(ownerOf(bucket))) {
+            return Obstacle.CONSUMER;
+        }
+        return line.head() == null ? Obstacle.DISK : Obstacle.NONE;
+    }
+
+    private LineOwner ownerOf(BucketLine bucket) {
+        return Objects.requireNonNullElse(bucket.owner(), buckets.turns().pool());
     }
 }

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.elastic;
 
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
@@ -8,11 +9,10 @@ import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.Deliveries;
 import io.jumpmq.broker.queue.delivery.Feed;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
-import io.jumpmq.broker.queue.elastic.DeliveryRule.Obstacle;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
 import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
-import io.jumpmq.broker.queue.elastic.lines.FetchTurns;
+import io.jumpmq.broker.queue.elastic.lines.GetOwner;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
@@ -28,6 +28,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * docs/decisions/0014-elastic-queue.md}.
  */
 public final class ElasticFeed implements Feed {
+    private static final long MEMORY_RETRY_MILLIS = 1_000;
+
     private final BucketBacklog ready;
     private final Gate gate;
     private final Buckets buckets;
@@ -71,7 +74,7 @@ public final class ElasticFeed implements Feed {
         this.loads = ready.parts().loads();
         this.lag = ready.parts().lag();
         lag.adopt(settings.limits());
-        this.rule = new DeliveryRule(buckets, consumers.control());
+        this.rule = ready.parts().rule();
         this.claimed = new ClaimedBuckets(buckets, consumers.control());
         this.earlier = ready.parts().earlier();
         this.consumers = consumers;
@@ -162,8 +165,13 @@ public final class ElasticFeed implements Feed {
         if (isClosed) {
             return QueueEntry.NEVER;
         }
+        // The node does not tell a queue when another queue's keys have released memory.
+        long retryMillis =
+                buckets.parked().hasBlockingKeys() ? ready.nowMillis() + MEMORY_RETRY_MILLIS : QueueEntry.NEVER;
         return Math.min(
-                Math.min(nextExpiryMillis(), buckets.restraints().nextDeadline()),
+                Math.min(
+                        Math.min(nextExpiryMillis(), retryMillis),
+                        buckets.restraints().nextDeadline()),
                 Math.min(members.nextDeadline(), lag.nextDeadline(unacked)));
     }
 
@@ -172,15 +180,33 @@ public final class ElasticFeed implements Feed {
     @Override
     public @Nullable QueueConsumer passThrough(QueueEntry entry) {
         BucketEntry arriving = (BucketEntry) entry;
-        return rule.obstacleTo(arriving, ready.nowMillis()) == Obstacle.NONE && buckets.isFirst(arriving)
-                ? members.next(entry)
-                : null;
+        QueueConsumer consumer =
+                mayLeave(arriving, ready.nowMillis()) && buckets.isFirst(arriving) ? members.next(entry) : null;
+        ElasticMember member = ElasticMember.of(consumer);
+        if (member != null) {
+            member.hadRoom();
+        }
+        return consumer;
     }
 
     @Override
     public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry, long nowMillis) {
         ready.setTime(nowMillis);
-        return rule.obstacleTo((BucketEntry) entry, nowMillis) == Obstacle.NONE ? members.next(entry) : null;
+        return mayLeave((BucketEntry) entry, nowMillis) ? members.next(entry) : null;
+    }
+
+    private boolean mayLeave(BucketEntry entry, long nowMillis) {
+        return await(rule.obstacleTo(entry, nowMillis), entry.tenant(), nowMillis) == Obstacle.NONE;
+    }
+
+    /** Sets the queue's timer if time alone removes what keeps a message from a consumer. Returns that obstacle. */
+    private Obstacle await(Obstacle obstacle, TenantBacklog tenant, long nowMillis) {
+        if (obstacle == Obstacle.TENANT) {
+            buckets.restraints().holdsBack(tenant, nowMillis);
+        } else if (obstacle == Obstacle.QUEUE) {
+            consumers.control().await(nowMillis);
+        }
+        return obstacle;
     }
 
     @Override
@@ -193,12 +219,14 @@ public final class ElasticFeed implements Feed {
         lag.balance(unacked, nowMillis);
         members.reviewWindows(nowMillis);
         buckets.restraints().review(nowMillis);
+        buckets.stopBlocking();
         dropExpired(nowMillis);
         do {
             while (serveNext(deliveries, nowMillis)) {
                 dropExpired(nowMillis);
             }
         } while (buckets.restraints().releaseOne(nowMillis));
+        ready.parts().paging().packParkedKeys();
         startLoad();
         consumers.endWaits(this);
     }
@@ -234,15 +262,20 @@ public final class ElasticFeed implements Feed {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
                 continue;
             }
-            switch (rule.obstacleTo(line, taker, nowMillis)) {
+            switch (await(rule.obstacleTo(line, taker, nowMillis), shared.tenant(), nowMillis)) {
                 case TENANT -> buckets.restraints().setAside(shared.ranked());
-                case GATE, ORDER -> buckets.place(shared); // Deliveries have closed its bucket since it was placed.
+
                 case QUEUE -> {
+                    taker.hadRoom();
                     turns.awake().keepTurn(owner);
                     return false;
                 }
                 case NONE -> hasDelivered |= offer(consumer, line, deliveries, nowMillis);
+                default -> buckets.place(shared); // Deliveries have closed its bucket since it was placed.
             }
+        }
+        if (consumer != null && !owner.hasInMemory() && !turns.pool().hasInMemory()) {
+            owner.hadRoom();
         }
         if (hasDelivered || consumer != null) {
             loads.supply(owner);
@@ -280,7 +313,7 @@ public final class ElasticFeed implements Feed {
     @Override
     public boolean isLoadingFor(QueueConsumer consumer) {
         ElasticMember member = ElasticMember.of(consumer);
-        if (members.awaitsNumbers(consumer)) {
+        if (members.awaitsNumbers(consumer) || members.roster().hasPendingChange()) {
             return true;
         }
         return loads.isInFlight()
@@ -300,20 +333,20 @@ public final class ElasticFeed implements Feed {
     // Gets.
 
     @Override
-    public @Nullable QueueEntry fetch(long nowMillis) {
+    public @Nullable QueueEntry fetch(Recipient recipient, long nowMillis) {
         ready.setTime(nowMillis);
-        MessageLine line = nextToFetch(nowMillis);
-        if (line == null || line.head() == null || rule.obstacleTo(line, null, nowMillis) != Obstacle.NONE) {
+        MessageLine line = nextToFetch(recipient, nowMillis);
+        if (line == null || line.head() == null) {
             return null;
         }
         loads.tookOldest();
-        buckets.fetches().served(line.shared().tenant());
+        buckets.gets().served(line.shared().tenant());
         return ready.take(line);
     }
 
     @Override
     public boolean awaitsLoad(boolean accumulates, long nowMillis) {
-        MessageLine line = nextToFetch(nowMillis);
+        MessageLine line = nextToFetch(consumers.control().recipientOf(Recipient.MOVE), nowMillis); // Any get may follow.
         if (line == null && buckets.unsorted().maySort()) {
             startLoad();
             return !loads.isIdle();
@@ -324,27 +357,23 @@ public final class ElasticFeed implements Feed {
         return true;
     }
 
-    /** The line whose first message the next get takes, once that is in memory and the queue's limits allow it. */
-    private @Nullable MessageLine nextToFetch(long nowMillis) {
-        FetchTurns fetches = buckets.fetches();
-        for (TenantBacklog tenant = fetches.next(rule.isRetiring(), nowMillis);
-                tenant != null;
-                tenant = fetches.next(rule.isRetiring(), nowMillis)) {
-            SharedLine shared = fetches.oldestOf(
-                    tenant, one -> !one.isStopped() && rule.obstacleTo(one.front(), null, nowMillis) != Obstacle.ORDER);
-            MessageLine line = shared == null ? null : shared.front();
-            Obstacle obstacle = line == null ? Obstacle.ORDER : rule.obstacleTo(line, null, nowMillis);
-            if (line == null || obstacle == Obstacle.GATE) {
-                fetches.postpone(tenant, QueueEntry.NEVER);
-            } else if (obstacle == Obstacle.TENANT) {
-                fetches.postpone(tenant, rule.fetchableAtMillis(tenant));
-            } else if (hasExpired(line, nowMillis)) {
-                drop(line, DeathReason.EXPIRED);
-            } else {
+    /** The line whose first message the next get takes, once that is in memory. */
+    private @Nullable MessageLine nextToFetch(Recipient recipient, long nowMillis) {
+        GetOwner gets = buckets.gets();
+        gets.serve(recipient);
+        while (true) {
+            MessageLine line = gets.next(candidate -> obstacleToGet(candidate, nowMillis));
+            if (line == null || !hasExpired(line, nowMillis)) {
                 return line;
             }
+            drop(line, DeathReason.EXPIRED);
         }
-        return null;
+    }
+
+    /** No get waits for the queue's limits, but a tenant that is held back must return when its time has come. */
+    private Obstacle obstacleToGet(MessageLine line, long nowMillis) {
+        Obstacle obstacle = rule.obstacleTo(line, buckets.gets(), nowMillis);
+        return obstacle == Obstacle.TENANT ? await(obstacle, line.shared().tenant(), nowMillis) : obstacle;
     }
 
     @Override
@@ -379,6 +408,7 @@ public final class ElasticFeed implements Feed {
         tenant.handedOut(ready.nowMillis());
         if (member != null) {
             turns.delivered(tenant, member);
+            member.received(ready.nowMillis());
         }
     }
 

@@ -31,6 +31,7 @@ record ElasticParts(
         ArrivalTimes arrivals,
         KeySpread spread,
         TrafficMeter traffic,
+        DeliveryRule rule,
         LagControl lag,
         ConsumerReview review,
         @Nullable TenantSurvey survey,

@@ -66,7 +66,7 @@ public final class ElasticStatistics {
     /** Adds what the keys' states say to a verdict. A queue whose messages are all postponed needs no consumer yet. */
     private static Verdict withKeys(Verdict verdict, StuckFigures stuck, int ready) {
         if (stuck.stuckKeys() > 0 || stuck.heldBuckets() > 0) {
-            return verdict.withStuckKeys();
+            return verdict.withStuckKeys(stuck.overdueKeys() > 0);
         }
         return verdict.kind() == Verdict.Kind.NO_CONSUMERS && stuck.parkedMessages() == ready ? Verdict.IDLE : verdict;
     }
@@ -99,7 +99,7 @@ public final class ElasticStatistics {
             if (holder != null) {
                 unsettled.merge(holder, line.unsettled(), Integer::sum);
             }
-            if (line.owner() instanceof ElasticMember awaited) {
+            if (line.responsible() instanceof ElasticMember awaited) {
                 backlogs.merge(awaited.id(), line.readyCount(), Integer::sum);
                 line.lines().stream()
                         .filter(part -> part.count() > 0)

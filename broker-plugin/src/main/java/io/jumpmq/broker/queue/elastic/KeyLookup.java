@@ -3,9 +3,11 @@ package io.jumpmq.broker.queue.elastic;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.KeyLine;
+import io.jumpmq.broker.queue.elastic.lines.ParkedKeys;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
+import io.jumpmq.broker.queue.index.PositionLine;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.tenant.Tenant;
 import io.jumpmq.broker.queue.tenant.Tenants;
@@ -29,14 +31,15 @@ public final class KeyLookup {
     public MessageSelection ofTenant(String name) {
         return new MessageSelection(
                 () -> parts.entries().linesOf(name),
+                position -> parts.entries().packedAfter(name, position),
                 message -> parts.messageKeys().tenantOf(message).equals(name));
     }
 
     /** A tenant whose counts include all its messages; null if some of them may not have been read yet. */
     public @Nullable Tenant countedTenant(String name) {
         Tenants<TenantBacklog> tenants = parts.tenants();
-        Tenant tenant = tenants == null ? null : tenants.find(name);
-        return tenant == null || tenant.number() == Tenants.NO_NUMBER ? null : tenant;
+        TenantBacklog tenant = tenants == null ? null : tenants.find(name);
+        return tenant == null || tenant.mayBeInCommonLine() ? null : tenant;
     }
 
     // In the next methods, a key is given by its hash and by its text, which names its tenant.
@@ -44,6 +47,7 @@ public final class KeyLookup {
     public MessageSelection ofKey(long hash, byte[] key) {
         return new MessageSelection(
                 () -> parts.entries().linesOf(hash, key),
+                position -> PositionLine.NONE,
                 message -> parts.messageKeys().hashOf(message) == hash);
     }
 
@@ -74,6 +78,7 @@ public final class KeyLookup {
         Set<SharedLine> lines = new HashSet<>();
         for (long hash : hashes) {
             BucketLine bucket = parts.buckets().lineOfKey(hash);
+            parts.buckets().unpack(bucket, hash);
             KeyLine own = parts.buckets().parked().lineOf(hash);
             counts.put(hash, own == null ? 0 : own.count());
             lines.addAll(bucket.sharedLines());
@@ -86,8 +91,10 @@ public final class KeyLookup {
 
     /** The hashes of the parked keys that have a message before a position. */
     public Stream<Long> parkedBefore(long position) {
-        return parts.buckets().parked().byAge().headMap(position).values().stream()
-                .map(KeyLine::hash);
+        ParkedKeys parked = parts.buckets().parked();
+        return Stream.concat(
+                parked.byAge().headMap(position).values().stream().map(KeyLine::hash),
+                parked.packed().keysBefore(position).boxed());
     }
 
     /**

@@ -6,20 +6,21 @@ import io.jumpmq.broker.queue.elastic.balancing.Interruptions;
 import io.jumpmq.broker.queue.elastic.balancing.Interruptions.Phase;
 import io.jumpmq.broker.queue.elastic.balancing.LagBalancer;
 import io.jumpmq.broker.queue.elastic.balancing.LagMeter;
-import io.jumpmq.broker.queue.elastic.balancing.MemberLag;
+import io.jumpmq.broker.queue.elastic.balancing.Lending;
 import io.jumpmq.broker.queue.elastic.balancing.OvertakenMembers;
 import io.jumpmq.broker.queue.elastic.diagnosis.Diagnosis;
 import io.jumpmq.broker.queue.elastic.diagnosis.MissingKeys;
 import io.jumpmq.broker.queue.elastic.diagnosis.UsefulConsumers;
 import io.jumpmq.broker.queue.elastic.diagnosis.VerdictEvents;
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
+import io.jumpmq.broker.queue.index.PositionLine;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
+import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.Verdict;
@@ -29,7 +30,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +54,7 @@ public final class LagControl {
     private final VerdictEvents events;
     private final UsefulConsumers useful;
     private final MissingKeys missingKeys;
+    private final LateMessages lateMessages;
 
     /** The verdict of the last round. */
     private Verdict measured = Verdict.IDLE;
@@ -62,8 +63,8 @@ public final class LagControl {
     private double busyMembers;
 
     /**
-     * The number of needed consumers that is reported in an interruption. At a limit, it is the number that the allowed
-     * deliveries keep busy. Otherwise it is the number from before.
+     * How many consumers the verdict asks for during an interruption, whose backlog says nothing about that. At a limit, it
+     * asks for as many as are busy. During a pause or an outage, it repeats what it asked for before.
      */
     private int neededInInterruption;
 
@@ -82,7 +83,9 @@ public final class LagControl {
             Interruptions interruptions,
             UsefulConsumers useful,
             MissingKeys missingKeys,
+            LateMessages lateMessages,
             Consumer<QueueEvent> events) {
+        this.lateMessages = lateMessages;
         this.useful = useful;
         this.missingKeys = missingKeys;
         this.meter = new LagMeter(buckets, members, arrivals, interruptions);
@@ -160,11 +163,13 @@ public final class LagControl {
         }
         Verdict verdict =
                 kind == null ? measured.withNeededConsumers(needed) : Verdict.forWholeQueue(kind, needed, oldest);
-        status = new Status(verdict, interruptions.pause(), interruptions.outage());
+        LateMessage late = lateMessages.find(unacked, nowMillis);
+        status = new Status(late == null ? verdict : verdict.with(late), interruptions.pause(), interruptions.outage());
     }
 
     /** Also sets the number of needed consumers for an interruption. */
     private void updateInterruptions(UnackedMessages unacked, long nowMillis) {
+        buckets.table().laggingTenants().forEach(tenant -> buckets.restraints().review(tenant, nowMillis));
         if (!isInterrupted()) {
             neededInInterruption = Math.min(status.verdict.neededConsumers(), activeMembers());
         }
@@ -226,6 +231,10 @@ public final class LagControl {
             moves.putAll(meter.failures().moves(round, nowMillis));
             members.roster().move(moves);
             members.review(nowMillis);
+            if (members.roster().balance() == Balance.AUTO
+                    && Lending.review(round.members(), buckets.turns().pool(), nowMillis)) {
+                members.assignBuckets(nowMillis);
+            }
         }
     }
 
@@ -257,11 +266,10 @@ public final class LagControl {
         overtakenMoves = overtaken.moves();
         Verdict diagnosed = Diagnosis.of(round, members.roster().balance(), meter.failures(), overtaken);
         measured = missingKeys.applyTo(useful.applyTo(diagnosed, round), unacked);
-        Stream<ElasticMember> stalled = round.members().stream()
-                .filter(lag -> lag.isStalled() && members.roster().balance() == Balance.AUTO)
-                .map(MemberLag::member);
+
         members.roster()
-                .avoid(Stream.concat(stalled, meter.failures().resting(round.toleranceMillis(), nowMillis))
+                .avoid(meter.failures()
+                        .resting(round.toleranceMillis(), nowMillis)
                         .map(ElasticMember::id)
                         .collect(Collectors.toUnmodifiableSet()));
         updateVerdict(unacked, nowMillis);

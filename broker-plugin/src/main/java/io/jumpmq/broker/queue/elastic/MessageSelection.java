@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.elastic;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -10,9 +11,12 @@ import java.util.stream.Stream;
 /** The messages of one key or one tenant of an elastic queue. The lines that have them may also have others. */
 public final class MessageSelection {
     private final Supplier<Stream<MessageLine>> lines;
+    private final LongUnaryOperator packedAfter;
     private final Predicate<Message> test;
 
-    MessageSelection(Supplier<Stream<MessageLine>> lines, Predicate<Message> test) {
+    /** @param packedAfter as {@link #nextPagedOut}, for the messages that are in no line because their keys are packed */
+    MessageSelection(Supplier<Stream<MessageLine>> lines, LongUnaryOperator packedAfter, Predicate<Message> test) {
+        this.packedAfter = packedAfter;
         this.lines = lines;
         this.test = test;
     }
@@ -26,11 +30,10 @@ public final class MessageSelection {
         lines.get().forEach(line -> line.visitInMemory(visitor));
     }
 
-    /** The position of the next paged-out message after this one; {@link Long#MAX_VALUE} if there is none. */
+    /** A lower bound for the position of the next paged-out message after this one; {@link Long#MAX_VALUE} if there is none. */
     public long nextPagedOut(long position) {
         return lines.get()
                 .mapToLong(line -> line.pagedOut().after(position))
-                .min()
-                .orElseThrow();
+                .reduce(packedAfter.applyAsLong(position), Math::min);
     }
 }

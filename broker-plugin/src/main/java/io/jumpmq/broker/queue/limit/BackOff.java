@@ -10,11 +10,6 @@ public final class BackOff {
     /** No rise lasts longer. */
     public static final long MAX_RISE_MILLIS = 60_000;
 
-    // The quick rise, which is that after an outage.
-    private static final double FIRST_PER_SECOND = 16;
-    private static final double DOUBLING_MILLIS = 250;
-    private static final int DOUBLINGS = 14;
-
     private static final long FIRST_SLOW_RISE_MILLIS = MAX_RISE_MILLIS / 8;
 
     /** The share of the measured rate at which a slow rise begins. */
@@ -24,7 +19,7 @@ public final class BackOff {
     private static final long MIN_MEASURED_MILLIS = 1_000;
 
     private long untilMillis;
-    private double nextMillis;
+    private Pacer pacer;
 
     /** The deliveries since the end of the wait. */
     private int delivered;
@@ -37,7 +32,7 @@ public final class BackOff {
 
     public BackOff(long untilMillis) {
         this.untilMillis = untilMillis;
-        this.nextMillis = (double) untilMillis;
+        this.pacer = newPacer();
     }
 
     /** The end of the wait. Any thread may call it, and the value may be slightly stale. */
@@ -47,13 +42,13 @@ public final class BackOff {
 
     /** The time from which the next delivery may leave. */
     public long nextMillis() {
-        return (long) nextMillis;
+        return pacer.nextMillis();
     }
 
     /** Applies a further request. It never shortens the wait. */
     public void extend(long endMillis, long nowMillis) {
         if (nowMillis >= untilMillis) {
-            boolean isRising = doublings(nowMillis) < DOUBLINGS;
+            boolean isRising = nowMillis < pacer.endMillis();
             slowRiseMillis =
                     isRising && accepted > 0 ? Math.min(MAX_RISE_MILLIS, 2 * slowRiseMillis) : FIRST_SLOW_RISE_MILLIS;
             accepted = isRising ? delivered : 0;
@@ -62,29 +57,24 @@ public final class BackOff {
         }
         accepted--;
         untilMillis = Math.max(untilMillis, endMillis);
-        nextMillis = (double) untilMillis;
+        pacer = newPacer();
     }
 
     /** Ends the wait for an operator. A quick rise follows. */
     public void end(long nowMillis) {
         untilMillis = nowMillis;
-        nextMillis = (double) nowMillis;
         accepted = 0;
         delivered = 0;
+        pacer = newPacer();
     }
 
     public void delivered(long nowMillis) {
-        double doublings = doublings(nowMillis);
-        if (nowMillis >= untilMillis && doublings < DOUBLINGS) {
-            double firstMillis = accepted > 0 ? measuredMillis / (MEASURED_SHARE * accepted) : 1_000 / FIRST_PER_SECOND;
-            nextMillis = Math.max(nextMillis, (double) nowMillis) + firstMillis / Math.pow(2, doublings);
-            delivered++;
-        }
+        delivered += pacer.delivered(nowMillis) ? 1 : 0;
     }
 
-    /** How often the rate has doubled. In a slow rise, that grows with the square of the time. */
-    private double doublings(long nowMillis) {
-        double millis = (double) (nowMillis - untilMillis);
-        return accepted > 0 ? DOUBLINGS * Math.pow(millis / slowRiseMillis, 2) : millis / DOUBLING_MILLIS;
+    private Pacer newPacer() {
+        return accepted > 0
+                ? Pacer.cautious(untilMillis, slowRiseMillis, measuredMillis / (MEASURED_SHARE * accepted))
+                : Pacer.steady(untilMillis, Pacer.DOUBLING_MILLIS);
     }
 }

@@ -29,7 +29,10 @@ public enum StateSlot {
     /** From which position on the messages were stored under the current key and tenant. */
     KEY_CHANGE(10),
     /** One record for each back-off of a tenant or of the whole queue. */
-    BACK_OFFS(11);
+    BACK_OFFS(11),
+
+    /** The positions of the latest messages that an operator has skipped while a consumer had them. */
+    SKIPPED(12);
 
     /** The slot's number in stored records. It must not change. */
     final byte number;

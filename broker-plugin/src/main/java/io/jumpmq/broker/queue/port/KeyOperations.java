@@ -22,9 +22,6 @@ public interface KeyOperations {
     /** A key counts as stuck once a delivery has been unacknowledged for this long. */
     int OVERDUE_MILLIS = 30_000;
 
-    /** The most keys that an elastic queue parks. */
-    int MAX_PARKED_KEYS = 10_000;
-
     /** The most paged-out messages that are read to find a key's first one. */
     int MAX_SEARCHED = 10_000;
 
@@ -69,7 +66,7 @@ public interface KeyOperations {
         NOT_PARKED,
         /** For {@link Action#RETRY}: an operator has paused the key. */
         PAUSED,
-        /** For {@link Action#PAUSE}: {@link #MAX_PARKED_KEYS} keys are already parked. */
+        /** For {@link Action#PAUSE}: the node has no memory for another parked key. */
         TOO_MANY_KEYS,
         /** For {@link Action#PAUSE} and {@link Action#RESUME}: the queue is not elastic. */
         NOT_ELASTIC

@@ -15,6 +15,9 @@ final class Admissions {
 
     private static final long YIELD_MILLIS = 100;
 
+    /** In this time after a back-off, about a hundred other messages can leave. */
+    private static final long REFUSED_YIELD_MILLIS = 1_000;
+
     private final KeyTable keys;
     private final Suspects suspects;
     private final SuspectTenants tenants;
@@ -41,7 +44,8 @@ final class Admissions {
         KeyState failing = entry.redelivered() ? keys.failureOf(entry) : null;
         if (failing != null
                 && (yieldsAfterRestart(failing, entry, retry, nowMillis)
-                        || yieldsToUntried(failing, entry, nowMillis))) {
+                        || yieldsToUntried(failing, entry, nowMillis)
+                        || yieldsAfterBackOffs(failing, entry, nowMillis))) {
             return false;
         }
         long trialMillis = suspects.earliestTrialMillis(entry, nowMillis);
@@ -119,6 +123,19 @@ final class Admissions {
         }
         state.yields++;
         keys.delay(state, entry, nowMillis + YIELD_MILLIS);
+        return true;
+    }
+
+    /**
+     * Delays a message that has been refused twice, so that other keys show whether the service refuses them too. Otherwise
+     * it would go first after each back-off, and begin the next before another message has left.
+     */
+    private boolean yieldsAfterBackOffs(KeyState state, QueueEntry entry, long nowMillis) {
+        if (state.backOffs < 2 || !state.isPostponed || state.yields > 0 || !ready.hasOtherReadyKeys(entry)) {
+            return false;
+        }
+        state.yields++;
+        keys.delay(state, entry, nowMillis + REFUSED_YIELD_MILLIS);
         return true;
     }
 }

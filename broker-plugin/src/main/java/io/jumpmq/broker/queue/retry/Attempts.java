@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.QueueSettings;

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.retry;
 
+import io.jumpmq.broker.queue.limit.Pacer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 
 /**
@@ -7,26 +8,24 @@ import io.jumpmq.broker.queue.log.QueueEntry;
  * attempts, so untried keys flow for as long as a few of them succeed. Retries and deliveries in flight cost nothing. Only an
  * outage with an empty budget is limited to probes.
  *
- * <p>After an outage the limit rises step by step, so that the backlog does not hit the recovering service in one burst. The
+ * <p>After an outage, a {@link Pacer} raises the rate. The
  * time between probes and the duration of the rise are proportional to the outage, so that a service which fails briefly and
  * often is used while it works.
  */
 final class FailureBudget {
     static final int SIZE = 150;
 
-    private static final long STEP_MILLIS = 250;
+    private static final long MIN_PROBE_INTERVAL_MILLIS = 250;
     static final long MAX_PROBE_INTERVAL_MILLIS = 5_000;
 
     /** The outage's duration so far, divided by this, is the time until the next probe. */
     private static final int PROBE_INTERVAL_DIVISOR = 20;
 
-    /** The outage's duration, divided by this, is that of the rise, unless its steps would be too long. */
+    /** The outage's duration, divided by this, is that of the rise, unless that would be slower than usual. */
     private static final int RISE_DIVISOR = 4;
 
-    /** In this many steps the limit doubles to more than 100,000 deliveries a second. */
-    private static final int RISING_STEPS = 14;
-
-    private static final int FIRST_PERMITS = 4;
+    /** A rise begins with this many deliveries at once, so that one bad message does not look like a new outage. */
+    private static final int FIRST_BURST = 4;
 
     /** The last of this many probes goes to whichever key has its turn, because the newest messages may all be bad, too. */
     private static final int PROBES_IN_CYCLE = 3;
@@ -46,13 +45,18 @@ final class FailureBudget {
     /** The number of failed first attempts since the last success. */
     private int spent;
 
-    /** The number of further deliveries that are allowed while there is a limit. */
+    /** The number of deliveries that may leave although the budget is empty, or the pacer allows none. */
     private int permits;
 
     private int probes;
     private long beganMillis;
-    private int risingSteps;
-    private long risingStepMillis;
+    /** The rise after the latest outage. */
+    private Pacer pacer = Pacer.steady(Long.MIN_VALUE, 1);
+
+    /** Whether the next delivery of the rise must wait until {@link #nextStepMillis}. */
+    private boolean isPaced;
+
+    private long doublingMillis;
     private long nextStepMillis = QueueEntry.NEVER;
 
     /** When the probe was delivered whose answer it awaits; {@link QueueEntry#NEVER} if there is none. */
@@ -86,6 +90,10 @@ final class FailureBudget {
     void delivered(long nowMillis) {
         if (phase != Phase.OPEN) {
             permits = Math.max(0, permits - 1);
+            if (isRising() && pacer.delivered(nowMillis) && pacer.nextMillis() > nowMillis) {
+                isPaced = true;
+                nextStepMillis = pacer.nextMillis();
+            }
             awaitedMillis = isProbing() ? Math.min(awaitedMillis, nowMillis) : awaitedMillis;
             updateGate();
         }
@@ -116,7 +124,9 @@ final class FailureBudget {
     /** Allows one more delivery, because an operator has asked for a retry, or a worker has postponed a probe. */
     void allowOne() {
         if (phase != Phase.OPEN) {
-            enter(phase, permits + 1, nextStepMillis);
+            permits++;
+            awaitedMillis = QueueEntry.NEVER;
+            updateGate();
         }
     }
 
@@ -124,40 +134,38 @@ final class FailureBudget {
 
     void beginOutage(long nowMillis) {
         beganMillis = nowMillis;
-        risingStepMillis = isRising() ? risingStepMillis : 1;
+        doublingMillis = isRising() ? doublingMillis : 1;
         probe(nowMillis);
     }
 
     /** Begins to probe, or returns to that after a rise that no success has confirmed. */
     void probe(long nowMillis) {
         probes = 0;
-        enter(Phase.PROBING, 0, nowMillis + probeIntervalMillis(nowMillis));
+        enter(Phase.PROBING, nowMillis + probeIntervalMillis(nowMillis));
     }
 
     private long probeIntervalMillis(long nowMillis) {
         long intervalMillis = (nowMillis - beganMillis) / PROBE_INTERVAL_DIVISOR;
-        return Math.max(STEP_MILLIS, Math.min(MAX_PROBE_INTERVAL_MILLIS, intervalMillis));
+        return Math.max(MIN_PROBE_INTERVAL_MILLIS, Math.min(MAX_PROBE_INTERVAL_MILLIS, intervalMillis));
     }
 
     /** Begins to raise the limit. If the outage has interrupted a rise, this one is no faster. */
     void rise(long nowMillis) {
-        long stepMillis = (nowMillis - beganMillis) / RISE_DIVISOR / RISING_STEPS;
-        risingStepMillis = Math.max(risingStepMillis, Math.min(STEP_MILLIS, stepMillis));
-        risingSteps = 0;
-        raiseLimit(nowMillis);
-    }
-
-    private void raiseLimit(long nowMillis) {
-        enter(Phase.RISING, FIRST_PERMITS << risingSteps++, nowMillis + risingStepMillis);
+        long millis = (nowMillis - beganMillis) / RISE_DIVISOR / Pacer.DOUBLINGS;
+        doublingMillis = Math.max(1, Math.max(doublingMillis, Math.min(Pacer.DOUBLING_MILLIS, millis)));
+        pacer = Pacer.steady(nowMillis, doublingMillis);
+        enter(Phase.RISING, pacer.endMillis());
+        permits = FIRST_BURST;
     }
 
     void open() {
-        enter(Phase.OPEN, 0, QueueEntry.NEVER);
+        enter(Phase.OPEN, QueueEntry.NEVER);
     }
 
-    private void enter(Phase next, int allowed, long stepMillis) {
+    private void enter(Phase next, long stepMillis) {
         phase = next;
-        permits = allowed;
+        permits = 0;
+        isPaced = false;
         nextStepMillis = stepMillis;
         awaitedMillis = QueueEntry.NEVER;
         updateGate();
@@ -171,7 +179,7 @@ final class FailureBudget {
         boolean isSpaced = isProbing() && isEmpty();
         gate.setPrefersNewest(isSpaced ? probes > 0 : 2 * spent >= SIZE);
         gate.setAwaitsProbe(awaitedMillis != QueueEntry.NEVER);
-        gate.setPausedForOutage((isSpaced || isRising()) && permits == 0);
+        gate.setPausedForOutage((isSpaced || isPaced) && permits == 0);
     }
 
     // Timers.
@@ -199,8 +207,10 @@ final class FailureBudget {
             nextStepMillis = nowMillis + probeIntervalMillis(nowMillis);
             updateGate();
             return true;
-        } else if (risingSteps < RISING_STEPS) {
-            raiseLimit(nowMillis);
+        } else if (nowMillis < pacer.endMillis()) {
+            isPaced = false;
+            nextStepMillis = pacer.endMillis();
+            updateGate();
         } else {
             open();
         }

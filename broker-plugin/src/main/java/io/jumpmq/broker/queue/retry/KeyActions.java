@@ -3,15 +3,18 @@ package io.jumpmq.broker.queue.retry;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
+import java.util.function.BooleanSupplier;
 
 /** What operators do to a key's delay and pause; see {@link KeyOperations.Action}. */
 public final class KeyActions {
     private final KeyTable keys;
     private final Suspects suspects;
-    private final int maxParkedKeys;
+    private final KeyStates states;
+    private final BooleanSupplier hasKeyMemory;
 
-    KeyActions(KeyTable keys, Suspects suspects, int maxParkedKeys) {
-        this.maxParkedKeys = maxParkedKeys;
+    KeyActions(KeyTable keys, KeyStates states, Suspects suspects, BooleanSupplier hasKeyMemory) {
+        this.states = states;
+        this.hasKeyMemory = hasKeyMemory;
         this.keys = keys;
         this.suspects = suspects;
     }
@@ -39,8 +42,16 @@ public final class KeyActions {
         return Outcome.DONE;
     }
 
+    /** As {@link #retry}, for one of many keys. A packed key stays so, and follows as the consumers take the others. */
+    public void retryInTurn(long id, long nowMillis) {
+        if (!states.packed().shortenDelay(id, nowMillis)) {
+            retry(id);
+        }
+    }
+
     public Outcome pause(long id, byte[] key, long untilMillis, long nowMillis) {
-        if (!keys.hasRoomFor(id, maxParkedKeys)) {
+        KeyState known = keys.find(id);
+        if ((known == null || !known.isParked()) && !hasKeyMemory.getAsBoolean()) {
             return Outcome.TOO_MANY_KEYS;
         }
         keys.pause(keys.stateOf(id, key, nowMillis), untilMillis);

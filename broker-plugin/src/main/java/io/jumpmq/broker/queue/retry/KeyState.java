@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.retry;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stats.StuckKey;
+import io.jumpmq.broker.queue.tenant.Tenant;
 import java.util.Arrays;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,13 @@ public final class KeyState {
     final long id;
     final byte[] key;
     long sinceMillis;
+
+    /** Null if the queue has no tenants, or has seen no message of the key. */
+    @Nullable Tenant tenant;
+
+    /** Whether it counts towards the {@linkplain PackedKeys limit on due keys}. */
+    boolean isDue;
+
     boolean isPausedByOperator;
 
     /** When the operator's pause ends by itself; {@link QueueEntry#NEVER} if it does not, or if there is none. */
@@ -53,6 +61,13 @@ public final class KeyState {
 
     /** Whether a worker has postponed the message since its last failure, so that it does not make the key stuck. */
     boolean isPostponed;
+
+    // How often workers have backed off with the message, and the number of its tenant's successes at the latest time.
+    int backOffs;
+    long successesAtBackOff;
+
+    /** Whether the service has refused the message again although it has accepted others, so that only this key waits. */
+    boolean isRefusedAlone;
 
     /** The {@link Outage} that has counted the message's failures, with tenants the tenant's; null if none has. */
     @Nullable Outage outage;
@@ -94,6 +109,11 @@ public final class KeyState {
         return position;
     }
 
+    /** Since when it is stuck, if it is. */
+    public long sinceMillis() {
+        return sinceMillis;
+    }
+
     /** Whether its retry waits for the end of an outage, or for its turn as a probe. */
     public boolean awaitsEndOfOutage() {
         return dueMillis == AFTER_OUTAGE;
@@ -108,6 +128,9 @@ public final class KeyState {
             deliveryCount = 0;
             delays = 0;
             timeouts = 0;
+            backOffs = 0;
+            successesAtBackOff = 0;
+            isRefusedAlone = false;
             endedConsumerAtMillis = QueueEntry.NEVER;
             exemption = null;
             lastOutcome = null;
@@ -117,7 +140,7 @@ public final class KeyState {
     }
 
     /** Notes the counts of a message that a consumer has requeued, and makes it the failing one. */
-    void requeued(QueueEntry entry, Settlement how, StuckKey.@Nullable Exemption uncounted) {
+    void requeued(QueueEntry entry, @Nullable Settlement how, StuckKey.@Nullable Exemption uncounted) {
         follow(entry.position());
         acquiredCount = entry.acquiredCount();
         deliveryCount = entry.deliveryCount();
@@ -148,9 +171,9 @@ public final class KeyState {
         outage = next;
     }
 
-    /** Whether its message has never failed, so that nothing is left to remember once it is due. */
+    /** Whether its message has never failed or been refused, so that nothing is left to remember once it is delivered. */
     boolean isOnlyPostponed() {
-        return isPostponed && deliveryCount == 0 && timeouts == 0;
+        return isPostponed && deliveryCount == 0 && timeouts == 0 && backOffs == 0;
     }
 
     boolean isDelayed() {

@@ -7,14 +7,16 @@ import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stored.LogListener;
-import java.util.Collections;
+import io.jumpmq.broker.queue.tenant.Tenant;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,15 +34,13 @@ final class KeyTable implements Suspects.Turns {
 
     private final Backlog ready;
     private final PauseRecords pauses;
-    private final int keyBytes;
-    private final Map<Long, KeyState> stuck = new LinkedHashMap<>();
-    private final Map<Long, KeyState> view = Collections.unmodifiableMap(stuck);
-    /** The keys that are not in {@link #stuck}, because they only have a postponed message. */
-    private final Map<Long, KeyState> postponed = new LinkedHashMap<>(0);
+    private final KeyStates states;
+    private final int maxUnpacked;
 
-    /** Those of them whose time has not come. The others only keep the counts of earlier failures. */
+    /** The postponed keys whose time has not come, apart from the packed ones. */
     private final Set<KeyState> notDue = new HashSet<>(0);
 
+    /** The keys whose delays have an end, apart from the packed ones. */
     private final TreeSet<KeyState> scheduled = new TreeSet<>(BY_DUE_TIME);
 
     /** The keys that an operator has paused for a duration. */
@@ -52,55 +52,41 @@ final class KeyTable implements Suspects.Turns {
     /** The keys whose last attempt was a trial in which the consumer went away. Only the statistics use it. */
     private final Set<KeyState> crashing = new HashSet<>(0);
 
-    private long footprint;
     private int pausedKeys;
-    private long oldestSinceMillis = QueueEntry.NEVER;
     private long nextDueMillis = QueueEntry.NEVER;
 
-    /** @param keyBytes the memory that each key takes, without its text */
-    KeyTable(Backlog ready, PauseRecords pauses, int keyBytes) {
-        this.keyBytes = keyBytes;
+    /** How many of the scheduled keys could not be packed at the last attempt, at most. */
+    private int unpackable;
+
+    /** @param maxUnpacked beyond this many scheduled keys, it packs some */
+    KeyTable(Backlog ready, PauseRecords pauses, KeyStates states, int maxUnpacked) {
         this.ready = ready;
         this.pauses = pauses;
+        this.states = states;
+        this.maxUnpacked = maxUnpacked;
     }
 
-    /** The stuck keys by id, the oldest first. */
-    Map<Long, KeyState> stuck() {
-        return view;
-    }
-
-    Stream<KeyState> all() {
-        return Stream.concat(stuck.values().stream(), postponed.values().stream());
-    }
-
+    /** Finds a key, and unpacks it if necessary. Its state is valid until the next {@link #endDelays}. */
     @Nullable KeyState find(long id) {
-        KeyState state = stuck.get(id);
-        return state == null ? postponed.get(id) : state;
+        KeyState state = states.unpacked(id);
+        return state == null ? unpack(id) : state;
     }
 
-    /** Whether a key is parked already, or fewer than this many keys are. */
-    boolean hasRoomFor(long id, int maxParkedKeys) {
-        KeyState state = find(id);
-        return (state != null && state.isParked()) || ready.parked().keys() < maxParkedKeys;
-    }
-
-    /** Finds or adds a key. It stays until a change leaves it neither parked nor with a failing message. */
+    /** Finds or adds a key, and makes it stuck. It stays until a change leaves it neither parked nor with a failing message. */
     KeyState stateOf(long id, byte[] key, long nowMillis) {
         KeyState state = find(id);
         if (state == null) {
             state = new KeyState(id, key, nowMillis);
-            footprint += keyBytes + state.key.length;
+            states.add(state);
         }
-        if (stuck.putIfAbsent(id, state) == null) {
-            postponed.remove(id);
-            state.sinceMillis = nowMillis;
-            oldestSinceMillis = Math.min(oldestSinceMillis, nowMillis);
-        }
+        states.setStuck(state, nowMillis);
         return state;
     }
 
     KeyState stateOf(QueueEntry entry, long nowMillis) {
-        return stateOf(idOf(entry), ready.keyOf(entry.message()), nowMillis);
+        KeyState state = stateOf(idOf(entry), ready.keyOf(entry.message()), nowMillis);
+        state.tenant = state.isDue ? state.tenant : ready.tenantOf(entry);
+        return state;
     }
 
     /** Finds or adds a message's key, and makes the message its failing one unless an earlier message is. */
@@ -114,7 +100,7 @@ final class KeyTable implements Suspects.Turns {
 
     /** The key whose failing message this is; null if there is none. */
     @Nullable KeyState failureOf(QueueEntry entry) {
-        KeyState state = stuck.isEmpty() && postponed.isEmpty() ? null : find(idOf(entry));
+        KeyState state = states.isEmpty() ? null : find(idOf(entry));
         return state != null && state.position == entry.position() ? state : null;
     }
 
@@ -139,10 +125,23 @@ final class KeyTable implements Suspects.Turns {
         release(state);
     }
 
+    /** The same for all keys whose failing messages have one of these positions. */
+    void forgetMessages(LongPredicate hasLeft) {
+        long[] ids = Stream.concat(states.unpacked(), states.packed().copies())
+                .filter(state -> hasLeft.test(state.position))
+                .mapToLong(KeyState::id)
+                .toArray();
+        Arrays.stream(ids).forEach(id -> forgetMessage(Objects.requireNonNull(find(id))));
+    }
+
     // Delays.
 
+    /** A past time if keys should be packed. */
     long nextDueMillis() {
-        return timedPauses.isEmpty() ? nextDueMillis : Math.min(nextDueMillis, timedPauses.first().pausedUntilMillis);
+        long millis = hasTooManyUnpacked()
+                ? 0
+                : Math.min(nextDueMillis, states.packed().nextDueMillis());
+        return timedPauses.isEmpty() ? millis : Math.min(millis, timedPauses.first().pausedUntilMillis);
     }
 
     /** Delays a key for its message. No delay lasts beyond the message's expiry. */
@@ -153,24 +152,52 @@ final class KeyTable implements Suspects.Turns {
     /** Lets a key wait for a time that a worker has chosen. Its message keeps its counts, but is no longer failing. */
     void postpone(KeyState state, QueueEntry entry, long dueMillis) {
         state.requeued(entry, Settlement.RETURN, StuckKey.Exemption.OUTCOME);
-        state.isPostponed = true;
+        state.isPostponed = !state.isRefusedAlone;
         crashing.remove(state);
         state.setOutage(null);
         delay(state, entry, dueMillis);
         state.isDueByChoice = true;
     }
 
-    /** Ends the delays that are due. A key's outage may withhold it instead. */
+    /** Ends the delays that are due, as far as the limit on due keys allows, and packs keys if there are too many. */
     void endDelays(long nowMillis) {
-        while (!scheduled.isEmpty() && nextDueMillis <= nowMillis) {
-            KeyState state = scheduled.first();
-            if (state.isOnlyPostponed()) {
-                forgetMessage(state);
-            } else if (state.outage == null) {
-                release(state);
+        PackedKeys packed = states.packed();
+        while (Math.min(nextDueMillis, packed.nextDueMillis()) <= nowMillis) {
+            if (packed.nextDueMillis() <= nextDueMillis) {
+                endDelay(Objects.requireNonNull(unpack(packed.nextId())));
+            } else if (packed.mayBecomeDue(scheduled.first()) || !mayPack(scheduled.first())) {
+                endDelay(scheduled.first());
             } else {
-                state.outage.retryWhenServed(state);
+                pack(scheduled.first());
             }
+        }
+        if (hasTooManyUnpacked()) {
+            scheduled.descendingSet().stream()
+                    .filter(this::mayPack)
+                    .limit(scheduled.size() - maxUnpacked / 2)
+                    .toList()
+                    .forEach(this::pack);
+            unpackable = scheduled.size() - maxUnpacked / 2;
+        }
+    }
+
+    /** The key's outage may withhold it instead. */
+    private void endDelay(KeyState state) {
+        long dueMillis = state.dueMillis;
+        if (state.outage == null) {
+            release(state);
+        } else {
+            state.outage.retryWhenServed(state);
+        }
+        states.packed().setDue(state, !state.isPausedByOperator && state.position != KeyState.NO_MESSAGE);
+        ready.delayEnded(state.id, dueMillis, state.isPostponed && state.backOffs == 0);
+    }
+
+    /** Notes that a key's failing or postponed message is delivered. */
+    void delivered(KeyState state) {
+        states.packed().setDue(state, false);
+        if (state.isOnlyPostponed() && !state.isDelayed()) {
+            forgetMessage(state);
         }
     }
 
@@ -181,13 +208,21 @@ final class KeyTable implements Suspects.Turns {
         withheld.add(state);
     }
 
-    /** Brings the later retries of some keys forward to this time, unless a consumer has chosen theirs. */
-    void shortenDelays(long latestMillis, Predicate<KeyState> applies) {
+    /**
+     * Brings the later retries of some keys forward to this time, unless a consumer has chosen theirs.
+     *
+     * @param tenant the tenant of all keys that pass the test; null if that is not known
+     */
+    void shortenDelays(@Nullable Tenant tenant, long latestMillis, Predicate<KeyState> applies) {
+        Predicate<KeyState> isShortened = state -> !state.isDueByChoice && applies.test(state);
         scheduled.descendingSet().stream()
                 .takeWhile(state -> state.dueMillis > latestMillis)
-                .filter(state -> !state.isDueByChoice && applies.test(state))
+                .filter(isShortened)
                 .toList()
                 .forEach(state -> setDue(state, latestMillis));
+        if (states.packed().size() > states.packed().postponed()) {
+            states.packed().shortenDelays(tenant, latestMillis, isShortened);
+        }
     }
 
     /** See {@link Backlog#putFirst}. */
@@ -283,7 +318,10 @@ final class KeyTable implements Suspects.Turns {
         if (state.isScheduled()) {
             scheduled.add(state);
         }
-        nextDueMillis = scheduled.isEmpty() ? QueueEntry.NEVER : scheduled.first().dueMillis;
+        if (state.isScheduled() || state.isPaused() || state.position == KeyState.NO_MESSAGE) {
+            states.packed().setDue(state, false);
+        }
+        noteScheduled();
         pausedKeys += Boolean.compare(state.isPaused(), wasPaused);
         if (state.isParked() && !wasParked) {
             ready.park(state.id, isPausedByOperator);
@@ -297,19 +335,52 @@ final class KeyTable implements Suspects.Turns {
         pauses.update(state);
         notDue.remove(state);
         if (!state.isParked() && state.position == KeyState.NO_MESSAGE) {
-            postponed.remove(state.id);
-            footprint -= keyBytes + state.key.length;
+            states.remove(state);
         } else if (state.isPostponed && !state.isPaused()) {
-            postponed.put(state.id, state);
+            states.setPostponed(state);
             if (state.isDelayed()) {
                 notDue.add(state);
             }
-        } else {
-            return;
         }
-        stuck.remove(state.id);
-        oldestSinceMillis =
-                stuck.isEmpty() ? QueueEntry.NEVER : stuck.values().iterator().next().sinceMillis;
+    }
+
+    // Packing. A packed key stays parked in the backlog.
+
+    private boolean hasTooManyUnpacked() {
+        return scheduled.size() - unpackable > maxUnpacked;
+    }
+
+    /** The keys that are also in another collection, or wait for a worker's restart, are few. */
+    private boolean mayPack(KeyState state) {
+        return !state.isPausedByOperator
+                && state.endedConsumerAtMillis == QueueEntry.NEVER
+                && !crashing.contains(state)
+                && !awaitingTurn.containsKey(state);
+    }
+
+    private void pack(KeyState state) {
+        scheduled.remove(state);
+        notDue.remove(state);
+        states.pack(state);
+        noteScheduled();
+    }
+
+    private @Nullable KeyState unpack(long id) {
+        KeyState state = states.packed().unpack(id);
+        if (state != null) {
+            states.add(state);
+            scheduled.add(state);
+            if (state.isPostponed) {
+                notDue.add(state);
+            }
+            noteScheduled();
+        }
+        return state;
+    }
+
+    private void noteScheduled() {
+        nextDueMillis = scheduled.isEmpty() ? QueueEntry.NEVER : scheduled.first().dueMillis;
+        unpackable = Math.min(unpackable, scheduled.size());
     }
 
     // The log.
@@ -331,39 +402,33 @@ final class KeyTable implements Suspects.Turns {
                 apply(state, KeyState.AT_LIMIT, state.isPausedByOperator);
             }
         }
-        List.copyOf(stuck.values()).forEach(this::save);
+        states.unpacked().toList().forEach(this::save);
     }
 
     void clear() {
-        stuck.clear();
-        postponed.clear();
+        states.clear();
         notDue.clear();
         scheduled.clear();
         timedPauses.clear();
         awaitingTurn.clear();
         crashing.clear();
-        footprint = 0;
-        pausedKeys = 0;
-        oldestSinceMillis = QueueEntry.NEVER;
-        nextDueMillis = QueueEntry.NEVER;
-    }
 
-    long footprint() {
-        return footprint;
+        pausedKeys = 0;
+        noteScheduled();
     }
 
     StuckFigures figures() {
         Backlog.Parked parked = ready.parked();
         return new StuckFigures(
-                stuck.size(),
+                states.stuckCount(),
                 0,
                 false,
                 crashing.size(),
                 parked.keys(),
                 pausedKeys,
-                notDue.size(),
+                notDue.size() + states.packed().postponed(),
                 parked.messages(),
                 parked.heldBuckets(),
-                oldestSinceMillis);
+                states.oldestSinceMillis());
     }
 }

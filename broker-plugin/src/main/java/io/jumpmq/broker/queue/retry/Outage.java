@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.retry;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.retry.OutageEvidence.Marks;
 import io.jumpmq.broker.queue.retry.OutageEvidence.Streak;
+import io.jumpmq.broker.queue.tenant.Tenant;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +42,7 @@ final class Outage {
     /** The outage of the whole queue, if this one is a tenant's. */
     private final @Nullable Outage queue;
 
+    private final @Nullable Tenant tenant;
     private final Runnable noKeyFails;
 
     /** The keys whose retries wait for the end of the outage, in the order in which they serve as probes. */
@@ -63,11 +65,12 @@ final class Outage {
 
     /** Creates the outage of a whole queue. */
     Outage(OutageGate gate, KeyTable keys) {
-        this(gate, keys, null, () -> {});
+        this(gate, keys, null, null, () -> {});
     }
 
     /** @param noKeyFails runs when the last failing message has left */
-    Outage(OutageGate gate, KeyTable keys, @Nullable Outage queue, Runnable noKeyFails) {
+    Outage(OutageGate gate, KeyTable keys, @Nullable Outage queue, @Nullable Tenant tenant, Runnable noKeyFails) {
+        this.tenant = tenant;
         this.keys = keys;
         this.queue = queue;
         this.noKeyFails = noKeyFails;
@@ -256,7 +259,7 @@ final class Outage {
     }
 
     private void shortenDelays(long nowMillis) {
-        keys.shortenDelays(nowMillis, key -> key.outage != null && (queue == null || key.outage == this));
+        keys.shortenDelays(tenant, nowMillis, key -> key.outage != null && (queue == null || key.outage == this));
     }
 
     /** Counts a key whose message has begun to fail, or has left the queue. */

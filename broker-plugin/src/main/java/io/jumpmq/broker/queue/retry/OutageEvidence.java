@@ -22,11 +22,11 @@ final class OutageEvidence {
     /** What it knows of a failing message. */
     static final class Marks {
         // The number of successes at its first failure and at its latest; -1 before it has failed.
-        private long successesAtFirstFailure = -1;
-        private long successesAtLastFailure = -1;
+        long successesAtFirstFailure = -1;
+        long successesAtLastFailure = -1;
 
         /** When the attempt began that was its first failure. */
-        private long firstDeliveredMillis;
+        long firstDeliveredMillis;
     }
 
     /** The failures since the last success: the first few keys, the number of attempts, and the time of the first. */

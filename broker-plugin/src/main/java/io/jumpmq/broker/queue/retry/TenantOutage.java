@@ -21,7 +21,7 @@ final class TenantOutage implements OutageGate {
     TenantOutage(Tenant tenant, long id, KeyTable keys, Outage queue, Consumer<Tenant> noKeyFails) {
         this.tenant = tenant;
         this.id = id;
-        this.outage = new Outage(this, keys, queue, () -> noKeyFails.accept(tenant));
+        this.outage = new Outage(this, keys, queue, tenant, () -> noKeyFails.accept(tenant));
     }
 
     boolean isKnown() {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param largestBacklog the most ready messages of one member
  * @param withoutKey how many published messages had no key
  * @param crowdedBucket the bucket that received nearly all recent messages; -1 if there is none
- * @param heldBuckets the buckets that wait as a whole, because too many keys are parked
+ * @param heldBuckets the buckets that wait as a whole, because the node has no memory for their parked keys
  * @param troubleSinceMillis since when the queue has not kept up; meaningless while it does, apart from stuck keys. It
  *     starts again when the queue loses its last consumer, and when it gets a first one
  * @param oldestMillis the age of the oldest ready or unsettled message, stuck or not, at the last review

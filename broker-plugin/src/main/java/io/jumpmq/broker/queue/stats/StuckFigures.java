@@ -10,7 +10,7 @@ package io.jumpmq.broker.queue.stats;
  * @param parkedKeys the keys that wait for a retry, a postponed message or an operator while other keys pass them
  * @param postponedKeys the keys whose message a worker has postponed. They are not stuck
  * @param parkedMessages the ready messages that are known to belong to parked keys
- * @param heldBuckets buckets that wait as a whole, because too many keys are parked
+ * @param heldBuckets buckets that wait as a whole, because the node has no memory for their parked keys
  * @param oldestSinceMillis since when the oldest key is stuck, by the queue's clock; {@link Long#MAX_VALUE} if no key
  *     is stuck
  */

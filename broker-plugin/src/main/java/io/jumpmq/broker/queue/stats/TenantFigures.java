@@ -10,14 +10,23 @@ import org.jspecify.annotations.Nullable;
  * @param limited the one of those with the largest backlog; null if there is none
  * @param failing a tenant that has most of the queue's recent failures, and fails often; else null
  * @param flooding a tenant that is not held back, and whose backlog is far above that of most tenants; else null
+ * @param occupation null unless a tenant keeps the consumers from the others
  */
 public record TenantFigures(
         int total,
         int heldBack,
         @Nullable Backlog limited,
         @Nullable Backlog failing,
-        @Nullable Backlog flooding) {
-    public static final TenantFigures NONE = new TenantFigures(0, 0, null, null, null);
+        @Nullable Backlog flooding,
+        @Nullable Occupation occupation) {
+    public static final TenantFigures NONE = new TenantFigures(0, 0, null, null, null, null);
+
+    /**
+     * A tenant that has most of the queue's unsettled deliveries, and so most handlers, while other tenants wait.
+     *
+     * @param unsettled the number of all tenants' unsettled deliveries
+     */
+    public record Occupation(Backlog tenant, int unsettled) {}
 
     /** Why a tenant's messages wait although consumers could take them. */
     public enum Hold {

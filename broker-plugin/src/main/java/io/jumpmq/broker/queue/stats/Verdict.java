@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     attempt; else 0
  * @param stalledMembers how many members have long owed an acknowledgement. If there are any, a slow member is one of
  *     them. It is 0 in verdicts on failures or on the whole queue
+ * @param late null unless a message has waited too long. The queue then does not keep up
  */
 public record Verdict(
         Kind kind,
@@ -28,9 +29,23 @@ public record Verdict(
         int bucket,
         int prefetched,
         double failedShare,
-        int stalledMembers) {
+        int stalledMembers,
+        @Nullable LateMessage late) {
     /** The verdict on a queue without messages. */
     public static final Verdict IDLE = new Verdict(Kind.KEEPS_UP, 0, Age.NONE, null, -1, 0, 0, 0);
+
+    /** A verdict without a late message. */
+    public Verdict(
+            Kind kind,
+            int neededConsumers,
+            Age lag,
+            @Nullable String member,
+            int bucket,
+            int prefetched,
+            double failedShare,
+            int stalledMembers) {
+        this(kind, neededConsumers, lag, member, bucket, prefetched, failedShare, stalledMembers, null);
+    }
 
     /**
      * How long a message has waited.
@@ -43,7 +58,12 @@ public record Verdict(
 
     /** The possible verdicts. */
     public enum Kind {
+        /** No message has waited too long, and the queue knows of no other trouble. */
         KEEPS_UP,
+
+        /** A message has waited too long, and no other verdict explains that. */
+        BEHIND,
+
         /** One bucket receives more work than its member can do, or still has a backlog from such a period. */
         HOT_KEY,
         /** As {@link #HOT_KEY}, where that key is empty or is the queue's name, so that the publishers have set none. */
@@ -82,11 +102,12 @@ public record Verdict(
     }
 
     /**
-     * This verdict, adjusted for a queue that also has stuck keys. A verdict that reports a lag is not changed, because
-     * a lag is more urgent.
+     * This verdict, adjusted for a queue that also has stuck keys. A verdict that reports a lag is more urgent, unless the late
+     * message only waits behind a delivery that hangs.
      */
-    public Verdict withStuckKeys() {
-        return kind == Kind.KEEPS_UP ? forWholeQueue(Kind.STUCK_KEYS, neededConsumers, lag) : this;
+    public Verdict withStuckKeys(boolean hasOverdueKeys) {
+        boolean awaitsHang = kind == Kind.BEHIND && hasOverdueKeys && late != null && late.waitsFor() == Obstacle.ORDER;
+        return kind == Kind.KEEPS_UP || awaitsHang ? withKind(Kind.STUCK_KEYS) : this;
     }
 
     /** A verdict that names no member. */
@@ -95,11 +116,28 @@ public record Verdict(
     }
 
     public Verdict withNeededConsumers(int needed) {
-        return new Verdict(kind, needed, lag, member, bucket, prefetched, failedShare, stalledMembers);
+        return new Verdict(kind, needed, lag, member, bucket, prefetched, failedShare, stalledMembers, late);
     }
 
     public Verdict withKind(Kind other) {
-        return new Verdict(other, neededConsumers, lag, member, bucket, prefetched, failedShare, stalledMembers);
+        return new Verdict(other, neededConsumers, lag, member, bucket, prefetched, failedShare, stalledMembers, late);
+    }
+
+    /**
+     * This verdict for a queue that has a late message. It stays if it may explain the wait. A verdict on lag does not explain
+     * a standstill, unless its member has stopped acknowledging.
+     */
+    public Verdict with(LateMessage message) {
+        boolean explains = switch (kind) {
+            case KEEPS_UP -> false;
+            case STUCK_KEYS -> message.waitsFor() == Obstacle.ORDER;
+            case PAUSED, OUTAGE, NO_CONSUMERS -> true;
+            default -> !message.isStandstill() || isStall();
+        };
+        return explains
+                ? new Verdict(
+                        kind, neededConsumers, lag, member, bucket, prefetched, failedShare, stalledMembers, message)
+                : new Verdict(Kind.BEHIND, neededConsumers, message.age(), null, -1, 0, 0, 0, message);
     }
 
     /** As {@link #prefetched}, but 0 if the consumer has a prefetch limit. */

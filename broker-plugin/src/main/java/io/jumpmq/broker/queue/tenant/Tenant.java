@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.tenant;
 
 import io.jumpmq.broker.queue.limit.BackOff;
 import io.jumpmq.broker.queue.limit.Limiter;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
@@ -23,6 +24,7 @@ public abstract class Tenant {
     private long trialAtMillis = Long.MIN_VALUE;
     private long yieldsUntilMillis = Long.MIN_VALUE;
     private int unsettled;
+    private long successes;
     private @Nullable BackOff backOff;
 
     // Its deliveries and failures in the period of the latest one, and in the period before that.
@@ -130,22 +132,25 @@ public abstract class Tenant {
         return limiter.isAtRate(nowMillis);
     }
 
-    /** The time from which a consumer may get its next message; {@link QueueEntry#NEVER} if time alone does not allow that. */
+    /** As {@link #opensAtMillis(Recipient)}, for a consumer. */
     public final long opensAtMillis() {
-        long waitMillis = isStoppedForOutage() ? QueueEntry.NEVER : Math.max(trialAtMillis, yieldsUntilMillis);
-        return Math.max(waitMillis, fetchableAtMillis(false));
+        return opensAtMillis(Recipient.CONSUMER);
     }
 
     /**
-     * The same for a get. An outage and trials limit only the deliveries to consumers.
-     *
-     * @param isRetirement whether the get passes the message to another queue, which only a pause or the wait of a back-off prevents
+     * The time from which its next message may leave; {@link QueueEntry#NEVER} if time alone does not allow that. An outage and
+     * trials concern only consumers. A relay passes the message to another queue, so no limit applies to it.
      */
-    public final long fetchableAtMillis(boolean isRetirement) {
-        long limitMillis = limiter.isFull(unsettled) ? QueueEntry.NEVER : limiter.nextMillis();
+    public final long opensAtMillis(Recipient recipient) {
+        long pausedMillis = Math.max(rules.pausedUntilMillis(), backOffEndMillis());
+        if (recipient == Recipient.RELAY) {
+            return pausedMillis;
+        }
+        long limitMillis =
+                limiter.isFull(unsettled) ? QueueEntry.NEVER : Math.max(limiter.nextMillis(), backOffOpensAtMillis());
+        long waitMillis = isStoppedForOutage() ? QueueEntry.NEVER : Math.max(trialAtMillis, yieldsUntilMillis);
         return Math.max(
-                rules.pausedUntilMillis(),
-                isRetirement ? backOffEndMillis() : Math.max(limitMillis, backOffOpensAtMillis()));
+                Math.max(pausedMillis, limitMillis), recipient == Recipient.CONSUMER ? waitMillis : Long.MIN_VALUE);
     }
 
     private long backOffEndMillis() {
@@ -229,6 +234,15 @@ public abstract class Tenant {
     public final void failed(long nowMillis) {
         advancePeriod(nowMillis);
         failedInPeriod++;
+    }
+
+    /** Counts a message that a consumer has acknowledged. */
+    public final void succeeded() {
+        successes++;
+    }
+
+    public final long successes() {
+        return successes;
     }
 
     /** Counts an unsettled delivery. */

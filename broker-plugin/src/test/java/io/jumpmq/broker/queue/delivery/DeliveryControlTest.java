@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.delivery;
 
+import io.jumpmq.broker.queue.limit.Recipient;
 import static io.jumpmq.broker.queue.settings.DeliveryLimits.UNLIMITED;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -42,7 +43,8 @@ class DeliveryControlTest {
 
     @Test
     void withoutPausesAndLimitsEverythingMayLeaveAndNoTimerIsNeeded() {
-        assertThat(List.of(control.mayDeliver(0), control.mayPassThrough(0), control.mayFetch(0)))
+        assertThat(List.of(
+                        control.mayDeliver(0), control.mayPassThrough(0), control.allows(control.recipientOf(Recipient.GET), 0)))
                 .containsOnly(true);
         assertThat(List.of(
                         control.isRestricted(), control.holdsBack(), control.isAtLimit(0), control.limitsUnsettled()))
@@ -76,8 +78,10 @@ class DeliveryControlTest {
     void theRateAllowsTheNextDeliveryOrGetAfterItsInterval() {
         waitForRate();
 
-        assertThat(List.of(control.mayDeliver(6_019), control.mayFetch(6_019))).containsOnly(false);
-        assertThat(List.of(control.mayDeliver(6_020), control.mayFetch(6_020))).containsOnly(true);
+        assertThat(List.of(control.mayDeliver(6_019), control.allows(control.recipientOf(Recipient.GET), 6_019)))
+                .containsOnly(false);
+        assertThat(List.of(control.mayDeliver(6_020), control.allows(control.recipientOf(Recipient.GET), 6_020)))
+                .containsOnly(true);
         assertThat(control.nextDeadline()).isEqualTo(6_020);
     }
 
@@ -125,13 +129,15 @@ class DeliveryControlTest {
     @Test
     void theLimitOnUnsettledDeliveriesStopsDeliveriesAndGetsWithoutATimer() {
         control.adopt(ONE_UNSETTLED);
-        assertThat(List.of(control.mayDeliver(0), control.mayFetch(0), control.limitsUnsettled()))
+        assertThat(List.of(
+                        control.mayDeliver(0), control.allows(control.recipientOf(Recipient.GET), 0), control.limitsUnsettled()))
                 .containsOnly(true);
         assertThat(List.of(control.holdsBack(), control.isAtLimit(0))).containsOnly(false);
 
         holdOne();
 
-        assertThat(List.of(control.mayDeliver(0), control.mayPassThrough(0), control.mayFetch(0)))
+        assertThat(List.of(
+                        control.mayDeliver(0), control.mayPassThrough(0), control.allows(control.recipientOf(Recipient.GET), 0)))
                 .containsOnly(false);
         assertThat(List.of(control.holdsBack(), control.isAtLimit(0))).containsOnly(true);
         assertThat(control.nextDeadline()).isEqualTo(QueueEntry.NEVER);
@@ -142,7 +148,7 @@ class DeliveryControlTest {
         waitForRate();
         control.setPaused(Pause.RETIREMENT, true);
 
-        assertThat(control.mayFetch(5_500)).isTrue();
+        assertThat(control.allows(control.recipientOf(Recipient.GET), 5_500)).isTrue();
         control.delivered(5_500);
 
         assertThat(control.nextDeadline()).isEqualTo(6_020);

@@ -161,15 +161,22 @@ class FailureBudgetTest implements OutageGate {
     }
 
     @Test
-    void aRiseDoublesTheLimitAtEachStepAndThenLiftsIt() {
+    void aRiseDoublesTheRateAndThenLiftsTheLimit() {
         beginProbes();
+        now += 60_000;
         budget.rise(now);
+        long startMillis = now;
+        int[] byQuarterSecond = new int[14];
 
-        for (int limit = 4; limit <= 32_768; limit *= 2) {
-            assertThat(deliver()).isEqualTo(limit);
+        while (budget.isRising()) {
+            byQuarterSecond[(int) (now - startMillis) / 250] += deliver();
             step();
         }
 
+        assertThat(byQuarterSecond[0]).isEqualTo(4);
+        for (int i = 2; i < byQuarterSecond.length; i++) {
+            assertThat((double) byQuarterSecond[i] / byQuarterSecond[i - 1]).isBetween(1.7, 2.3);
+        }
         assertThat(deliver()).isEqualTo(100_000);
         assertThat(budget.nextDueMillis()).isEqualTo(QueueEntry.NEVER);
     }

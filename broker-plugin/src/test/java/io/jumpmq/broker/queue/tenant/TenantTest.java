@@ -4,6 +4,7 @@ import static io.jumpmq.broker.queue.settings.DeliveryLimits.UNLIMITED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.limit.BackOff;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.Rate;
@@ -23,8 +24,8 @@ class TenantTest {
         tenant.adopt(new TenantRules(1, DeliveryLimits.NONE, UNLIMITED, LATER));
 
         assertHeldUntilLater(Hold.PAUSE);
-        assertThat(tenant.fetchableAtMillis(false)).isEqualTo(LATER);
-        assertThat(tenant.fetchableAtMillis(true)).isEqualTo(LATER);
+        assertThat(tenant.opensAtMillis(Recipient.GET)).isEqualTo(LATER);
+        assertThat(tenant.opensAtMillis(Recipient.RELAY)).isEqualTo(LATER);
     }
 
     @Test
@@ -34,8 +35,8 @@ class TenantTest {
         tenant.setBackOff(new BackOff(LATER));
 
         assertHeldUntilLater(Hold.BACK_OFF);
-        assertThat(tenant.fetchableAtMillis(false)).isEqualTo(LATER);
-        assertThat(tenant.fetchableAtMillis(true)).isEqualTo(LATER);
+        assertThat(tenant.opensAtMillis(Recipient.GET)).isEqualTo(LATER);
+        assertThat(tenant.opensAtMillis(Recipient.RELAY)).isEqualTo(LATER);
         assertThat(tenant.backOffMillis(NOW)).isEqualTo(5_000);
         assertThat(tenant.backOffMillis(LATER + 1)).isZero();
     }
@@ -49,8 +50,8 @@ class TenantTest {
         assertThat(tenant.opensAtMillis()).isBetween(NOW + 1_000, NOW + 1_020);
         assertThat(tenant.restraint(NOW)).isEqualTo(Hold.RATE);
         assertThat(tenant.restraint(tenant.opensAtMillis())).isNull();
-        assertThat(tenant.fetchableAtMillis(false)).isEqualTo(tenant.opensAtMillis());
-        assertThat(tenant.fetchableAtMillis(true)).isLessThan(0);
+        assertThat(tenant.opensAtMillis(Recipient.GET)).isEqualTo(tenant.opensAtMillis());
+        assertThat(tenant.opensAtMillis(Recipient.RELAY)).isLessThan(0);
     }
 
     @Test
@@ -71,7 +72,7 @@ class TenantTest {
     void anOutageStopsConsumersButNoGet() {
         tenant.setStoppedForOutage(true);
         assertStopped(Hold.OUTAGE);
-        assertThat(tenant.fetchableAtMillis(false)).isLessThan(0);
+        assertThat(tenant.opensAtMillis(Recipient.GET)).isLessThan(0);
 
         tenant.setStoppedForOutage(false);
         assertOpen();

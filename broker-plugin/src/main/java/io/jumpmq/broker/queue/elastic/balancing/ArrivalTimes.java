@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue.elastic.balancing;
 
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionLine;
 import io.jumpmq.broker.queue.stats.Verdict.Age;
 import java.util.ArrayList;
 import java.util.List;

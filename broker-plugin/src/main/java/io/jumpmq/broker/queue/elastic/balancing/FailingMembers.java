@@ -148,7 +148,7 @@ public final class FailingMembers {
     /** The suspects that have failed too recently to get buckets. */
     public Stream<ElasticMember> resting(long toleranceMillis, long nowMillis) {
         return suspects.stream()
-                .filter(member -> !member.hasKeptUpSince(nowMillis - LagMeter.WINDOW * toleranceMillis));
+                .filter(member -> !member.hasKeptUpSince(nowMillis - LagMeter.PROBATION * toleranceMillis));
     }
 
     /** Returns the new owners' ids, by bucket, for the round that has just ended. */

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * many. The level is its utilisation: the work that arrives in its buckets, divided by its capacity.
  *
  * <ol>
- * <li>A stalled member, which has long acknowledged nothing, gives all its buckets to members that are not stalled.
+ *
  * <li>A member that is behind gives buckets to members that keep up, the most loaded bucket first, until it is at the
  *     target level. If it is already near that level, its lag is taken to be chance, and it gives nothing.
  * <li>If a member's {@linkplain #HEAVY heavy} buckets alone overload it, one of them goes to a member that can handle
@@ -38,13 +38,20 @@ public final class LagBalancer {
     /** Overloaded members are brought down to the members' mean level, but to no less than this. */
     private static final double MIN_TARGET = 0.8;
 
+    /** The target level is at most this, so that a member has capacity left for its backlog. */
+    private static final double MAX_TARGET = 0.95;
+
+    /** A member gives buckets away only if its level is this far above the target. A smaller excess may be noise. */
+    private static final double MIN_EXCESS = 0.05;
+
     /**
-     * The smallest difference of levels that the rules act on. The target level stays this far below full use, and a member
-     * gives buckets only if it is this far above the target. A member that keeps up accepts this rise in one round, even
-     * beyond the target: a consumer with a thread pool always seems fully used, so its spare capacity shows only when it gets
-     * more work.
+     * A member that keeps up accepts this rise of its level in one round, even beyond the target. A consumer with a thread pool
+     * always seems fully used, so its spare capacity shows only when it gets more work.
      */
-    private static final double STEP = 0.05;
+    private static final double TRIAL_RISE = 0.05;
+
+    /** A bucket's backlog raises its demand to at most this share of a typical member's capacity. */
+    private static final double MAX_BACKLOG_DEMAND = 0.75;
 
     /** A bucket is heavy if its load is at least this share of a typical member's capacity. */
     private static final double HEAVY = 0.1;
@@ -107,7 +114,7 @@ public final class LagBalancer {
         /** Whether it may get buckets. A member that has failed gets them again after a while, as a test. */
         boolean works() {
             return lag.member().profile().awaitedMillis() == 0
-                    && (!lag.member().failures().isSuspect() || hasKeptUp(LagMeter.WINDOW));
+                    && (!lag.member().failures().isSuspect() || hasKeptUp(LagMeter.PROBATION));
         }
 
         boolean hasKeptUp(int tolerances) {
@@ -146,7 +153,7 @@ public final class LagBalancer {
             capacity += lag.isStalled() || lag.member().failures().isFailing() ? 0 : lag.capacity();
         }
         this.meanLevel = load / capacity;
-        this.target = Math.max(MIN_TARGET, Math.min(1 - STEP, meanLevel));
+        this.target = Math.max(MIN_TARGET, Math.min(MAX_TARGET, meanLevel));
         this.takers = plans.values().stream()
                 .filter(plan -> plan.hasKeptUp(CALM_TO_TAKE) && plan.works())
                 .toList();
@@ -165,16 +172,14 @@ public final class LagBalancer {
 
     private Map<Integer, String> plan() {
         List<Plan> givers = plans.values().stream()
-                .filter(plan -> plan.lag.isBehind())
+                .filter(plan -> plan.lag.isBehind() && !plan.lag.isStalled()) // A stalled member lends its buckets.
                 .sorted(Comparator.comparingLong(plan -> -plan.lag.millis()))
                 .toList();
         for (Plan giver : givers) {
             List<BucketLine> lines = new ArrayList<>(giver.lag.lines());
             lines.sort(Comparator.comparingDouble(this::demandOf).reversed());
-            if (giver.lag.isStalled()) {
-                evacuate(giver, lines);
-            } else if (!takersFrom(giver).isEmpty()
-                    && giver.firstLevel > targetOf(giver) + STEP
+            if (!takersFrom(giver).isEmpty()
+                    && giver.firstLevel > targetOf(giver) + MIN_EXCESS
                     && !hasIdleThreads(giver)) {
                 lines.removeIf(line -> hasTenants && !waits(line));
                 moveHeavyBucket(giver, lines);
@@ -226,35 +231,11 @@ public final class LagBalancer {
     private double demandOf(BucketLine line) {
         double load = line.demand().load();
         double withBacklog = load + 1_000 * line.demand().backlog() / (DRAIN * round.toleranceMillis());
-        return Math.max(load, Math.min(withBacklog, (MIN_TARGET - STEP) * round.capacity()));
+        return Math.max(load, Math.min(withBacklog, MAX_BACKLOG_DEMAND * round.capacity()));
     }
 
     private boolean isHeavy(BucketLine line) {
         return line.demand().load() >= HEAVY * round.capacity();
-    }
-
-    private void evacuate(Plan giver, List<BucketLine> lines) {
-        List<Plan> candidates =
-                takers.isEmpty() ? plans.values().stream().filter(Plan::works).toList() : takers;
-        if (candidates.isEmpty()) {
-            return;
-        }
-        for (BucketLine line : lines) {
-            if (moves.size() < budget && demandOf(line) > 0) {
-                move(line, giver, idlestWith(candidates, demandOf(line)));
-            }
-        }
-        for (int bucket = 0; bucket < assignment.bucketCount() && moves.size() < budget; bucket++) {
-            if (giver.lag.member().id().equals(assignment.ownerOf(bucket))) {
-                moves.putIfAbsent(
-                        bucket,
-                        candidates
-                                .get(moves.size() % candidates.size())
-                                .lag
-                                .member()
-                                .id());
-            }
-        }
     }
 
     /**
@@ -263,7 +244,7 @@ public final class LagBalancer {
      * member.
      */
     private void moveHeavyBucket(Plan giver, List<BucketLine> lines) {
-        if (giver.heavyLevelWith(0) <= 1 - STEP || moves.size() >= budget) {
+        if (giver.heavyLevelWith(0) <= MAX_TARGET || moves.size() >= budget) {
             return;
         }
         for (BucketLine line : lines) {
@@ -308,16 +289,12 @@ public final class LagBalancer {
         Plan best = null;
         for (Plan taker : takersFrom(giver)) {
             double level = taker.levelWith(demand);
-            if (level <= (giver.lag.isWidelyBehind() ? Math.max(target, taker.firstLevel + STEP) : target)
+            if (level <= (giver.lag.isWidelyBehind() ? Math.max(target, taker.firstLevel + TRIAL_RISE) : target)
                     && level < (best == null ? limit : best.levelWith(demand))) {
                 best = taker;
             }
         }
         return best;
-    }
-
-    private static Plan idlestWith(List<Plan> candidates, double demand) {
-        return Collections.min(candidates, Comparator.comparingDouble(plan -> plan.levelWith(demand)));
     }
 
     private void reclaim() {
@@ -346,7 +323,7 @@ public final class LagBalancer {
      */
     private boolean mayReclaim(Plan home, Plan owner, double load) {
         ConsumerProfile own = home.lag.member().profile();
-        return home.hasKeptUp(LagMeter.WINDOW)
+        return home.hasKeptUp(LagMeter.PROBATION)
                 && own.awaitedMillis() == 0
                 && !isSlower(own, owner.lag.member().profile())
                 && CLEARLY * (home.load + load) / home.weight < owner.load / owner.weight;

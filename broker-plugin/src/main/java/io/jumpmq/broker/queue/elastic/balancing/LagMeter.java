@@ -50,15 +50,15 @@ public final class LagMeter {
 
     /**
      * A member is slow if it needs this many times as long for a message as the typical member, after allowing for the
-     * clock's limited resolution. It is overloaded if it receives this many times the work that it can do.
+     * clock's limited resolution.
      */
-    public static final double FAR_MORE = 1.5;
+    private static final double SLOW = 1.5;
 
-    /**
-     * The period over which the members' speeds and the buckets' rates are averaged, as a multiple of the tolerance. A member
-     * that has kept up for so long has been measured anew, and may get its buckets back.
-     */
+    /** The period over which the members' speeds and the buckets' rates are averaged, as a multiple of the tolerance. */
     public static final int WINDOW = 30;
+
+    /** A member may get its buckets back once it has kept up for this multiple of the tolerance. */
+    static final int PROBATION = 30;
 
     /** A member is stalled if it owes an acknowledgement for this multiple of the tolerance. */
     private static final int STALL = 5;
@@ -240,11 +240,6 @@ public final class LagMeter {
         return Math.max(entry.acquiredCount(), entry.deliveryCount()) > 1;
     }
 
-    /** Such a message's age includes its earlier attempt and its retry delay, and so says nothing about a member's speed. */
-    private static boolean isRetry(@Nullable QueueEntry entry) {
-        return entry != null && entry.acquiredCount() > 0;
-    }
-
     private boolean isStuck(BucketLine line) {
         MessageLine front = line.front();
         if (front == null) {
@@ -253,7 +248,7 @@ public final class LagMeter {
         BucketEntry head = front.head();
         return front.shared().isStopped()
                 || buckets.order().isGated(front.headPosition())
-                || (head != null && hasFailed(head));
+                || (head == null ? front.isRetry() : hasFailed(head));
     }
 
     private void countBuffered(QueueEntry entry, Map<ElasticMember, MemberLag> lags) {
@@ -277,7 +272,9 @@ public final class LagMeter {
             line.demand().setStuck(true);
         } else {
             holder.markAwaited();
-            if (!isRetry(entry) && !((BucketEntry) entry).tenant().isRestrained()) {
+            if (entry.acquiredCount() > 0) {
+                line.demand().setStuck(true); // Its key's messages have waited for the retry, and not for the member.
+            } else if (!((BucketEntry) entry).tenant().isRestrained()) {
                 holder.waitsWith(line, entry.position());
             }
         }
@@ -301,7 +298,7 @@ public final class LagMeter {
         int[] withWork = {0};
         buckets.forEach(line -> {
             withWork[0] += line.demand().endRound(line.count() + line.unsettled(), millis, weight) ? 1 : 0;
-            MemberLag owner = lags.getOrDefault(line.owner(), unowned);
+            MemberLag owner = lags.getOrDefault(line.responsible(), unowned);
             MemberLag holder = lags.get(ElasticMember.of(line.holder()));
             // A bucket that waits for a stalled holder does not yet add to its new owner's load.
             if (holder != null && holder != owner && isStalled(holder)) {
@@ -309,7 +306,7 @@ public final class LagMeter {
             } else if (!line.demand().isStuck()) {
                 owner.own(line);
                 MessageLine front = line.unsettled() == 0 || holder == owner ? line.front() : null;
-                if (front != null && !isRetry(front.head())) {
+                if (front != null && !front.isRetry()) {
                     owner.waitsWith(line, front.headPosition());
                 }
             }
@@ -355,7 +352,7 @@ public final class LagMeter {
         boolean isSilent = capacity == 0 && profile.awaitedMillis() >= KeyOperations.OVERDUE_MILLIS;
         lag.judge(profile.isKnown() ? profile.capacity() : capacity, isStalled(lag), isSilent, toleranceMillis);
         member.setHangs(lag.hangs());
-        member.setSlow(1_000 / lag.capacity() > FAR_MORE * 1_000 / capacity + ConsumerProfile.CLOCK_MILLIS);
+        member.setSlow(1_000 / lag.capacity() > SLOW * 1_000 / capacity + ConsumerProfile.CLOCK_MILLIS);
         if (lag.isStalled()) {
             profile.stalled(nowMillis);
         }

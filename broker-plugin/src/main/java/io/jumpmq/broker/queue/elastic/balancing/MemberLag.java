@@ -1,8 +1,8 @@
 package io.jumpmq.broker.queue.elastic.balancing;
 
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
+import io.jumpmq.broker.queue.index.PositionLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -127,7 +127,7 @@ public final class MemberLag {
         return oldestLine;
     }
 
-    /** Whether its consumer takes no further message, and the cause is not that the queue is interrupted. */
+    /** Whether its consumer has no room. It is false during a pause, an outage and its recovery, which explain any wait. */
     boolean isFull() {
         return isFull;
     }

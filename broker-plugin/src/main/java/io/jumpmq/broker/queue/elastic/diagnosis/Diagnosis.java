@@ -40,6 +40,9 @@ public final class Diagnosis {
     /** The share of a member's capacity that a bucket must need before its load is blamed for the member's lag. */
     private static final double HOT = 0.5;
 
+    /** A member is overloaded if it receives this many times the work that it can do. */
+    private static final double OVERLOADED = 1.5;
+
     /**
      * A member whose backlog is all in one bucket may get only one message per network round trip. It may then seem up
      * to this many times slower than it is.
@@ -173,7 +176,7 @@ public final class Diagnosis {
     }
 
     private boolean lags(MemberLag lag) {
-        boolean isOverloaded = lag.capacity() > 0 && lag.load() > LagMeter.FAR_MORE * lag.capacity();
+        boolean isOverloaded = lag.capacity() > 0 && lag.load() > OVERLOADED * lag.capacity();
         return lag.hangs() || lag.millis() > (isOverloaded ? 1 : LASTING) * round.toleranceMillis();
     }
 

@@ -24,6 +24,9 @@ public final class TenantSurvey {
     private static final int FLOOD_MESSAGES = 100;
     private static final int FLOOD_FACTOR = 10;
 
+    /** Another tenant waits for the one that has most handlers if its message is this old. */
+    private static final long WAITING_MILLIS = 3_000;
+
     private static final Comparator<TenantBacklog> BY_BACKLOG = Comparator.comparingInt(TenantBacklog::ready)
             .thenComparingInt(TenantBacklog::unsettled)
             .thenComparing(TenantBacklog::name, Comparator.reverseOrder());
@@ -71,7 +74,24 @@ public final class TenantSurvey {
                 heldBack,
                 limited == null ? null : describe(limited, nowMillis),
                 failing != null && failsMost(failing, allFailures, nowMillis) ? describe(failing, nowMillis) : null,
-                largest != null && floods(largest.ready(), allReady) ? describe(largest, nowMillis) : null);
+                largest != null && floods(largest.ready(), allReady) ? describe(largest, nowMillis) : null,
+                occupation(nowMillis));
+    }
+
+    private TenantFigures.@Nullable Occupation occupation(long nowMillis) {
+        int unsettled =
+                tenants.all().stream().mapToInt(TenantBacklog::unsettled).sum();
+        return tenants.all().stream()
+                .filter(tenant -> tenant.unsettled() > 1 && 2L * tenant.unsettled() > unsettled)
+                .filter(tenant -> tenants.all().stream().anyMatch(other -> other != tenant && waits(other, nowMillis)))
+                .map(tenant -> new TenantFigures.Occupation(describe(tenant, nowMillis), unsettled))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private boolean waits(TenantBacklog tenant, long nowMillis) {
+        return !tenant.isRestrained()
+                && arrivals.ageMillis(tenant.oldestUnparkedPosition(), nowMillis) >= WAITING_MILLIS;
     }
 
     /** A few bad messages do not count, because a limit would not help them. A tenant's outage has its own report. */

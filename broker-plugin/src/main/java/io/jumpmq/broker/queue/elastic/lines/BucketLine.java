@@ -1,8 +1,8 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.index.PositionLine;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +16,7 @@ public final class BucketLine {
     private final int number;
     private final BucketDemand demand = new BucketDemand();
     private @Nullable LineOwner owner;
+    private @Nullable LineOwner lender;
 
     /** The consumer of its owner at the latest assignment. */
     private @Nullable QueueConsumer assignedTo;
@@ -24,11 +25,12 @@ public final class BucketLine {
     private @Nullable SharedLine first;
 
     private int parkedKeys;
+    private int packed;
 
     /** A filter for parked keys: the bit {@code 1L << hash} is set for each of them. Other bits may be set too. */
     private long parkedBits;
 
-    /** The number of keys that were parked beyond the limit on parked keys. Each stops the shared line that has its message. */
+    /** The number of keys that were parked without memory for their own lines. Each stops the shared line that has its message. */
     private int blockingKeys;
 
     /** The highest position that it has delivered. */
@@ -52,13 +54,8 @@ public final class BucketLine {
 
     private long waitingSinceMillis = QueueEntry.NEVER;
 
-    /** Whether a get has found it held, and so may have set one of its tenants aside; see {@link FetchTurns}. */
-    private boolean isAwaitedByGet;
-
-    BucketLine(int number, @Nullable LineOwner owner) {
+    BucketLine(int number) {
         this.number = number;
-        this.owner = owner;
-        this.assignedTo = owner == null ? null : owner.active();
     }
 
     public int number() {
@@ -74,6 +71,15 @@ public final class BucketLine {
         return owner;
     }
 
+    boolean isLent() {
+        return lender != null;
+    }
+
+    /** The member that has lent it, or else its owner. Its messages count towards that member's load and backlog. */
+    public @Nullable LineOwner responsible() {
+        return lender == null ? owner : lender;
+    }
+
     void setOwner(@Nullable LineOwner next) {
         owner = next;
     }
@@ -81,8 +87,11 @@ public final class BucketLine {
     /**
      * Sets its owner, and notes since when that waits for the holder to settle, if it does. Returns whether the owner or
      * its consumer has changed.
+     *
+     * @param lentBy the member that it is assigned to, if that lends it to the pool
      */
-    boolean assign(@Nullable LineOwner next, long nowMillis) {
+    boolean assign(@Nullable LineOwner next, @Nullable LineOwner lentBy, long nowMillis) {
+        lender = lentBy;
         QueueConsumer consumer = next == null ? null : next.active();
         boolean changes = next != owner || consumer != assignedTo;
         boolean waits = holder != null && consumer != null && consumer != holder;
@@ -117,7 +126,7 @@ public final class BucketLine {
         return (parkedBits & (1L << hash)) != 0;
     }
 
-    /** The same for a key beyond the limit. Returns by how much that changes the number of buckets with such keys. */
+    /** Counts a key that begins or ends to stop its shared line. Returns the change in the number of buckets with such keys. */
     int countBlocking(int sign) {
         blockingKeys += sign;
         return Integer.signum(blockingKeys) - Integer.signum(blockingKeys - sign);
@@ -125,6 +134,15 @@ public final class BucketLine {
 
     boolean hasBlockingKeys() {
         return blockingKeys > 0;
+    }
+
+    /** The number of its {@link PackedMessages}. */
+    int packed() {
+        return packed;
+    }
+
+    void addPacked(int messages) {
+        packed += messages;
     }
 
     // Ready messages. Each count costs O(its shared lines).
@@ -162,7 +180,7 @@ public final class BucketLine {
 
     /** The number of all its ready messages. */
     public int readyCount() {
-        return sharedLines().stream().mapToInt(SharedLine::totalCount).sum();
+        return packed + sharedLines().stream().mapToInt(SharedLine::totalCount).sum();
     }
 
     /** The line with the oldest message that {@link #count} includes; null if there is none. */
@@ -212,25 +230,16 @@ public final class BucketLine {
         return unsettled() == tracked && (tracked == 0 || (holder == consumer && tracked < limit));
     }
 
-    /** Whether a get may take a message, which needs a bucket without unsettled deliveries. */
-    boolean isOpenToGet() {
-        isAwaitedByGet |= unsettled() > 0;
-        return unsettled() == 0;
-    }
-
-    /** Whether it has become {@linkplain #isOpenToGet open} since a get found it held. It returns true only once. */
-    boolean hasOpenedToGet() {
-        boolean hasOpened = isAwaitedByGet && unsettled() == 0;
-        isAwaitedByGet &= !hasOpened;
-        return hasOpened;
-    }
-
     boolean isInFlight(long key) {
         BucketEntry entry = inFlight;
         while (entry != null && entry.key() != key) {
             entry = entry.next();
         }
         return entry != null;
+    }
+
+    int tracked() {
+        return tracked;
     }
 
     /**

@@ -3,13 +3,14 @@ package io.jumpmq.broker.queue.elastic.lines;
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.index.IdHeap;
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.keys.BucketInts;
 import io.jumpmq.broker.queue.elastic.turns.LineOwner;
 import io.jumpmq.broker.queue.elastic.turns.RankedLine;
 import io.jumpmq.broker.queue.elastic.turns.TenantRestraints;
 import io.jumpmq.broker.queue.elastic.turns.Turns;
+import io.jumpmq.broker.queue.index.IdHeap;
+import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.ring.hash.ElasticHash;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -26,13 +28,14 @@ import org.jspecify.annotations.Nullable;
  * which keeps this invariant: a line competes in the {@link Turns} if its owner's consumer may get one of its messages. It may
  * still compete when a delivery has since closed its bucket, so the queue checks each message before it leaves.
  *
- * <p>With {@link Balance#FREE}, a bucket's owner is the member whose consumer has its unsettled deliveries, or else the pool.
+ * <p>With {@link Balance#FREE}, or while its member {@linkplain LineOwner#lends lends} it, a bucket's owner is the member whose
+ * consumer has its unsettled deliveries, or else the pool.
  */
 public final class Buckets {
     private final Turns turns = new Turns();
     private final TenantRestraints restraints = new TenantRestraints();
     private final LineTable table = new LineTable();
-    private final FetchTurns fetches = new FetchTurns(table);
+    private final GetOwner gets = new GetOwner(turns, table);
     private final ResidentLines resident = new ResidentLines();
     private final UnsortedLines unsorted;
     private final ParkedKeys parked;
@@ -48,12 +51,16 @@ public final class Buckets {
     private int unsettled;
 
     /** @param mover adds a message to its key's line, after it was removed from the shared line */
-    public Buckets(ElasticSettings settings, Capacities capacities, BiConsumer<KeyLine, BucketEntry> mover) {
+    public Buckets(
+            ElasticSettings settings,
+            Capacities capacities,
+            BooleanSupplier hasKeyMemory,
+            BiConsumer<KeyLine, BucketEntry> mover) {
         this.size = settings.buckets();
         this.pages = new BucketLine[BucketInts.pageCount(size)][];
         this.unsorted = new UnsortedLines(table, capacities.lines());
-        this.parked = new ParkedKeys(capacities.parkedKeys(), mover);
-        this.order = new OrderRule(turns.pool(), parked, capacities.keysInFlight());
+        this.parked = new ParkedKeys(new PackedMessages(this), hasKeyMemory, mover);
+        this.order = new OrderRule(turns.pool(), gets, parked, capacities.keysInFlight());
         adopt(settings);
     }
 
@@ -99,8 +106,8 @@ public final class Buckets {
         return table;
     }
 
-    public FetchTurns fetches() {
-        return fetches;
+    public GetOwner gets() {
+        return gets;
     }
 
     public ResidentLines resident() {
@@ -130,7 +137,7 @@ public final class Buckets {
         restraints.changed(tenant);
         if (tenant.id() != IdHeap.NONE) {
             table.index(tenant);
-            fetches.changed(tenant);
+            gets.changed(tenant);
         }
     }
 
@@ -150,7 +157,8 @@ public final class Buckets {
         int index = number & (BucketInts.PAGE_SIZE - 1);
         BucketLine line = page[index];
         if (line == null) {
-            line = new BucketLine(number, assigned.apply(number));
+            line = new BucketLine(number);
+            assign(line, QueueEntry.NEVER);
             page[index] = line;
         }
         return line;
@@ -163,13 +171,16 @@ public final class Buckets {
     /**
      * The line in which a published, requeued or sorted message keeps its key's order.
      *
-     * @param mayStayUnsorted whether it is the newest message, and can wait on disk if there are too many shared lines
+     * @param mayStayUnsorted whether it can wait on disk if there are too many shared lines, because its tenant has no
+     *     newer message outside the common line
      */
     public MessageLine lineFor(BucketEntry entry, boolean mayStayUnsorted) {
         BucketLine bucket = line(entry.bucket());
+        unpack(bucket, entry.key());
         SharedLine shared = entry.tenant().lineIn(bucket);
-        if (unsorted.takes(entry, shared == null && mayStayUnsorted)) {
-            return entry.tenant().unsorted();
+        UnsortedLine waiting = unsorted.lineFor(entry, shared == null && mayStayUnsorted);
+        if (waiting != null) {
+            return waiting;
         }
         shared = shared == null ? table.open(entry.tenant(), bucket) : shared;
         KeyLine own = shared.lineOf(entry.key());
@@ -184,9 +195,7 @@ public final class Buckets {
     public boolean isFirst(BucketEntry entry) {
         TenantBacklog tenant = entry.tenant();
         SharedLine shared = tenant.lineIn(line(entry.bucket()));
-        return (shared == null || shared.unparkedCount() == 0)
-                && !tenant.isWaiting()
-                && tenant.unsorted().count() == 0;
+        return (shared == null || shared.unparkedCount() == 0) && !tenant.isWaiting() && !tenant.hasUnsorted();
     }
 
     /** The line with the oldest ready message. */
@@ -197,13 +206,16 @@ public final class Buckets {
         } else if (first == table.firstPosition()) {
             return table.oldest().front();
         }
+        unpackOldest(first == parked.packed().firstPosition() ? 1 : 0);
         MessageLine own = parked.byAge().get(first);
         return own != null ? own : unsorted.byAge().get(first);
     }
 
     /** The position of the oldest ready message, or {@link PositionLine#NONE}. */
     public long firstPosition() {
-        return Math.min(firstUnparkedPosition(), firstKey(parked.byAge()));
+        return Math.min(
+                firstUnparkedPosition(),
+                Math.min(firstKey(parked.byAge()), parked.packed().firstPosition()));
     }
 
     /** The same, without the messages that are known to belong to parked keys. */
@@ -227,7 +239,7 @@ public final class Buckets {
         }
     }
 
-    /** Visits all lines. The visitor may change them. */
+    /** Visits all lines, and so no {@link PackedMessages}. The visitor may change the lines. */
     public void forEachLine(Consumer<MessageLine> visitor) {
         forEach(bucket -> bucket.lines().forEach(visitor));
         List.copyOf(unsorted.byAge().values()).forEach(visitor);
@@ -264,7 +276,11 @@ public final class Buckets {
     /** Resumes a key. Its next message has waited, and so is preferred. */
     public void unpark(long hash) {
         BucketLine bucket = lineOfKey(hash);
-        parked.unpark(bucket, hash).forEach(this::place);
+        unpack(bucket, hash);
+        if (parked.unpark(bucket, hash)) {
+            place(bucket);
+        }
+        stopBlocking();
         KeyLine own = parked.lineOf(hash);
         if (own != null) {
             setDue(own, false);
@@ -272,9 +288,34 @@ public final class Buckets {
         }
     }
 
-    /** See {@link Backlog#exemptFromLimit}. */
-    public void exemptFromLimit(long hash) {
-        parked.stopBlocking(hash).forEach(this::place);
+    /** Lets other keys pass those that stop their lines, as far as there is memory for that now. */
+    public void stopBlocking() {
+        for (BucketLine bucket = parked.stopBlocking(); bucket != null; bucket = parked.stopBlocking()) {
+            place(bucket);
+        }
+    }
+
+    /** Replaces a parked key's line with {@link PackedMessages}. Its messages must all be paged out. */
+    public void pack(KeyLine line) {
+        parked.pack(line);
+        resident.forget(line);
+        place(line.shared());
+    }
+
+    /** Gives a key its line back, if it is packed. */
+    public void unpack(BucketLine bucket, long hash) {
+        KeyLine line = parked.unpack(bucket, hash);
+        if (line != null) {
+            place(line.shared());
+        }
+    }
+
+    /** Unpacks up to this many keys, those with the oldest messages. */
+    public void unpackOldest(int keys) {
+        for (int i = 0; i < keys && parked.packed().firstPosition() < firstUnparkedPosition(); i++) {
+            long hash = parked.packed().oldestKey();
+            unpack(lineOfKey(hash), hash);
+        }
     }
 
     /** See {@link Backlog#putFirst}. */
@@ -307,7 +348,7 @@ public final class Buckets {
         unsettled++;
         entry.tenant().held();
         entry.delivered(consumer, bucket.hold(consumer, entry.position()), nowMillis);
-        if (order.isPerKey() && entry.isWithHolder()) {
+        if (order.tracks(bucket) && entry.isWithHolder()) {
             bucket.track(entry);
         }
         followHolder(bucket);
@@ -324,9 +365,7 @@ public final class Buckets {
         bucket.release(entry.isWithHolder());
         followHolder(bucket);
         placeLineOf(entry, bucket);
-        if (bucket.hasOpenedToGet()) {
-            place(bucket);
-        } else if (!wasOpen || owner != bucket.owner()) {
+        if (!wasOpen || owner != bucket.owner()) {
             for (SharedLine line = bucket.first(); line != null; line = line.nextInBucket()) {
                 if (!line.ranked().competesAt(bucket.owner())) {
                     place(line);
@@ -344,7 +383,7 @@ public final class Buckets {
     }
 
     private void followHolder(BucketLine bucket) {
-        if (isFree()) {
+        if (isFree() || bucket.isLent()) {
             QueueConsumer holder = bucket.holder();
             bucket.setOwner(holder == null ? turns.pool() : (LineOwner) holder.member());
         }
@@ -372,12 +411,12 @@ public final class Buckets {
         turns.assign(ranked, tenant, line.bucket().owner(), line.unparkedCount());
         long head = front.headPosition();
         if (ranked.advance(head)) {
-            unsorted.addBusyLines(tenant.unsorted(), table.index(line, head));
+            unsorted.addBusyLines(tenant, table.index(line, head));
             BucketEntry first = front.head();
             boolean hasHadTurn = first != null && first.wasDelivered(); // A returned message keeps its place.
             turns.rank(ranked, order.isPerKey() && !hasHadTurn, unsettled);
         }
-        fetches.changed(tenant);
+        gets.changed(tenant);
         MessageLine next = order.deliverable(line, front);
         line.setNext(next);
         if (next != null) {
@@ -411,9 +450,16 @@ public final class Buckets {
     public void reassign(IntFunction<@Nullable LineOwner> ownerOf, long nowMillis) {
         assigned = isFree() ? bucket -> turns.pool() : ownerOf;
         forEach(bucket -> {
-            if (bucket.assign(assigned.apply(bucket.number()), nowMillis)) {
+            if (assign(bucket, nowMillis)) {
                 place(bucket);
             }
         });
+    }
+
+    private boolean assign(BucketLine bucket, long nowMillis) {
+        LineOwner member = assigned.apply(bucket.number());
+        return member != null && member.lends()
+                ? bucket.assign(turns.pool(), member, nowMillis)
+                : bucket.assign(member, null, nowMillis);
     }
 }

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.turns.Turns;
+import io.jumpmq.broker.queue.index.PositionLine;
 
 /**
  * The messages of one key that were moved out of their shared line, because the key was parked or had a delivery in
@@ -20,6 +20,8 @@ public final class KeyLine extends MessageLine {
     private int indexedCount;
 
     private long dueRank = Turns.NOT_DUE;
+    private long delayedUntilMillis = Long.MIN_VALUE;
+    private boolean wasPostponed;
 
     KeyLine(SharedLine shared, long hash, boolean isParked) {
         this.shared = shared;
@@ -42,6 +44,21 @@ public final class KeyLine extends MessageLine {
 
     void entering(long position) {
         lastMoved = Math.max(lastMoved, position);
+    }
+
+    long lastMoved() {
+        return lastMoved;
+    }
+
+    @Override
+    public long delayedUntilMillis() {
+        return wasPostponed || dueRank != Turns.NOT_DUE ? delayedUntilMillis : Long.MIN_VALUE;
+    }
+
+    /** See {@code Backlog.delayEnded}. */
+    public void delayEnded(long dueMillis, boolean postponed) {
+        delayedUntilMillis = dueMillis;
+        wasPostponed = postponed;
     }
 
     /** Whether a requeued message of its key belongs here, and not into the shared line. */

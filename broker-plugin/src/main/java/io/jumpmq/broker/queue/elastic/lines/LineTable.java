@@ -1,8 +1,12 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
-import io.jumpmq.broker.queue.elastic.index.IdHeap;
-import io.jumpmq.broker.queue.elastic.index.IdTable;
+import io.jumpmq.broker.queue.index.IdHeap;
+import io.jumpmq.broker.queue.index.IdTable;
+import java.util.Arrays;
+import java.util.List;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /** The shared lines of an elastic queue and the tenants that have any, by id and by the age of their messages. */
 public final class LineTable {
@@ -74,7 +78,8 @@ public final class LineTable {
 
     // By age.
 
-    /** Indexes a line by the position of its oldest message. Returns by how much that changes {@link #busyLines}. */
+    /** Indexes a line by the position of its oldest message of a key that is not parked. Returns 1 if it had no such message
+     * before, -1 if it has none now, and otherwise 0. */
     int index(SharedLine line, long position) {
         IdHeap byAge = line.tenant().byAge();
         int before = byAge.size();
@@ -104,6 +109,23 @@ public final class LineTable {
     /** Whether another tenant than this one has such messages. */
     public boolean hasLagBeside(TenantBacklog tenant) {
         return lagging.first(id -> id != tenant.id()) != IdHeap.NONE;
+    }
+
+    /** A copy of the list of the tenants whose messages are lag. */
+    public List<TenantBacklog> laggingTenants() {
+        return Arrays.stream(lagging.ids()).mapToObj(this::tenant).toList();
+    }
+
+    /** The same with the restrained tenants. */
+    List<TenantBacklog> tenantsWithMessages() {
+        return IntStream.concat(Arrays.stream(lagging.ids()), Arrays.stream(restrained.ids()))
+                .mapToObj(this::tenant)
+                .toList();
+    }
+
+    /** Shows each tenant's lines to a visitor, the oldest first, until it returns false for that tenant. */
+    public void visitByAge(Predicate<SharedLine> visitor) {
+        tenantsWithMessages().forEach(tenant -> tenant.byAge().visit(id -> visitor.test(line(id))));
     }
 
     /** The position of the oldest of those, or {@code PositionLine.NONE}. */

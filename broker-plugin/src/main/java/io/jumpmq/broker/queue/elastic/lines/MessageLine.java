@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.turns.Turns;
+import io.jumpmq.broker.queue.index.PositionLine;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +38,17 @@ public abstract sealed class MessageLine permits SharedLine, KeyLine, UnsortedLi
     /** The {@linkplain Turns#dueRank rank} of its first message if that has waited for a retry or a trial, and is due. */
     long dueRank() {
         return Turns.NOT_DUE;
+    }
+
+    /** When a delay ended that does not count as a wait of its first message; {@link Long#MIN_VALUE} if there was none. */
+    public long delayedUntilMillis() {
+        return Long.MIN_VALUE;
+    }
+
+    /** Whether its first message has been delivered before. That is known even if the message is paged out. */
+    public boolean isRetry() {
+        BucketEntry head = head();
+        return head == null ? dueRank() != Turns.NOT_DUE : head.acquiredCount() > 0;
     }
 
     public PositionLine pagedOut() {

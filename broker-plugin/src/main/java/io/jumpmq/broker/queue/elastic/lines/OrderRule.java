@@ -18,12 +18,14 @@ public final class OrderRule {
     private static final int MAX_DELIVERIES_FOR_SECOND_KEY = 256;
 
     private final LineOwner pool;
+    private final LineOwner gets;
     private final ParkedKeys parked;
     private final int maxKeysInFlight;
     private long gate = Backlog.NO_GATE;
     private int bucketPrefetch;
 
-    OrderRule(LineOwner pool, ParkedKeys parked, int maxKeysInFlight) {
+    OrderRule(LineOwner pool, LineOwner gets, ParkedKeys parked, int maxKeysInFlight) {
+        this.gets = gets;
         this.pool = pool;
         this.parked = parked;
         this.maxKeysInFlight = maxKeysInFlight;
@@ -35,6 +37,14 @@ public final class OrderRule {
 
     boolean isPerKey() {
         return bucketPrefetch == ElasticSettings.PER_KEY;
+    }
+
+    /**
+     * Whether a bucket remembers the key of its holder's next delivery. A consumer can have any number from before a change of
+     * the key. Those beyond the limit are only counted, so they close the bucket to all keys.
+     */
+    boolean tracks(BucketLine bucket) {
+        return isPerKey() && bucket.tracked() < maxKeysInFlight;
     }
 
     void setGate(long position) {
@@ -49,21 +59,28 @@ public final class OrderRule {
      * Whether a bucket lets a member or a get take the message at this position, regardless of the gate.
      *
      * @param entry null if the message is paged out, so that its key is not known yet
-     * @param taker null for a get
+     *
      */
-    public boolean allows(BucketLine bucket, long position, @Nullable BucketEntry entry, @Nullable LineOwner taker) {
+    public boolean allows(BucketLine bucket, long position, @Nullable BucketEntry entry, LineOwner taker) {
         boolean isOwner = bucket.owner() == taker || bucket.owner() == pool;
-        return (taker == null ? bucket.isOpenToGet() : isOwner && isOpen(bucket, position))
+        return (taker == gets ? bucket.unsettled() == 0 : isOwner && isOpen(bucket, position))
                 && (entry == null
                         || !(parked.holdsBack(bucket, entry.key()) || (isPerKey() && bucket.isInFlight(entry.key()))));
+    }
+
+    /** Whether a line's first message is known to wait for an earlier one of its key, even if it is paged out. */
+    public boolean awaitsOwnKey(MessageLine line) {
+        return isPerKey() && line.shared().awaitsOwnKey(line);
     }
 
     /** Whether the bucket's unsettled deliveries let its owner get the message at this position, whatever its key. */
     boolean isOpen(BucketLine bucket, long position) {
         LineOwner owner = bucket.owner();
         QueueConsumer consumer = owner == null ? null : owner.active();
-        if (consumer == null) {
+        if (owner == null || consumer == null) {
             return owner == pool && bucket.unsettled() == 0;
+        } else if (bucket.isLent() && !owner.borrows()) {
+            return false; // Its holder hangs, and would only collect more messages.
         } else if (!isPerKey()) {
             return bucket.isOpenTo(consumer, position, bucketPrefetch);
         }
@@ -71,10 +88,11 @@ public final class OrderRule {
         return bucket.isOpenForOtherKeys(consumer, hasMany ? 1 : maxKeysInFlight);
     }
 
-    /** The part of a shared line whose first message the bucket's owner may get; null if there is none. */
+    /** Chooses between a shared line and its keys' own lines. Returns the one whose first message the bucket's owner may get
+     * now, or null. */
     @Nullable MessageLine deliverable(SharedLine line, MessageLine front) {
         long head = front.headPosition();
-        if (isGated(head) || line.blockedBy() != null || !isOpen(line.bucket(), head)) {
+        if (isGated(head) || line.isBlocked() || !isOpen(line.bucket(), head)) {
             return null;
         }
         return isPerKey() ? line.nextInTurn(gate) : front.isAtUnreadable() ? null : front;

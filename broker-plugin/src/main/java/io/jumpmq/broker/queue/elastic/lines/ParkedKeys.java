@@ -4,24 +4,25 @@ import io.jumpmq.broker.queue.backlog.Backlog;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the other keys of a bucket overtake a key that is parked or has a backlog. The log's index has no keys, so a
  * message's key is examined only when the message is in memory at the head of its shared line. If it cannot be delivered
  * because of its key, it moves to a separate {@link KeyLine}, and never moves back.
+ * While very many keys are parked, their lines become {@link PackedMessages}.
  *
  * <p>After each call that changes a bucket, the caller must call {@link Buckets#place} for the lines that it affects.
  */
 public final class ParkedKeys {
-    /** The estimated memory of a key's line. A parked key's is counted with the key's other state. */
+    /** The measured memory of a key's line. */
     private static final int KEY_LINE_BYTES = 450;
 
     /** The parked lines, by the position of their oldest message. */
@@ -29,27 +30,32 @@ public final class ParkedKeys {
 
     private final Map<Long, KeyLine> byHash = new HashMap<>(0);
     private final BiConsumer<KeyLine, BucketEntry> mover;
+    private final PackedMessages packed;
+    private final BooleanSupplier hasMemory;
+
+    /** The hashes of the parked keys, apart from those that are {@link #packed} or {@link #blocking}. */
     private final Set<Long> parked = new HashSet<>(0);
 
-    /**
-     * The hashes of the keys that were parked beyond the limit, the earliest first. Each
-     * maps to its bucket.
-     */
+    /** The buckets of the keys that were parked while there was no memory for their lines, by hash, the earliest first. */
     private final Map<Long, BucketLine> blocking = new LinkedHashMap<>();
 
-    private final int maxKeys;
-    private int unparkedLines;
     private int messages;
     private int blockedBuckets;
 
     /**
      * Creates an index without parked keys.
      *
+     * @param hasMemory whether another key may be parked without stopping its shared line
      * @param mover adds a message to its key's line, after it was removed from the shared line
      */
-    ParkedKeys(int maxKeys, BiConsumer<KeyLine, BucketEntry> mover) {
-        this.maxKeys = maxKeys;
+    ParkedKeys(PackedMessages packed, BooleanSupplier hasMemory, BiConsumer<KeyLine, BucketEntry> mover) {
+        this.packed = packed;
+        this.hasMemory = hasMemory;
         this.mover = mover;
+    }
+
+    public PackedMessages packed() {
+        return packed;
     }
 
     public NavigableMap<Long, KeyLine> byAge() {
@@ -57,24 +63,24 @@ public final class ParkedKeys {
     }
 
     public long footprint() {
-        return (long) unparkedLines * KEY_LINE_BYTES;
+        return (long) byHash.size() * KEY_LINE_BYTES + packed.footprint();
     }
 
     public int messages() {
-        return messages;
+        return messages + packed.count();
     }
 
     public Backlog.Parked figures() {
-        return new Backlog.Parked(parked.size(), messages, blockedBuckets);
+        return new Backlog.Parked(parked.size() + packed.keys(), messages(), blockedBuckets);
     }
 
-    /** Parks a key that is not parked yet. Beyond the limit on parked keys, the key stops its whole shared line instead. */
+    /** Parks a key that is not parked yet. Without memory, the key stops its whole shared line instead. */
     void park(BucketLine bucket, long hash) {
-        if (parked.size() >= maxKeys) {
+        if (hasMemory.getAsBoolean()) {
+            add(bucket, hash);
+        } else {
             blocking.put(hash, bucket);
             blockedBuckets += bucket.countBlocking(1);
-        } else {
-            add(bucket, hash);
         }
     }
 
@@ -84,30 +90,52 @@ public final class ParkedKeys {
         setParked(hash, true);
     }
 
-    /**
-     * Resumes a parked key. Another key that was parked beyond the limit, and so stopped its shared line, may then take
-     * its place. Returns the buckets in which a line is no longer stopped.
-     */
-    List<BucketLine> unpark(BucketLine bucket, long hash) {
+    /** Resumes a parked key that is not packed. Returns whether it was blocking, and so may have stopped a line. */
+    boolean unpark(BucketLine bucket, long hash) {
         if (blocking.containsKey(hash)) {
-            return List.of(unblock(hash));
+            unblock(hash);
+            return true;
         }
         parked.remove(hash);
         bucket.countParked(hash, -1);
         setParked(hash, false);
-        return blocking.isEmpty() || parked.size() >= maxKeys
-                ? List.of()
-                : stopBlocking(blocking.keySet().iterator().next());
+        return false;
     }
 
-    /** Lets other keys pass a key that was parked beyond the limit. Returns its bucket, or none if it was not. */
-    List<BucketLine> stopBlocking(long hash) {
-        if (!blocking.containsKey(hash)) {
-            return List.of();
+    public boolean hasBlockingKeys() {
+        return !blocking.isEmpty();
+    }
+
+    /** Lets other keys pass the earliest blocking key, if there is memory for that now. Returns its bucket, or null. */
+    @Nullable BucketLine stopBlocking() {
+        if (blocking.isEmpty() || !hasMemory.getAsBoolean()) {
+            return null;
         }
+        long hash = blocking.keySet().iterator().next();
         BucketLine bucket = unblock(hash);
         add(bucket, hash);
-        return List.of(bucket);
+        return bucket;
+    }
+
+    /** Packs a parked line whose messages are all paged out. */
+    void pack(KeyLine line) {
+        packed.pack(line);
+        parked.remove(line.hash());
+        index(line, true);
+    }
+
+    /** Gives a packed key its line back, and returns that; null if the key is not packed, or has no messages. */
+    @Nullable KeyLine unpack(BucketLine bucket, long hash) {
+        if (!bucket.mayHaveParked(hash) || !packed.has(hash)) {
+            return null;
+        }
+        parked.add(hash);
+        KeyLine line = packed.unpack(bucket, hash);
+        if (line != null) {
+            byHash.put(hash, line);
+            index(line, true);
+        }
+        return line;
     }
 
     private BucketLine unblock(long hash) {
@@ -123,18 +151,18 @@ public final class ParkedKeys {
         }
     }
 
-    /** A key's own line, whichever tenant has the key. */
+    /** A key's own line, whichever tenant has the key; null while the key is packed. */
     public @Nullable KeyLine lineOf(long hash) {
         return byHash.get(hash);
     }
 
-    /** Whether a key is parked, within the limit or beyond it. */
+    /** Whether a key is parked, with a line of its own or without. */
     boolean holdsBack(BucketLine bucket, long hash) {
         return isParked(bucket, hash) || (bucket.hasBlockingKeys() && blocking.containsKey(hash));
     }
 
     private boolean isParked(BucketLine bucket, long hash) {
-        return bucket.mayHaveParked(hash) && parked.contains(hash);
+        return bucket.mayHaveParked(hash) && (parked.contains(hash) || packed.has(hash));
     }
 
     /**
@@ -144,6 +172,9 @@ public final class ParkedKeys {
      */
     void clearHead(SharedLine shared, boolean isPerKey) {
         moveAside(shared, isPerKey);
+        if (shared.count() > 0 && !shared.mayHideOtherKey() && isParked(shared.bucket(), shared.lastKey())) {
+            moveAllAside(shared);
+        }
         shared.setBlockedBy(shared.bucket().hasBlockingKeys() ? blockingKeyOf(shared) : null);
     }
 
@@ -170,13 +201,32 @@ public final class ParkedKeys {
             if (!isParked && !(isPerKey && shared.isBlockedBy(head))) {
                 return;
             }
-            KeyLine line = shared.openLineOf(head.key(), isParked);
-            byHash.put(line.hash(), line);
+            KeyLine line = openLineOf(shared, head.key(), isParked);
             shared.remove(head.position());
             line.entering(head.position());
             mover.accept(line, head);
             index(line, isParked);
         }
+    }
+
+    /** Empties a shared line that has only messages of a parked key, without reading them. They would count as waiting there. */
+    private void moveAllAside(SharedLine shared) {
+        KeyLine line = openLineOf(shared, shared.lastKey(), true);
+        line.entering(shared.pagedOut().size() == 0 ? -1 : shared.pagedOut().last());
+        line.markSeen(shared.seen());
+        line.pagedOut().takeFrom(shared.pagedOut());
+        shared.takeFromMemory(entry -> {
+            line.entering(entry.position());
+            mover.accept(line, entry);
+        });
+        index(line, true);
+    }
+
+    private KeyLine openLineOf(SharedLine shared, long hash, boolean isParked) {
+        unpack(shared.bucket(), hash);
+        KeyLine line = shared.openLineOf(hash, isParked);
+        byHash.put(hash, line);
+        return line;
     }
 
     /**
@@ -213,6 +263,5 @@ public final class ParkedKeys {
     private void count(KeyLines lines, KeyLine line, int sign) {
         lines.count(line, sign);
         messages += line.isParked() ? sign * line.indexedCount() : 0;
-        unparkedLines += line.isParked() ? 0 : sign * Integer.signum(line.indexedCount());
     }
 }

@@ -26,7 +26,7 @@ public final class SharedLine extends MessageLine {
 
     private @Nullable MessageLine next;
 
-    /** The key that stops it because it was parked beyond the limit on parked keys; null if there is none. */
+    /** The key that stops it because there was no memory to park that key apart; null if there is none. */
     private @Nullable Long blockedBy;
 
     /** The number of its messages when its tenant last counted them. */
@@ -192,6 +192,11 @@ public final class SharedLine extends MessageLine {
         blockedBy = key;
     }
 
+    /** Whether a parked key stops it. */
+    public boolean isBlocked() {
+        return blockedBy != null;
+    }
+
     /** Whether its oldest message cannot be read, or a key blocks it. */
     public boolean isStopped() {
         return blockedBy != null || front().isAtUnreadable();
@@ -202,6 +207,11 @@ public final class SharedLine extends MessageLine {
     /** Whether its messages are not known to have all the same key. */
     public boolean mayHideOtherKey() {
         return headPosition() < oneKeyFrom;
+    }
+
+    /** The key of all its messages, unless it {@linkplain #mayHideOtherKey may hide another}. */
+    long lastKey() {
+        return lastKey;
     }
 
     /** Sets whether loads read on in it by themselves, to find another key. Returns whether that has changed. */
@@ -234,12 +244,13 @@ public final class SharedLine extends MessageLine {
     }
 
     boolean mayDeliver(MessageLine part, long gate) {
-        long head = part.headPosition();
-        return head < gate
-                && !part.isAtUnreadable()
-                && (part instanceof KeyLine own
-                        ? !bucket.isInFlight(own.hash())
-                        : head < oneKeyFrom || !mustWait(lastKey));
+        return part.headPosition() < gate && !part.isAtUnreadable() && !awaitsOwnKey(part);
+    }
+
+    boolean awaitsOwnKey(MessageLine part) {
+        return part instanceof KeyLine own
+                ? bucket.isInFlight(own.hash())
+                : headPosition() >= oneKeyFrom && mustWait(lastKey);
     }
 
     /** Ends the turn of a part from which a message of this key has been removed. */

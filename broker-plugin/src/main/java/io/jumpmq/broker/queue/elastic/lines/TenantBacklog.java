@@ -1,8 +1,8 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
-import io.jumpmq.broker.queue.elastic.index.IdHeap;
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.turns.TenantShare;
+import io.jumpmq.broker.queue.index.IdHeap;
+import io.jumpmq.broker.queue.index.PositionLine;
 import io.jumpmq.broker.queue.tenant.Tenants;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -26,6 +26,8 @@ public final class TenantBacklog extends TenantShare {
     /** The number of messages in those lines. */
     private int sorted;
 
+    private PackedMessages.@Nullable OfTenant packed;
+
     TenantBacklog(String name, boolean isImplicit, Buckets buckets, IdHeap byAge) {
         super(name);
         this.isImplicit = isImplicit;
@@ -39,7 +41,31 @@ public final class TenantBacklog extends TenantShare {
     }
 
     public UnsortedLine unsorted() {
-        return number() == Tenants.NO_NUMBER ? buckets.unsorted().common() : own;
+        return own;
+    }
+
+    /** Whether some of its messages may be in the {@linkplain UnsortedLines#common common line}. */
+    public boolean mayBeInCommonLine() {
+        return number() == Tenants.NO_NUMBER && buckets.unsorted().common().count() > 0;
+    }
+
+    /** Whether it may have messages that are in no bucket yet. */
+    boolean hasUnsorted() {
+        return own.count() > 0 || mayBeInCommonLine();
+    }
+
+    /** Null unless it has packed messages. */
+    PackedMessages.@Nullable OfTenant packed() {
+        return packed;
+    }
+
+    void setPacked(PackedMessages.@Nullable OfTenant next) {
+        packed = next;
+    }
+
+    /** A lower bound for the positions of its packed messages above this one; {@link PositionLine#NONE} if there are none. */
+    public long packedAfter(long position) {
+        return packed == null ? PositionLine.NONE : packed.after(position);
     }
 
     IdHeap byAge() {
@@ -85,30 +111,36 @@ public final class TenantBacklog extends TenantShare {
     /** Whether it may have messages of keys that are not parked in another bucket than this one. */
     public boolean hasReadyOutside(BucketLine bucket) {
         SharedLine line = lineIn(bucket);
-        return unsorted().count() > 0 || byAge.size() > (line != null && line.unparkedCount() > 0 ? 1 : 0);
+        return hasUnsorted() || byAge.size() > (line != null && line.unparkedCount() > 0 ? 1 : 0);
     }
 
-    /** All lines that may have its messages. */
+    /** The lines that have only its messages. */
     public Stream<MessageLine> allLines() {
-        return Stream.concat(lines.values().stream().flatMap(line -> line.parts().stream()), Stream.of(unsorted()));
+        return Stream.concat(lines.values().stream().flatMap(line -> line.parts().stream()), Stream.of(own));
     }
 
     @Override
     public int ready() {
-        return sorted + own.count();
+        return sorted + own.count() + (packed == null ? 0 : packed.count());
     }
 
     @Override
     public long oldestPosition() {
-        return allLines()
-                .filter(line -> line != buckets.unsorted().common())
-                .mapToLong(MessageLine::headPosition)
-                .min()
-                .orElse(PositionLine.NONE);
+        return allLines().mapToLong(MessageLine::headPosition).reduce(packedAfter(-1), Math::min);
+    }
+
+    /** The position of its oldest sorted message of a key that is not parked, or {@link PositionLine#NONE}. */
+    public long oldestUnparkedPosition() {
+        return byAge.firstKey();
     }
 
     @Override
     protected void restraintChanged() {
         buckets.restraintChanged(this);
+    }
+
+    @Override
+    protected void opens() {
+        buckets.gets().changed(this);
     }
 }

@@ -1,13 +1,14 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionLine;
 
 /**
- * A tenant's newest messages that are not yet sorted into buckets. They are all paged out, and move to their shared lines
- * as they are loaded; see {@link UnsortedLines}. One such line serves all tenants that have no number.
+ * Messages whose buckets are not known yet, or that wait for a free {@link SharedLine}. They are all paged out. Each tenant
+ * has one such line, and the queue has a further one for messages whose tenants are not known; see {@link UnsortedLines}.
  */
 public final class UnsortedLine extends MessageLine {
-    /** The number of its tenants' shared lines that have messages of keys that are not parked. */
+    /** The number of its tenant's shared lines with messages of keys that are not parked. The common line instead counts the
+     * tenants without a number that have such a line. */
     private int busyLines;
 
     private long indexedHead = PositionLine.NONE;

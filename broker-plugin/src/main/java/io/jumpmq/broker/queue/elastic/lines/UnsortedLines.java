@@ -1,10 +1,13 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
+import io.jumpmq.broker.queue.tenant.Tenants;
 import java.util.LinkedHashSet;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ObjIntConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The messages that wait to be sorted into their buckets. A published message normally enters its tenant's shared line at
@@ -12,7 +15,12 @@ import java.util.function.ObjIntConsumer;
  * with tenants after a restart, because the log's index has its tenant but not its bucket, and every message
  * after a change of the queue's key or tenant.
  *
- * <p>Order rests on one invariant: each sorted message of a tenant is older than all its unsorted ones.
+ * <p>The log does not say whose a message is if its tenant has no number, or if it is older than a change. Such messages wait in
+ * the <i>common line</i>. Each moves on as soon as it is read, to its shared line or to its tenant's unsorted line. So a tenant
+ * that waits for lines delays no other.
+ *
+ * <p>Order rests on one invariant: a tenant's sorted messages are older than those in its unsorted line, and those are older
+ * than its messages in the common line.
  */
 public final class UnsortedLines {
     /** A tenant's share of the lines is at least this many. */
@@ -21,7 +29,7 @@ public final class UnsortedLines {
     private final LineTable table;
     private final int maxLines;
 
-    /** The messages of the tenants that have no number. */
+    /** The messages whose tenants are not known yet. */
     private final UnsortedLine common = new UnsortedLine();
 
     /** The lines that have messages, by the position of their oldest. */
@@ -47,18 +55,34 @@ public final class UnsortedLines {
         return byAge;
     }
 
-    /** Whether a published or requeued message must wait unsorted. Only a published one does so for lack of lines. */
-    boolean takes(BucketEntry entry, boolean needsNewLine) {
-        UnsortedLine own = entry.tenant().unsorted();
-        return own.headPosition() < entry.position()
-                || (needsNewLine && !entry.tenant().isImplicit() && Math.max(freeLines(), ownLines(own)) <= 0);
+    /**
+     * The unsorted line in which a message must wait; null if it can enter its shared line.
+     *
+     * @param needsNewLine whether its tenant has no line in its bucket, and the message is the newest of those that have left
+     *     the common line. No other may wait for lack of lines, because later ones of its key may be sorted already
+     */
+    @Nullable UnsortedLine lineFor(BucketEntry entry, boolean needsNewLine) {
+        TenantBacklog tenant = entry.tenant();
+        UnsortedLine own = tenant.unsorted();
+        if (tenant.mayBeInCommonLine() && common.headPosition() < entry.position()) {
+            return common;
+        } else if (own.headPosition() < entry.position()) {
+            return own;
+        } else if (!needsNewLine || tenant.isImplicit() || freeLines() > 0) {
+            return null;
+        }
+        boolean isNewcomer = tenant.number() == Tenants.NO_NUMBER && tenant.isIdle() && common.count() == 0;
+        return isNewcomer && ownLines(common) <= 0 ? common : ownLines(own) <= 0 ? own : null;
     }
 
     private int freeLines() {
         return maxLines - table.lineCount();
     }
 
-    /** How many more shared lines the tenants of an unsorted line may get even if none is free. */
+    /**
+     * How many more shared lines a tenant may get even if none is free. For the common line, it is how many more tenants
+     * may leave it, each of which takes memory.
+     */
     private int ownLines(UnsortedLine of) {
         int share = Math.max(Math.min(MIN_SHARE, maxLines), maxLines / Math.max(1, table.tenantCount()));
         return (of == common ? maxLines : share) - of.busyLines();
@@ -79,8 +103,17 @@ public final class UnsortedLines {
         }
     }
 
-    /** Notes that one of a line's tenants has more shared lines with messages, or fewer. */
-    void addBusyLines(UnsortedLine of, int count) {
+    /** Notes that a tenant has more shared lines with messages, or fewer. */
+    void addBusyLines(TenantBacklog tenant, int count) {
+        UnsortedLine own = tenant.unsorted();
+        int before = own.busyLines();
+        addBusyLines(own, count);
+        if (tenant.number() == Tenants.NO_NUMBER) {
+            addBusyLines(common, Integer.signum(own.busyLines()) - Integer.signum(before));
+        }
+    }
+
+    private void addBusyLines(UnsortedLine of, int count) {
         of.addBusyLines(count);
         if (count < 0 && !overShare.isEmpty() && overShare.remove(of)) {
             turns.add(of);
@@ -90,6 +123,11 @@ public final class UnsortedLines {
     /** Whether {@link #chooseForSorting} may find messages. */
     public boolean maySort() {
         return !turns.isEmpty() || (!overShare.isEmpty() && freeLines() > 0);
+    }
+
+    /** The lines with messages, apart from those that wait for their tenant's older messages to free a shared line. */
+    public Stream<UnsortedLine> awaitingLoads() {
+        return byAge.values().stream().filter(line -> line == common || !overShare.contains(line));
     }
 
     /**

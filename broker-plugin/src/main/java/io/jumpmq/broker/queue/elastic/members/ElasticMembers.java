@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.turns.LineOwner;
 import io.jumpmq.broker.queue.elastic.turns.Turns;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.ring.Assignment;
@@ -55,6 +56,7 @@ public final class ElasticMembers implements Dispatcher {
     private long lastToken;
     private int deliveriesSinceFade;
     private long bucketsMoved;
+    private boolean hasLenders;
 
     public ElasticMembers(ElasticSettings settings, Buckets buckets, QueueStorage storage, QueueOutput output) {
         this.roster = new Roster(settings, storage.log()::saveTable, output::report);
@@ -153,7 +155,8 @@ public final class ElasticMembers implements Dispatcher {
         }
     }
 
-    /** Widens the windows of silent consumers. They seem idle until they are served, so no lag may be measured in between. */
+    /** Widens the windows of silent consumers. The caller must deliver before it next measures lag. Otherwise a consumer
+     * that hangs would have room at that moment, and seem idle. */
     public void reviewWindows(long nowMillis) {
         if (windows.nextDeadline() <= nowMillis) {
             windows.review(present, this::resume, nowMillis);
@@ -187,7 +190,32 @@ public final class ElasticMembers implements Dispatcher {
         }
         present = members;
         leastBehind = null;
-        buckets.reassign(bucket -> byId.get(after.ownerOf(bucket)), nowMillis);
+        if (roster.balance() != Balance.AUTO || members.size() < 2) {
+            members.forEach(member -> member.setLending(false, true));
+        }
+        assignBuckets(nowMillis);
+    }
+
+    /** Gives each bucket its owner, after the assignment has changed, or which members lend or borrow. */
+    public void assignBuckets(long nowMillis) {
+        Assignment assignment = roster.assignment();
+        hasLenders = present.stream().anyMatch(ElasticMember::lends);
+        buckets.reassign(bucket -> byId.get(assignment.ownerOf(bucket)), nowMillis);
+        if (hasLenders) {
+            present.forEach(member -> resume(member.active()));
+        }
+    }
+
+    private boolean usesPool() {
+        return hasLenders || buckets.isFree();
+    }
+
+    /** Whether a consumer that may get an owner's messages has capacity. Unlike {@link #withCapacity}, it changes nothing. */
+    public boolean hasRoom(LineOwner owner) {
+        if (owner != buckets.turns().pool()) {
+            return withCapacity(owner) != null;
+        }
+        return present.stream().anyMatch(member -> member.borrows() && withCapacity(member) != null);
     }
 
     /** The caller must have checked that the message may leave. */
@@ -233,7 +261,9 @@ public final class ElasticMembers implements Dispatcher {
     /** The consumer whose turn it is, among those of the highest priority that have capacity. */
     private @Nullable QueueConsumer firstWithCapacity() {
         QueueConsumer consumer = turns.first();
-        while (consumer != null && !hasCapacity(consumer)) {
+        while (consumer != null
+                && !(hasCapacity(consumer)
+                        && Objects.requireNonNull(ElasticMember.of(consumer)).borrows())) {
             turns.leave(consumer);
             consumer = turns.first();
         }
@@ -268,8 +298,10 @@ public final class ElasticMembers implements Dispatcher {
 
     @Override
     public void served(QueueConsumer consumer) {
-        if (buckets.isFree()) {
+        if (usesPool()) {
             sendToEnd(consumer);
+        }
+        if (buckets.isFree()) {
             ElasticMember served = Objects.requireNonNull(ElasticMember.of(consumer));
             served.setDelivered(served.delivered() + 1);
             if (++deliveriesSinceFade >= Turns.AVERAGED_MESSAGES * byId.size()) {
@@ -285,7 +317,7 @@ public final class ElasticMembers implements Dispatcher {
         if (consumer != null && member != null) {
             windows.apply(member);
             buckets.turns().awake().wake(member);
-            if (buckets.isFree()) {
+            if (usesPool()) {
                 sendToEnd(consumer);
                 buckets.turns().awake().wake(buckets.turns().pool());
             }
@@ -308,8 +340,10 @@ public final class ElasticMembers implements Dispatcher {
         // One search for as many calls as there are members keeps the cost of a call constant.
         if (leastBehind == null || ++leastBehindUses > working.size()) {
             leastBehindUses = 0;
+            leastBehind = null;
             for (ElasticMember member : working) {
-                leastBehind = leastBehind == null || member.lag() < leastBehind.lag() ? member : leastBehind;
+                boolean isLess = !member.lends() && (leastBehind == null || member.lag() < leastBehind.lag());
+                leastBehind = isLess ? member : leastBehind;
             }
         }
         return leastBehind == null ? 0 : (long) leastBehind.lag() * working.size();

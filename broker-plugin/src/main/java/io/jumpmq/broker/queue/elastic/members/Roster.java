@@ -28,6 +28,12 @@ public final class Roster {
     private static final long NOW = Long.MIN_VALUE;
     private static final long SAVE_INTERVAL_MILLIS = 1_000;
 
+    // A reassignment takes the loop some milliseconds, and a large fleet joins or leaves within seconds. So two
+    // reassignments
+    // are at least GAP_MILLIS apart for each MEMBERS_PER_GAP members.
+    private static final int MEMBERS_PER_GAP = 24;
+    private static final long GAP_MILLIS = 10;
+
     /**
      * The empty assignment. All queues that have the default number of buckets and have never had a member share it, to
      * save memory.
@@ -64,6 +70,8 @@ public final class Roster {
     private long reviewAtMillis = NEVER;
     private long saveAtMillis = NEVER;
     private long savedAtMillis = NOW;
+    private long reassignedAtMillis = NOW;
+    private boolean hasPendingChange;
 
     /**
      * Creates a roster without members.
@@ -137,7 +145,7 @@ public final class Roster {
         reviewAtMillis = moves.isEmpty() ? reviewAtMillis : NOW;
     }
 
-    /** Names the members that have stopped acknowledging, and so must get no further buckets. */
+    /** Names the members that fail, and so must get no further buckets. */
     public void avoid(Set<String> ids) {
         avoided = ids;
     }
@@ -145,13 +153,24 @@ public final class Roster {
     /** A member has a new active consumer, with these options. */
     public void connect(String id, MemberOptions options) {
         connected.put(id, options);
-        reviewAtMillis = NOW;
+        membersChanged();
     }
 
     /** A member has lost its last consumer. */
     public void disconnect(String id) {
         connected.remove(id);
-        reviewAtMillis = NOW;
+        membersChanged();
+    }
+
+    private void membersChanged() {
+        long gapMillis = assignment.members().size() / MEMBERS_PER_GAP * GAP_MILLIS;
+        reviewAtMillis = Math.min(reviewAtMillis, gapMillis == 0 ? NOW : reassignedAtMillis + gapMillis);
+        hasPendingChange = true;
+    }
+
+    /** Whether a member has come or gone since the last reassignment. */
+    public boolean hasPendingChange() {
+        return hasPendingChange;
     }
 
     /** The next time at which {@link #review} has work, or {@link Long#MAX_VALUE}. */
@@ -184,6 +203,8 @@ public final class Roster {
         Assignment before = assignment;
         int scaleBefore = scale;
         scale = settings.weightScale();
+        reassignedAtMillis = nowMillis;
+        hasPendingChange = false;
         Assignment.Edit edit = before.edit();
         Map<String, Long> inGrace = new HashMap<>();
         for (Assignment.Member member : before.members()) {

@@ -30,8 +30,8 @@ public final class BucketLoads {
     private static final int MAX_LOAD_BYTES = 4 << 20;
 
     /**
-     * A load for members reads up to this far beyond the middle of the previous one, in units of all members' shares. They
-     * then get less than their shares, which leaves room for those that lag.
+     * How far a load for members may advance in the log, from the median position of the previous one. The unit is the number
+     * of messages that all members may have in memory. It is below 1, so that members whose messages are older can catch up.
      */
     private static final double READ_AHEAD = 0.75;
 
@@ -180,9 +180,10 @@ public final class BucketLoads {
         int depth = Math.max(1, count / Math.max(1, lines));
         if (fetched != null) {
             next.addParts(fetched, depth);
-            buckets.fetches().visitNext(count, addFront);
+            buckets.gets().visitNext(count, addFront);
         }
         if (oldest != null) {
+            buckets.unpackOldest(count - 1);
             next.add(oldest, oldest instanceof UnsortedLine ? count : depth);
             buckets.parked().byAge().headMap(buckets.table().firstLagPosition()).values().stream()
                     .limit(count)

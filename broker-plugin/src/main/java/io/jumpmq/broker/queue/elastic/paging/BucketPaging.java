@@ -13,11 +13,13 @@ import io.jumpmq.broker.queue.elastic.turns.LineOwner;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +45,13 @@ public final class BucketPaging {
     private final Pager pager;
     private final EntrySource entries;
     private final QueueStorage storage;
+    private final int unpackedKeys;
+
+    /**
+     * The ascending positions of the messages that may have been delivered before the latest change of the key. One position
+     * for each line cannot stand for them, because their new lines mix them with older messages that were never delivered.
+     */
+    private long[] seenBeforeChange = {};
 
     /** The footprint of the ready messages in memory. */
     private long residentBytes;
@@ -55,7 +64,8 @@ public final class BucketPaging {
     private long oldestPosition = -1;
     private long oldestExpiryMillis;
 
-    public BucketPaging(Buckets buckets, Pager pager, EntrySource entries, QueueStorage storage) {
+    public BucketPaging(Buckets buckets, Pager pager, EntrySource entries, QueueStorage storage, int unpackedKeys) {
+        this.unpackedKeys = unpackedKeys;
         this.entries = entries;
         this.storage = storage;
         this.buckets = buckets;
@@ -98,7 +108,7 @@ public final class BucketPaging {
     }
 
     private void put(MessageLine line, BucketEntry entry, boolean staysInMemory) {
-        if (entry.redelivered()) {
+        if (entry.redelivered() && !wasSeen(line, entry.position())) {
             line.markSeen(entry.position());
         }
         if (staysInMemory && !(line instanceof UnsortedLine)) {
@@ -111,6 +121,24 @@ public final class BucketPaging {
     /** Subtracts a message that has left its line from the bytes in memory. */
     public void release(BucketEntry entry) {
         residentBytes -= entry.footprint();
+    }
+
+    /** Whether a line's paged-out message may have been delivered before. */
+    public boolean wasSeen(MessageLine line, long position) {
+        return position <= line.seen() || wasSeenBeforeChange(position);
+    }
+
+    public boolean wasSeenBeforeChange(long position) {
+        return Arrays.binarySearch(seenBeforeChange, position) >= 0;
+    }
+
+    public void setSeenBeforeChange(long[] positions) {
+        seenBeforeChange = positions;
+    }
+
+    /** The highest of those positions; -1 if there are none. */
+    public long lastSeenBeforeChange() {
+        return seenBeforeChange.length == 0 ? -1 : seenBeforeChange[seenBeforeChange.length - 1];
     }
 
     /** When the paged-out message at this position expires at the earliest. */
@@ -201,6 +229,18 @@ public final class BucketPaging {
         return bytes;
     }
 
+    /** Pages out and packs the parked keys' messages, if too many keys have lines. The oldest keeps its line, for expiry. */
+    public void packParkedKeys() {
+        NavigableMap<Long, KeyLine> lines = buckets.parked().byAge();
+        if (lines.size() > unpackedKeys && storage.log().loads()) {
+            for (KeyLine line :
+                    List.copyOf(lines.tailMap(lines.firstKey(), false).values())) {
+                line.takeFromMemory(entry -> pageOut(line, entry));
+                buckets.pack(line);
+            }
+        }
+    }
+
     private void pageOut(MessageLine line, BucketEntry entry) {
         earliestExpiryMillis =
                 Math.min(pager.count() == 0 ? QueueEntry.NEVER : earliestExpiryMillis, entry.expiresAtMillis());
@@ -246,7 +286,7 @@ public final class BucketPaging {
         }
         BucketEntry entry = entries.loaded(line, stored);
         pager.pageIn(stored, entry);
-        if (entry.position() <= line.seen()) {
+        if (wasSeen(line, entry.position())) {
             entry.markPossiblyAcquired();
         }
         residentBytes += entry.footprint();
@@ -256,9 +296,14 @@ public final class BucketPaging {
     /** Returns a loaded message to its line, or sorts it into its bucket. */
     private void pageIn(MessageLine line, LogListener.Stored stored) {
         BucketEntry entry = takePagedOut(line, stored);
+        if (seenBeforeChange.length > 0
+                && lastSeenBeforeChange() < Math.min(stored.position(), buckets.firstPosition())) {
+            seenBeforeChange = new long[0];
+        }
         if (entry != null && line instanceof UnsortedLine) {
             buckets.changed(line);
-            MessageLine sorted = buckets.lineFor(entry, false);
+            MessageLine sorted =
+                    buckets.lineFor(entry, line == buckets.unsorted().common());
             move(sorted, entry);
             buckets.changed(sorted);
         } else if (entry != null) {
@@ -285,6 +330,7 @@ public final class BucketPaging {
     /** Resets the counts after all lines have been emptied. */
     public void clear() {
         pager.clear();
+        seenBeforeChange = new long[0];
         residentBytes = 0;
     }
 }

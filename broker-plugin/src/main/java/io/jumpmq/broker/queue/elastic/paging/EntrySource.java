@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.lines.UnsortedLine;
+import io.jumpmq.broker.queue.index.PositionLine;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Stamp;
@@ -142,13 +143,26 @@ public final class EntrySource {
     /** The lines that may have messages of a tenant. */
     public Stream<MessageLine> linesOf(String name) {
         TenantBacklog tenant = find(name);
-        return tenant == null ? Stream.of(commonLine()) : tenant.allLines();
+        return Stream.concat(tenant == null ? Stream.empty() : tenant.allLines(), commonLineOf(tenant));
+    }
+
+    /** See {@link TenantBacklog#packedAfter}. */
+    public long packedAfter(String name, long position) {
+        TenantBacklog tenant = find(name);
+        return tenant == null ? PositionLine.NONE : tenant.packedAfter(position);
+    }
+
+    private Stream<MessageLine> commonLineOf(@Nullable TenantBacklog tenant) {
+        return tenant == null || tenant.mayBeInCommonLine() ? Stream.of(commonLine()) : Stream.empty();
     }
 
     private Stream<MessageLine> linesOf(long hash, @Nullable TenantBacklog tenant) {
-        SharedLine shared = tenant == null ? null : tenant.lineIn(buckets.lineOfKey(hash));
+        BucketLine bucket = buckets.lineOfKey(hash);
+        buckets.unpack(bucket, hash);
+        SharedLine shared = tenant == null ? null : tenant.lineIn(bucket);
         MessageLine own = shared == null ? null : shared.lineOf(hash);
-        return Stream.of(own, shared, tenant == null ? commonLine() : tenant.unsorted())
+        Stream<MessageLine> ofTenant = Stream.of(own, shared, tenant == null ? null : tenant.unsorted())
                 .flatMap(Stream::ofNullable);
+        return Stream.concat(ofTenant, commonLineOf(tenant));
     }
 }

@@ -1,9 +1,9 @@
 package io.jumpmq.broker.queue.elastic.paging;
 
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
+import io.jumpmq.broker.queue.index.PositionLine;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;

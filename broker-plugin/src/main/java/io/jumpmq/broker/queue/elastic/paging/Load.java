@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.paging;
 
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
+import io.jumpmq.broker.queue.index.PositionLine;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
-import io.jumpmq.broker.queue.elastic.index.IdHeap;
+import io.jumpmq.broker.queue.index.IdHeap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -61,7 +61,10 @@ final class Lane {
     /** The longest of its lines that was ranked lately. */
     private @Nullable RankedLine longest;
 
-    /** The slots are those of its heaps by rank and by age; see {@link IdHeap}. */
+    /** Creates a lane without lines.
+     *
+     * @param slots where its heaps by rank record the place of each line; all lanes share them
+     * @param ageSlots the same for its heaps by age */
     Lane(
             int id,
             LineOwner owner,

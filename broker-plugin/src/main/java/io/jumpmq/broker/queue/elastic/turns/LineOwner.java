@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.index.IdHeap;
+import io.jumpmq.broker.queue.index.IdHeap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +31,15 @@ public class LineOwner implements QueueConsumer.Member {
     private int ready;
     private boolean isAwake;
 
+    private boolean lends;
+    private boolean borrows = true;
+    private boolean hadPoolsTurn;
+
+    /** Since when each bit of room that its consumer got was filled at once; {@link Long#MAX_VALUE} if it has room. */
+    private long fullSinceMillis = Long.MAX_VALUE;
+
+    private long receivedMillis = Long.MIN_VALUE;
+
     // With free buckets: the line that was last offered to it, and how many times in a row.
     private int offered;
     private int streak;
@@ -50,6 +59,8 @@ public class LineOwner implements QueueConsumer.Member {
 
     protected final void setActive(@Nullable QueueConsumer consumer) {
         active = consumer;
+        setLending(false, true);
+        hadRoom();
     }
 
     /** The number of its consumer's deliveries that may still wait for a handler. */
@@ -67,7 +78,7 @@ public class LineOwner implements QueueConsumer.Member {
         ready += count;
     }
 
-    final FairClock clock() {
+    protected final FairClock clock() {
         return clock;
     }
 
@@ -78,6 +89,56 @@ public class LineOwner implements QueueConsumer.Member {
 
     final void setAwake(boolean on) {
         isAwake = on;
+    }
+
+    // Lending.
+
+    /** Whether its buckets are in the pool for now, so that any member with room can take their messages. */
+    public final boolean lends() {
+        return lends;
+    }
+
+    /** Whether it may take messages from the pool. */
+    public final boolean borrows() {
+        return borrows;
+    }
+
+    /** Returns whether anything has changed. The buckets must then be assigned again. */
+    public final boolean setLending(boolean nowLends, boolean nowBorrows) {
+        boolean changes = nowLends != lends || nowBorrows != borrows;
+        lends = nowLends;
+        borrows = nowBorrows;
+        return changes;
+    }
+
+    /** Returns true and false by turns. */
+    final boolean isPoolsTurn() {
+        hadPoolsTurn = !hadPoolsTurn;
+        return hadPoolsTurn;
+    }
+
+    /** Notes a delivery to its consumer, which counts as full until {@link #hadRoom}. */
+    public final void received(long nowMillis) {
+        receivedMillis = nowMillis;
+        wasFull(nowMillis);
+    }
+
+    public final void wasFull(long nowMillis) {
+        fullSinceMillis = Math.min(fullSinceMillis, nowMillis);
+    }
+
+    /** Notes that its consumer has room, and that the queue has no message for it now. */
+    public final void hadRoom() {
+        fullSinceMillis = Long.MAX_VALUE;
+    }
+
+    public final long fullSinceMillis() {
+        return fullSinceMillis;
+    }
+
+    /** The time of its latest delivery. */
+    public final long receivedMillis() {
+        return receivedMillis;
     }
 
     // Its lanes.
@@ -117,7 +178,7 @@ public class LineOwner implements QueueConsumer.Member {
         return inMemory.firstKey();
     }
 
-    /** Its lanes that have a line in memory, in the order of their turns or of their newest messages. */
+    /** The ids of its lanes that can deliver a message from memory. The first has the next turn, or else has the newest message. */
     final IdHeap lanes(boolean byNewest) {
         return byNewest ? newest : inMemory;
     }

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
-import io.jumpmq.broker.queue.elastic.index.IdHeap;
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.index.IdHeap;
+import io.jumpmq.broker.queue.index.PositionLine;
 
 /**
  * Chooses which messages on disk one load reads for the owners that ask. Most are their oldest, up to a horizon that they
@@ -59,7 +59,8 @@ public final class LoadChoice {
         owner.lanesOnDisk(false).visit(lane -> {
             int before = taken;
             addTurnOf(turns.lane(lane), laneShare);
-            taken = Math.max(taken, before + 1); // This limits the visit if many lanes need nothing.
+            taken = Math.max(
+                    taken, before + 1); // Each lane counts as a message, so that idle lanes cannot make this loop long.
             return taken < partByTurn(share);
         });
         int room = share - owner.linesInMemory();

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
-import io.jumpmq.broker.queue.elastic.index.IdHeap;
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.index.IdHeap;
+import io.jumpmq.broker.queue.index.PositionLine;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

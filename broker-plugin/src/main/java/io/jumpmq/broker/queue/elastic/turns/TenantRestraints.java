@@ -44,11 +44,27 @@ public final class TenantRestraints {
     private long lastSerial;
     private long reviewMillis = QueueEntry.NEVER;
 
-    /** Whether a consumer may get a tenant's message now. If not, the queue's timer fires when it may. */
-    public boolean allows(TenantShare tenant, long nowMillis) {
-        if (tenant.opensAtMillis() <= nowMillis) {
-            return true;
+    /** Notes that a tenant keeps a message from a consumer or a get. The queue's timer fires when that may end. */
+    public void holdsBack(TenantShare tenant, long nowMillis) {
+        Restrained own = restrain(tenant, nowMillis);
+        if (!own.isScheduled) {
+            schedule(own);
         }
+    }
+
+    /** Stops counting a tenant's backlog as lag if it is held back, even if no consumer has been offered its messages. */
+    public void review(TenantShare tenant, long nowMillis) {
+        if (isHeldBack(tenant, nowMillis)) {
+            restrain(tenant, nowMillis);
+        }
+    }
+
+    /** An outage holds a tenant back even while a probe may leave. A rate does so only if its intervals are long. */
+    private static boolean isHeldBack(TenantShare tenant, long nowMillis) {
+        return tenant.hasOutage() || tenant.opensAtMillis() > nowMillis + LASTING_MILLIS;
+    }
+
+    private Restrained restrain(TenantShare tenant, long nowMillis) {
         Restrained own = restrained.computeIfAbsent(tenant, added -> new Restrained(added, ++lastSerial));
         own.lastHold = tenant.restraint(nowMillis);
         own.lastMillis = nowMillis;
@@ -56,13 +72,10 @@ public final class TenantRestraints {
             tenant.setRestrained(true);
             reviewMillis = Math.min(reviewMillis, nowMillis + LASTING_MILLIS);
         }
-        if (!own.isScheduled) {
-            schedule(own);
-        }
-        return false;
+        return own;
     }
 
-    /** Lets all lines of a lane wait, after {@link #allows} has refused this one. */
+    /** Lets all lines of a lane wait, after its tenant has {@linkplain #holdsBack held back} this one. */
     public void setAside(RankedLine line) {
         Objects.requireNonNull(line.lane()).setAside();
     }
@@ -94,14 +107,15 @@ public final class TenantRestraints {
     public boolean releaseOne(long nowMillis) {
         while (nextOpeningMillis() <= nowMillis) {
             Restrained own = scheduled.first();
+            own.tenant.opens();
             if (!own.tenant.isWaiting()) {
                 scheduled.remove(own);
                 own.isScheduled = false;
-            } else if (allows(own.tenant, nowMillis)) {
+            } else if (own.tenant.opensAtMillis() <= nowMillis) {
                 own.tenant.waiting().element().release();
                 return true;
             } else {
-                schedule(own);
+                schedule(restrain(own.tenant, nowMillis));
             }
         }
         return false;
@@ -141,7 +155,8 @@ public final class TenantRestraints {
             Restrained own = each.next();
             if (nowMillis - own.lastMillis >= LASTING_MILLIS
                     && !own.tenant.isWaiting()
-                    && (own.tenant.ready() == 0 || own.tenant.opensAtMillis() <= nowMillis)) {
+                    && (own.tenant.ready() == 0
+                            || (!own.tenant.hasOutage() && own.tenant.opensAtMillis() <= nowMillis))) {
                 own.tenant.setRestrained(false);
                 scheduled.remove(own);
                 each.remove();

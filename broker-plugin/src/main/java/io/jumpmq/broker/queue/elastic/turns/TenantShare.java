@@ -71,4 +71,7 @@ public abstract class TenantShare extends Tenant {
         lanes.forEach((owner, lane) -> owner.addReady(on ? -lane.ready() : lane.ready()));
         restraintChanged();
     }
+
+    /** Called when the time has come at which it may deliver again. */
+    protected void opens() {}
 }

@@ -1,9 +1,9 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.index.IdHeap;
-import io.jumpmq.broker.queue.elastic.index.IdTable;
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.index.IdHeap;
+import io.jumpmq.broker.queue.index.IdTable;
+import io.jumpmq.broker.queue.index.PositionLine;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +52,7 @@ public final class Turns {
     private double averageMillis;
     private long measured;
 
-    /** With {@code Balance.FREE}, the owner of the buckets that no consumer holds. Any member may take a message from them. */
+    /** The owner of the free and the lent buckets that no consumer holds. Any member may take a message from them. */
     public LineOwner pool() {
         return pool;
     }
@@ -65,7 +65,7 @@ public final class Turns {
         return isFree;
     }
 
-    /** Sets whether members share the {@link #pool}. No line may have an owner while that changes. */
+    /** Sets whether all buckets are in the {@link #pool}. No line may have an owner while that changes. */
     public void setFree(boolean on) {
         assert on == isFree || lanes.size() == 0 : "lanes keep their accounts";
         isFree = on;
@@ -109,11 +109,11 @@ public final class Turns {
         return lane;
     }
 
-    /** A tenant's lane at the pool goes last, because it counts the turns of its other lanes. */
+    /** With free buckets, a tenant's lane at the pool goes last, because it counts the turns of its other lanes. */
     private void dropIfUnused(@Nullable Lane lane) {
         if (lane != null
                 && lane.ready() == 0
-                && (lane.owner() != pool || lane.tenant().lanes().size() == 1)) {
+                && (!isFree || lane.owner() != pool || lane.tenant().lanes().size() == 1)) {
             lanes.remove(lane.id());
             lane.tenant().lanes().remove(lane.owner());
             dropIfUnused(isFree ? lane.tenant().lanes().get(pool) : null);
@@ -170,13 +170,22 @@ public final class Turns {
      */
     public int next(LineOwner member, boolean prefersNewest) {
         boolean byNewest = prefersNewest && Math.min(pool.firstKey(), member.firstKey()) != URGENT;
-        LineOwner first =
-                pool.lanes(byNewest).firstKey() < member.lanes(byNewest).firstKey() ? pool : member;
+        LineOwner first = takesFromPool(member, byNewest) ? pool : member;
         Lane lane = lane(first.lanes(byNewest).first());
         Lane twin = isFree ? lane.tenant().lanes().get(first == pool ? member : pool) : null;
         Lane other = twin != null && twin.isOffered() ? twin : lane;
         int line = lane.next(other, prefersNewest || lane.tenant().prefersNewest());
         return isFree && member.repeats(line) ? (first == pool ? lane : other).otherThan(line) : line;
+    }
+
+    /** With free buckets, all lanes share the pool's clock. Otherwise a member's own lines and the lent ones alternate. */
+    private boolean takesFromPool(LineOwner member, boolean byNewest) {
+        if (!pool.hasInMemory() || !member.borrows()) {
+            return false;
+        } else if (isFree || !member.hasInMemory() || Math.min(pool.firstKey(), member.firstKey()) == URGENT) {
+            return pool.lanes(byNewest).firstKey() < member.lanes(byNewest).firstKey();
+        }
+        return member.isPoolsTurn();
     }
 
     /** Ends the turn of a line that {@link #next} has chosen. The caller must then remove its message, and place it again. */
@@ -192,7 +201,8 @@ public final class Turns {
         member.restartMissedTurns();
     }
 
-    long deliveries() {
+    /** The number of deliveries to members. */
+    public long deliveries() {
         return deliveries;
     }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** Which consumer may get a bucket's next message. */
 class BucketLineTest {
-    private final BucketLine line = new BucketLine(0, null);
+    private final BucketLine line = new BucketLine(0);
     private final QueueConsumer one = consumer("one");
     private final QueueConsumer other = consumer("other");
 

@@ -15,7 +15,7 @@ class BucketsTest {
     private static final Message MESSAGE =
             new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
 
-    private final Buckets buckets = new Buckets(ElasticSettings.DEFAULT, Capacities.DEFAULT, this::insert);
+    private final Buckets buckets = new Buckets(ElasticSettings.DEFAULT, Capacities.DEFAULT, () -> true, this::insert);
     private final TenantBacklog tenant = buckets.newTenant("", true);
 
     @Test
@@ -49,9 +49,9 @@ class BucketsTest {
         LineOwner member = new LineOwner(buckets.turns()) {};
         BucketLine bucket = buckets.line(0);
 
-        assertThat(bucket.assign(member, 0)).isTrue();
-        assertThat(bucket.assign(member, 0)).isFalse();
-        assertThat(bucket.assign(null, 0)).isTrue();
+        assertThat(bucket.assign(member, null, 0)).isTrue();
+        assertThat(bucket.assign(member, null, 0)).isFalse();
+        assertThat(bucket.assign(null, null, 0)).isTrue();
     }
 
     private KeyLine parkWithMessage(long key) {

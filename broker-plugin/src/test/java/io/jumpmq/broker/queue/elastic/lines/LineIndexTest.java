@@ -3,8 +3,8 @@ package io.jumpmq.broker.queue.elastic.lines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Backlog;
-import io.jumpmq.broker.queue.elastic.index.IdHeap;
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.index.IdHeap;
+import io.jumpmq.broker.queue.index.PositionLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -133,11 +133,11 @@ class LineIndexTest {
     }
 
     @Test
-    void aKeysLineCountsTowardsTheFootprintUnlessItIsParked() {
+    void aKeysLineCountsTowardsTheFootprint() {
         BucketEntry entry = test.publish("a", 0, 0);
         test.publish("a", 0, 0);
         buckets.park(entry.key(), true);
-        assertThat(buckets.parked().footprint()).isZero();
+        assertThat(buckets.parked().footprint()).isBetween(100L, 800L);
         assertThat(buckets.parked().figures()).isEqualTo(new Backlog.Parked(1, 2, 0));
 
         buckets.unpark(entry.key());

@@ -56,7 +56,7 @@ class LinePlacementTest {
 
     @Test
     void aBucketWithTheMostKeysInFlightOpensToOtherTenantsWhenOneIsSettled() {
-        LinesUnderTest small = new LinesUnderTest(new Capacities(100, 100, 100, 100, 2, 100));
+        LinesUnderTest small = new LinesUnderTest(new Capacities(100, 100, 100, 100, 100, 2, 100));
         BucketEntry first = small.deliver(small.publish("a", 0, 0));
         small.deliver(small.publish("a", 0, 1));
         BucketEntry waiting = small.publish("b", 0, 0);
@@ -87,11 +87,11 @@ class LinePlacementTest {
         test.publish("b", 0, 0);
         BucketLine bucket = buckets.line(0);
         LineOwner next = test.newMember();
-        assertThat(bucket.assign(test.member, 0)).isFalse();
+        assertThat(bucket.assign(test.member, null, 0)).isFalse();
         assertThat(bucket.waitingSinceMillis()).isEqualTo(QueueEntry.NEVER);
 
         buckets.reassign(number -> next, 5_000);
-        assertThat(bucket.assign(next, 6_000)).isFalse();
+        assertThat(bucket.assign(next, null, 6_000)).isFalse();
         assertThat(bucket.waitingSinceMillis()).isEqualTo(5_000);
         assertThat(next.hasInMemory()).isFalse();
 

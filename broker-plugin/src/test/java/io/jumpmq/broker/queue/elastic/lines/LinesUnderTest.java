@@ -41,7 +41,7 @@ final class LinesUnderTest {
     }
 
     LinesUnderTest(Capacities capacities) {
-        buckets = new Buckets(settings(ElasticSettings.PER_KEY, Balance.KEYS), capacities, this::insert);
+        buckets = new Buckets(settings(ElasticSettings.PER_KEY, Balance.KEYS), capacities, () -> true, this::insert);
         member = newMember();
         tenants = new Tenants<>(
                 new TenantSettings("tenant", 0, TenantRules.DEFAULT, Map.of()),
@@ -77,7 +77,7 @@ final class LinesUnderTest {
     /** Makes a tenant's backlog no longer count as lag. */
     void restrain(String name) {
         tenant(name).setStoppedForOutage(true);
-        buckets.restraints().allows(tenant(name), 0);
+        buckets.restraints().holdsBack(tenant(name), 0);
     }
 
     /** A message that is in no line. The key is a number that need only be unique within the tenant and the bucket. */
@@ -106,9 +106,11 @@ final class LinesUnderTest {
 
     /** Adds messages to a tenant's unsorted line, as a new leader does. */
     UnsortedLine recover(TenantBacklog tenant, int count) {
-        IntStream.range(0, count).forEach(i -> tenant.unsorted().pagedOut().add(position++));
-        buckets.changed(tenant.unsorted());
-        return tenant.unsorted();
+        UnsortedLine line =
+                tenant.number() == Tenants.NO_NUMBER ? buckets.unsorted().common() : tenant.unsorted();
+        IntStream.range(0, count).forEach(i -> line.pagedOut().add(position++));
+        buckets.changed(line);
+        return line;
     }
 
     void pageOut(MessageLine line) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class UnsortedLinesTest {
     private static final int MAX_LINES = 12;
 
-    private final LinesUnderTest test = new LinesUnderTest(new Capacities(MAX_LINES, 100, 100, 100, 64, 100));
+    private final LinesUnderTest test = new LinesUnderTest(new Capacities(MAX_LINES, 100, 100, 100, 100, 64, 100));
     private final UnsortedLines unsorted = test.buckets.unsorted();
     private final Map<UnsortedLine, String> names = new HashMap<>();
 

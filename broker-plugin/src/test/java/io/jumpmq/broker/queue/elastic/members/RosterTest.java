@@ -68,6 +68,23 @@ class RosterTest {
     }
 
     @Test
+    void theJoinsOfALargeFleetShareFewReassignments() {
+        List<QueueEvent> reassignments = new ArrayList<>();
+        Roster large = new Roster(ElasticSettings.DEFAULT, table -> {}, reassignments::add);
+
+        for (int millis = 0; millis < 1_500; millis++) {
+            if (millis < 1_000) {
+                large.connect("m" + millis, MemberOptions.DEFAULT);
+            }
+            large.review(millis);
+        }
+
+        assertThat(reassignments).hasSizeBetween(24, 60);
+        assertThat(large.assignment().members()).hasSize(1_000);
+        assertThat(large.hasPendingChange()).isFalse();
+    }
+
+    @Test
     void aNamedMemberKeepsItsBucketsForItsGracePeriodAndIsForgottenAfterItsTimeToLive() {
         connect("a", "b");
         roster.disconnect("a");

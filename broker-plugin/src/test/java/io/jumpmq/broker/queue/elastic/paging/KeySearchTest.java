@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /** The search for another key behind a busy one reads ever more, but no more than a load allows. */
 class KeySearchTest {
-    private final Buckets buckets = new Buckets(ElasticSettings.DEFAULT, Capacities.DEFAULT, (line, entry) -> {});
+    private final Buckets buckets =
+            new Buckets(ElasticSettings.DEFAULT, Capacities.DEFAULT, () -> true, (line, entry) -> {});
     private final TenantBacklog tenant = buckets.newTenant("", true);
     private final KeySearch search = new KeySearch(buckets);
     private int lines;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.Capacities;
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.KeyLine;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
+import io.jumpmq.broker.queue.index.PositionLine;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.session.amqp091.BasicFormat;
@@ -29,6 +29,7 @@ class LoadTest {
     private final Buckets buckets = new Buckets(
             new ElasticSettings(1, null, null, ElasticSettings.PER_KEY, 0, 0, Map.of()),
             Capacities.DEFAULT,
+            () -> true,
             (line, entry) -> line.pagedOut().add(entry.position()));
     private final TenantBacklog tenant = buckets.newTenant("", true);
     private final SharedLine shared = buckets.table().open(tenant, buckets.line(0));

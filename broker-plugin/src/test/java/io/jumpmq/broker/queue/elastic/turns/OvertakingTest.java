@@ -22,7 +22,7 @@ class OvertakingTest {
 
     private void limitTenant() {
         test.tenant("a").awaitTrial(1_000);
-        test.restraints.allows(test.tenant("a"), 0);
+        test.restraints.holdsBack(test.tenant("a"), 0);
     }
 
     @ParameterizedTest

@@ -18,7 +18,7 @@ class TenantRestraintsTest {
     private void holdUntil(long millis, RankedLine... lines) {
         for (RankedLine held : lines) {
             held.lane().tenant().awaitTrial(millis);
-            assertThat(restraints.allows(held.lane().tenant(), 0)).isFalse();
+            restraints.holdsBack(held.lane().tenant(), 0);
             restraints.setAside(held);
         }
     }
@@ -74,7 +74,7 @@ class TenantRestraintsTest {
     @Test
     void aBacklogIsLagAgainASecondAfterItWasLastHeldBack() {
         holdUntil(500, line);
-        assertThat(restraints.allows(tenant, 400)).isFalse();
+        restraints.holdsBack(tenant, 400);
         restraints.releaseOne(500);
 
         restraints.review(1_000);
@@ -92,7 +92,7 @@ class TenantRestraintsTest {
     @Test
     void aBacklogIsNoLagWhileItsTenantStillMayNotDeliver() {
         tenant.awaitTrial(2_000);
-        restraints.allows(tenant, 0);
+        restraints.holdsBack(tenant, 0);
 
         restraints.review(1_000);
         assertThat(tenant.isRestrained()).isTrue();

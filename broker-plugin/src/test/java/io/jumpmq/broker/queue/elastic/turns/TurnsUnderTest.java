@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
-import io.jumpmq.broker.queue.elastic.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionLine;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

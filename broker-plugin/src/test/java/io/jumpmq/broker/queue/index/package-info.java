@@ -1,4 +1,4 @@
 @NullMarked
-package io.jumpmq.broker.queue.elastic.index;
+package io.jumpmq.broker.queue.index;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.jumpmq.broker.queue.retry;
+package io.jumpmq.broker.queue.limit;
 
 /** Who has received a delivery. */
 public enum Recipient {
@@ -8,6 +8,9 @@ public enum Recipient {
      * key as stuck.
      */
     GET,
+
+    /** An operator, who moves messages to another queue by gets. */
+    MOVE,
     /** Another queue's consumer, because this queue retires. */
     RELAY
 }

@@ -10,7 +10,6 @@ import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.elastic.turns.LineOwner;
 import io.jumpmq.broker.queue.log.QueueEntry;
-import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.ring.hash.ElasticHash;
 import io.jumpmq.session.amqp091.BasicFormat;
@@ -21,14 +20,18 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A key that is parked beyond the limit on parked keys stops its whole line, so that its order is still kept. */
-class ParkedKeyLimitTest {
+/** A key that is parked without memory for it stops its whole line, so that its order is still kept. */
+class KeyMemoryShortageTest {
+    private static final int PARKED = 50;
     private static final int BUCKETS = 16;
     private static final Message MESSAGE =
             new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
 
     private final Buckets buckets = new Buckets(
-            new ElasticSettings(BUCKETS, null, null, PER_KEY, 0, 0, Map.of()), Capacities.DEFAULT, MessageLine::insert);
+            new ElasticSettings(BUCKETS, null, null, PER_KEY, 0, 0, Map.of()),
+            Capacities.DEFAULT,
+            this::hasMemory,
+            MessageLine::insert);
     private final TenantBacklog tenant = buckets.newTenant("", true);
 
     private final QueueConsumer consumer = new QueueConsumer(new RecordingChannel(), "c", false, false, 0, false, 0);
@@ -39,7 +42,7 @@ class ParkedKeyLimitTest {
     };
 
     // Three keys of one bucket.
-    private final long[] keys = LongStream.iterate(KeyOperations.MAX_PARKED_KEYS, hash -> hash + 1)
+    private final long[] keys = LongStream.iterate(PARKED, hash -> hash + 1)
             .filter(hash -> ElasticHash.bucket(hash, BUCKETS) == 0)
             .limit(3)
             .toArray();
@@ -59,7 +62,11 @@ class ParkedKeyLimitTest {
     void reachTheLimit() {
 
         buckets.reassign(bucket -> member, 0);
-        LongStream.range(0, KeyOperations.MAX_PARKED_KEYS).forEach(key -> buckets.park(key, true));
+        LongStream.range(0, PARKED).forEach(key -> buckets.park(key, true));
+    }
+
+    private boolean hasMemory() {
+        return buckets.parked().figures().keys() < PARKED;
     }
 
     private BucketEntry entry(long key) {
@@ -151,13 +158,13 @@ class ParkedKeyLimitTest {
         publish(healthy);
         buckets.park(failing, true);
         buckets.park(alsoFailing, true);
-        assertThat(buckets.parked().figures()).isEqualTo(new Backlog.Parked(KeyOperations.MAX_PARKED_KEYS, 0, 1));
+        assertThat(buckets.parked().figures()).isEqualTo(new Backlog.Parked(PARKED, 0, 1));
 
         buckets.unpark(parked);
         assertThat(next()).isEqualTo(healthy);
-        assertThat(buckets.parked().figures()).isEqualTo(new Backlog.Parked(KeyOperations.MAX_PARKED_KEYS, 1, 1));
+        assertThat(buckets.parked().figures()).isEqualTo(new Backlog.Parked(PARKED, 1, 1));
 
         buckets.unpark(failing);
-        assertThat(buckets.parked().figures()).isEqualTo(new Backlog.Parked(KeyOperations.MAX_PARKED_KEYS, 0, 0));
+        assertThat(buckets.parked().figures()).isEqualTo(new Backlog.Parked(PARKED, 0, 0));
     }
 }

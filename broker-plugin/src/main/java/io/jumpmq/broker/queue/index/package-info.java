@@ -1,5 +1,5 @@
 /** Compact structures for numbers and positions, which know nothing of messages. */
 @NullMarked
-package io.jumpmq.broker.queue.elastic.index;
+package io.jumpmq.broker.queue.index;
 
 import org.jspecify.annotations.NullMarked;

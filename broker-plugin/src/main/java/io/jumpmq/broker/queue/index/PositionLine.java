@@ -1,7 +1,8 @@
-package io.jumpmq.broker.queue.elastic.index;
+package io.jumpmq.broker.queue.index;
 
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +90,11 @@ public final class PositionLine {
         return head == null ? NONE : head.first;
     }
 
+    /** The highest position; the list must not be empty. */
+    public long last() {
+        return Objects.requireNonNull(tail).last;
+    }
+
     /** The lowest position above this one, or {@link #NONE}. */
     public long after(long position) {
         Chunk chunk = chunkOf(position);
@@ -157,6 +163,27 @@ public final class PositionLine {
         head = null;
         tail = null;
         size = 0;
+    }
+
+    /** Takes all positions of another list, which must be above its own. Costs O(1). */
+    public void takeFrom(PositionLine other) {
+        if (other.head == null) {
+            return;
+        } else if (tail == null) {
+            head = other.head;
+        } else {
+            assert tail.last < other.head.first : "the positions ascend";
+            tail.next = other.head;
+        }
+        tail = other.tail;
+        size += other.size;
+        other.clear();
+    }
+
+    /** All its positions, in ascending order. */
+    public LongStream stream() {
+        long[] all = new long[size];
+        return Arrays.stream(all, 0, copy(all, 0, size));
     }
 
     /** The last chunk that starts at or before a position. */

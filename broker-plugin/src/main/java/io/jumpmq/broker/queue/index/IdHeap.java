@@ -1,4 +1,4 @@
-package io.jumpmq.broker.queue.elastic.index;
+package io.jumpmq.broker.queue.index;
 
 import java.util.Arrays;
 import java.util.function.IntPredicate;
@@ -26,6 +26,11 @@ public final class IdHeap {
             if (id >= byId.length) {
                 byId = Arrays.copyOf(byId, 2 * id + 1);
             }
+        }
+
+        /** Frees the memory for the ids from this one on, which no heap may have. */
+        void trim(int end) {
+            byId = Arrays.copyOf(byId, Math.min(byId.length, end));
         }
     }
 
@@ -119,10 +124,28 @@ public final class IdHeap {
         put(id, NO_KEY);
     }
 
-    /** Frees the memory of an empty heap. */
+    /** Frees memory if the heap has become much smaller than it was. */
     public void trim() {
-        ids = NO_IDS;
-        keys = NO_KEYS;
+        if (size <= ids.length / 4) {
+            ids = size == 0 ? NO_IDS : Arrays.copyOf(ids, 2 * size);
+            keys = size == 0 ? NO_KEYS : Arrays.copyOf(keys, 2 * size);
+        }
+    }
+
+    /** The key of an id that is here. */
+    public long keyOf(int id) {
+        return keys[slotOf(id)];
+    }
+
+    /** A copy of its ids, in no order. */
+    public int[] ids() {
+        return Arrays.copyOf(ids, size);
+    }
+
+    /** Replaces an id with a lower one that is in no heap. */
+    void rename(int id, int lower) {
+        int slot = slotOf(id);
+        write(slot, lower, keys[slot]);
     }
 
     private int slotOf(int id) {

@@ -1,4 +1,4 @@
-package io.jumpmq.broker.queue.elastic.index;
+package io.jumpmq.broker.queue.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,214 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.DeliveryControl;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.balancing.ArrivalTimes;
+import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
+import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
+import io.jumpmq.broker.queue.elastic.lines.Buckets;
+import io.jumpmq.broker.queue.elastic.lines.MessageLine;
+import io.jumpmq.broker.queue.elastic.members.ElasticMember;
+import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.retry.KeyState;
+import io.jumpmq.broker.queue.stats.LateMessage;
+import io.jumpmq.broker.queue.stats.Obstacle;
+import io.jumpmq.broker.queue.stats.TenantFigures;
+import io.jumpmq.broker.queue.stats.Verdict;
+import java.util.Set;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds an elastic queue's {@link LateMessage}. It measures only waits, and knows no cause but those that the
+ * {@link DeliveryRule} names, so it also sees a stall that nobody has foreseen. It costs O(tenants) while a message is late.
+ */
+final class LateMessages {
+    private static final long STANDSTILL_MILLIS = 60_000;
+
+    /** The backlog is compared with its size between one and two of these periods ago. */
+    private static final long TREND_MILLIS = 5_000;
+
+    private record Candidate(MessageLine line, Verdict.Age age, Obstacle obstacle, boolean isRequested) {
+        /** Whether operators know of its cause anyway, so that it must hide no other wait. */
+        boolean isKnown() {
+            return isRequested || obstacle == Obstacle.TENANT;
+        }
+
+        boolean goesBefore(@Nullable Candidate other) {
+            return other == null
+                    || (isKnown() == other.isKnown()
+                            ? line.headPosition() < other.line.headPosition()
+                            : other.isKnown());
+        }
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // The key is never changed, and names are not compared.
+    private record Name(
+            long position, byte @Nullable [] key, @Nullable String tenant) {}
+
+    private final Buckets buckets;
+    private final ElasticMembers members;
+    private final DeliveryRule rule;
+    private final DeliveryControl control;
+    private final ArrivalTimes arrivals;
+    private final MessageKeys keys;
+    private final MessageLog log;
+    private final IntSupplier backlog;
+    private final boolean hasTenants;
+
+    /** The latest late message whose key is known. */
+    private Name name = new Name(-1, null, null);
+
+    private boolean isReading;
+
+    // Since when a consumer has had room while none got a message, and the number of deliveries until then.
+    private long idleSinceMillis = QueueEntry.NEVER;
+    private long deliveries;
+
+    // The size of the backlog at the beginning of the current period, and of the one before.
+    private long periodMillis = Long.MIN_VALUE;
+    private int backlogInPeriod;
+    private int backlogBefore;
+
+    /** @param backlog supplies the number of ready messages whose keys are not parked */
+    LateMessages(
+            Buckets buckets,
+            ElasticMembers members,
+            DeliveryRule rule,
+            DeliveryControl control,
+            ArrivalTimes arrivals,
+            MessageKeys keys,
+            MessageLog log,
+            IntSupplier backlog) {
+        this.buckets = buckets;
+        this.members = members;
+        this.rule = rule;
+        this.control = control;
+        this.arrivals = arrivals;
+        this.keys = keys;
+        this.log = log;
+        this.backlog = backlog;
+        this.hasTenants = members.roster().hasTenants();
+    }
+
+    /** Null if no message is late. To be called every few seconds. */
+    @Nullable LateMessage find(UnackedMessages unacked, long nowMillis) {
+        sample(nowMillis);
+        boolean mayBeLate = arrivals.ageMillis(buckets.firstUnparkedPosition(), nowMillis) >= LateMessage.LATE_MILLIS;
+        Candidate late = mayBeLate ? search(unacked.extendedConsumers(), nowMillis) : null;
+        if (late == null) {
+            name = new Name(-1, null, null);
+            return null;
+        }
+        learnName(late.line);
+        boolean isStandstill = !late.isRequested
+                && late.age.millis() >= STANDSTILL_MILLIS
+                && idleSinceMillis <= nowMillis - STANDSTILL_MILLIS;
+        return new LateMessage(
+                late.age,
+                name.key,
+                name.tenant,
+                late.obstacle,
+                late.isRequested,
+                backlog.getAsInt() < backlogBefore,
+                isStandstill);
+    }
+
+    private void sample(long nowMillis) {
+        boolean hasRoom = members.present().stream().anyMatch(members::hasRoom);
+        if (!hasRoom || deliveries != buckets.turns().deliveries()) {
+            idleSinceMillis = QueueEntry.NEVER;
+        }
+        idleSinceMillis = hasRoom ? Math.min(idleSinceMillis, nowMillis) : idleSinceMillis;
+        deliveries = buckets.turns().deliveries();
+        if (nowMillis >= periodMillis + TREND_MILLIS) {
+            periodMillis = nowMillis;
+            backlogBefore = backlogInPeriod;
+            backlogInPeriod = backlog.getAsInt();
+        }
+    }
+
+    private @Nullable Candidate search(Set<QueueConsumer> extended, long nowMillis) {
+        @Nullable Candidate[] best = {null};
+        // Returns whether the tenant's lines with newer messages can still have a better candidate.
+        Predicate<MessageLine> compare = line -> {
+            Candidate first = best[0];
+            if ((first != null && !first.isKnown() && first.line.headPosition() < line.headPosition())
+                    || arrivals.ageMillis(line.headPosition(), nowMillis) < LateMessage.LATE_MILLIS) {
+                return false;
+            }
+            Candidate candidate = candidateOf(line, extended, nowMillis);
+            best[0] = candidate != null && candidate.goesBefore(first) ? candidate : first;
+            return candidate == null || !candidate.obstacle.stopsLaterMessages();
+        };
+        buckets.unsorted().awaitingLoads().forEach(compare::test);
+        buckets.table().visitByAge(line -> {
+            boolean goesOn = compare.test(line.front());
+            if (goesOn) {
+                line.unparkedParts().stream()
+                        .filter(part -> part != line.front())
+                        .forEach(compare::test);
+            }
+            return goesOn;
+        });
+        return best[0];
+    }
+
+    /** Null unless the line's first message is late. */
+    private @Nullable Candidate candidateOf(MessageLine line, Set<QueueConsumer> extended, long nowMillis) {
+        Verdict.Age age = arrivals.age(line.headPosition(), nowMillis);
+        if (line.delayedUntilMillis() > nowMillis - age.millis()) {
+            age = new Verdict.Age(nowMillis - line.delayedUntilMillis(), false);
+        }
+        if (age.millis() < LateMessage.LATE_MILLIS) {
+            return null;
+        }
+        Obstacle obstacle = rule.waitOf(line, nowMillis);
+        return new Candidate(line, age, obstacle, isRequested(obstacle, line, extended, nowMillis));
+    }
+
+    private boolean isRequested(Obstacle obstacle, MessageLine line, Set<QueueConsumer> extended, long nowMillis) {
+        return switch (obstacle) {
+            case TENANT ->
+                !line.shared().tenant().hasOutage()
+                        && line.shared().tenant().restraint(nowMillis) != TenantFigures.Hold.TRIAL;
+            case GATE -> true;
+            case QUEUE -> !control.isPaused(DeliveryControl.Pause.UNKNOWN_KEY);
+            case ORDER -> extended.contains(line.shared().bucket().holder());
+            // A member without a consumer keeps its buckets for the grace period that the queue was declared with.
+            case CONSUMER ->
+                line.shared().bucket().owner() instanceof ElasticMember member
+                        && (member.active() == null || extended.contains(member.active()));
+            case SORTING, MEMORY, DISK, NONE -> false;
+        };
+    }
+
+    /** A paged-out message is read for its key. Until the next call, the name is still that of the previous late message. */
+    private void learnName(MessageLine line) {
+        long position = line.headPosition();
+        BucketEntry head = line.head();
+        if (head != null) {
+            name = nameOf(position, head.message());
+        } else if (name.position != position && !isReading) {
+            isReading = true;
+            log.read(position, 1, 1, loaded -> {
+                isReading = false;
+                name = loaded.messages().stream()
+                        .filter(stored -> stored.position() == position)
+                        .map(stored -> nameOf(position, stored.message()))
+                        .findFirst()
+                        .orElse(new Name(position, null, null));
+            });
+        }
+    }
+
+    private Name nameOf(long position, Message message) {
+        return new Name(
+                position, KeyState.shortened(keys.bytesOf(message)), hasTenants ? keys.tenantOf(message) : null);
+    }
+}

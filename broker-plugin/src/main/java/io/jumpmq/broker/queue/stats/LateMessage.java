@@ -1,0 +1,26 @@
+package io.jumpmq.broker.queue.stats;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The oldest message of an elastic queue that has waited for {@link #LATE_MILLIS} or longer. A wait that nobody has asked for
+ * goes first, so that a paused tenant hides no stall.
+ *
+ * @param key null until the queue has read the message; only users who may read the queue may see it and the tenant
+ * @param tenant null if the queue has no tenants, or has not read the message yet
+ * @param isRequested whether a pause, a limit or a delay that someone has asked for explains the wait
+ * @param isShrinking whether the queue's backlog is smaller than it was some seconds ago
+ * @param isStandstill whether consumers have had room for a minute and got nothing, and no request explains that
+ */
+@SuppressWarnings("ArrayRecordComponent") // The key is never changed, and these records are not compared.
+public record LateMessage(
+        Verdict.Age age,
+        byte @Nullable [] key,
+        @Nullable String tenant,
+        Obstacle waitsFor,
+        boolean isRequested,
+        boolean isShrinking,
+        boolean isStandstill) {
+    /** A queue keeps up only if no message has waited this long. No estimate changes it. */
+    public static final long LATE_MILLIS = 30_000;
+}

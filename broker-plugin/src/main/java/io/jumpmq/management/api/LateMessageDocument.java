@@ -1,0 +1,111 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.stats.LateMessage;
+import io.jumpmq.broker.queue.stats.Verdict;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Tells operators which message of an elastic queue has waited too long, and for what. */
+final class LateMessageDocument {
+    /** A longer key is cut in a sentence. The document has all of it. */
+    private static final int MAX_QUOTED = 80;
+
+    private LateMessageDocument() {}
+
+    /**
+     * Adds the field {@code late_message} and a sentence to the document of a verdict.
+     *
+     * @param showsNames whether the user may read the queue
+     */
+    static void addToVerdict(Map<String, @Nullable Object> document, Verdict verdict, boolean showsNames) {
+        LateMessage late = verdict.late();
+        document.put("late_message", late == null ? null : of(late, showsNames));
+        if (late != null) {
+            document.put("summary", document.get("summary") + " " + sentence(late, showsNames));
+        }
+    }
+
+    static Map<String, @Nullable Object> of(LateMessage late, boolean showsNames) {
+        byte[] key = showsNames ? late.key() : null;
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("key", !showsNames ? KeyFields.HIDDEN : key == null ? null : KeyFields.text(key));
+        map.put("hex", key == null ? null : HexFormat.of().formatHex(key));
+        map.put("tenant", showsNames || late.tenant() == null ? late.tenant() : KeyFields.HIDDEN);
+        map.put("waited_milliseconds", late.age().millis());
+        map.put("waits_for", late.waitsFor().text());
+        return map;
+    }
+
+    static String sentence(LateMessage late, boolean showsNames) {
+        byte[] key = showsNames ? late.key() : null;
+        String tenant = showsNames ? late.tenant() : null;
+        return "The oldest waiting message" + (key == null ? "" : ", of the key " + quoted(key))
+                + (tenant == null ? "" : " and the tenant '" + TenantDocuments.printable(tenant) + "'")
+                + (key == null ? "" : ",") + " waits for " + awaited(late) + "."
+                + (late.isStandstill() ? " Consumers have had room for a minute, and got nothing." : "");
+    }
+
+    private static String quoted(byte[] key) {
+        String text = KeyFields.text(key);
+        String shown = text == null ? HexFormat.of().formatHex(key) : TenantDocuments.printable(text);
+        boolean isLong = shown.codePointCount(0, shown.length()) > MAX_QUOTED;
+        return (text == null ? "with the hex bytes '" : "'")
+                + (isLong ? shown.substring(0, shown.offsetByCodePoints(0, MAX_QUOTED)) + "…" : shown) + "'";
+    }
+
+    private static String awaited(LateMessage late) {
+        return switch (late.waitsFor()) {
+            case SORTING -> "the queue to sort its backlog";
+            case TENANT ->
+                "the end of its tenant's " + (late.isRequested() ? "pause, limit or back-off" : "outage or trial");
+            case GATE -> "the end of a ring change";
+            case MEMORY -> "a parked key of its bucket, because the node has no memory to let it pass";
+            case ORDER -> "an unacknowledged delivery of its key or bucket";
+            case QUEUE ->
+                late.isRequested()
+                        ? "the end of the queue's pause, limit or back-off"
+                        : "a delivery from before the change of the queue's key, which stops the whole queue";
+            case CONSUMER -> "a consumer with room";
+            case DISK -> "the disk";
+            case NONE -> "its turn";
+        };
+    }
+
+    /** What the operator should do about the verdict {@code behind}. */
+    static String remedy(LateMessage late, Balance balance) {
+        return switch (late.waitsFor()) {
+            case SORTING, DISK -> "Check the node's disk, and whether unacknowledged messages take its memory.";
+            case TENANT ->
+                late.isRequested()
+                        ? "Resume the tenant or raise its limit, unless this wait is intended."
+                        : "Check the service behind this tenant.";
+            case GATE -> "Let the queues that have lost keys finish their older messages.";
+            case MEMORY -> QueueProblems.KEY_MEMORY_ADVICE;
+            case ORDER -> "Find that delivery among the running ones. If its handler hangs, restart its consumer.";
+            case QUEUE ->
+                late.isRequested()
+                        ? "Resume the queue or raise its limit, unless this wait is intended."
+                        : "Let the consumers finish their running deliveries, or restart the one that hangs.";
+            case CONSUMER ->
+                "Add consumers or make them faster, and check the running deliveries for jobs that hang."
+                        + (balance.movesByLag()
+                                ? ""
+                                : " Set the policy key balance to auto, so that any consumer with room can take it.");
+            case NONE ->
+                "If this lasts while consumers are idle, it is a fault of the broker: move the queue's leader, or restart its node.";
+        };
+    }
+
+    /** The {@code jumpmq queues} command that shows what the message waits for. */
+    static String command(LateMessage late) {
+        return switch (late.waitsFor()) {
+            case TENANT -> "tenants";
+            case ORDER, QUEUE, CONSUMER -> "running";
+            case MEMORY -> "stuck";
+            case SORTING, GATE, DISK, NONE -> "members";
+        };
+    }
+}

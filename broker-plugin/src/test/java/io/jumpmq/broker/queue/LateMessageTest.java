@@ -1,0 +1,238 @@
+package io.jumpmq.broker.queue;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import static io.jumpmq.broker.queue.TimedWorkers.JOB_MILLIS;
+import static io.jumpmq.broker.queue.TimedWorkers.rules;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
+import io.jumpmq.broker.queue.settings.TenantRules;
+import io.jumpmq.broker.queue.stats.LateMessage;
+import io.jumpmq.broker.queue.stats.Obstacle;
+import io.jumpmq.broker.queue.stats.TenantFigures;
+import io.jumpmq.broker.queue.stats.Verdict.Kind;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** A queue keeps up only if no message has waited 30 s. Otherwise its verdict says which one waits, and for what. */
+class LateMessageTest {
+    private static final TenantRules PAUSED =
+            new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
+
+    private TimedWorkers test = new TimedWorkers(rules(Balance.AUTO, true));
+
+    private LateMessage late() {
+        return test.verdict().late();
+    }
+
+    private void assertBehind(String key, Obstacle obstacle) {
+        assertThat(test.verdict().kind()).isEqualTo(Kind.BEHIND);
+        assertThat(new String(late().key(), UTF_8)).isEqualTo(key);
+        assertThat(late().waitsFor()).isEqualTo(obstacle);
+    }
+
+    private void pauseTenant(Balance balance) {
+        test = new TimedWorkers(
+                ScriptedQueue.elastic().elastic(TimedWorkers.settings(balance, Map.of("paused", PAUSED), 0)));
+    }
+
+    @Test
+    void longJobsDoNotStretchTheThirtySeconds() {
+        test.handler = job -> job.ack(20_000);
+        test.join(1, 1);
+        test.publish("t/first");
+        test.pass(20_000);
+        test.publish("t/k", 5);
+
+        test.pass(29_000);
+        assertThat(test.verdict().kind()).isEqualTo(Kind.KEEPS_UP);
+        test.pass(3_000);
+
+        assertBehind("t/k2", Obstacle.CONSUMER);
+        assertThat(late().tenant()).isEqualTo("t");
+        assertThat(late().age().millis()).isBetween(30_000L, 32_000L);
+        assertThat(late().isStandstill()).isFalse();
+    }
+
+    @Test
+    void theBacklogShrinksOnlyWhileMoreMessagesLeaveThanArrive() {
+        pauseTenant(Balance.AUTO);
+        test.handler = job -> job.ack(1_000);
+        test.join(1, 1);
+        test.publish("paused/k");
+        test.pass(32_000);
+        assertThat(late().isShrinking()).isFalse();
+
+        test.publish("t/k", 25);
+        test.pass(4_000);
+        assertThat(late().isShrinking()).isFalse();
+        test.pass(14_000);
+
+        assertThat(late().isShrinking()).isTrue();
+    }
+
+    @Test
+    void aPausedTenantIsBehindButNoStandstill() {
+        pauseTenant(Balance.AUTO);
+        test.join(2, 1);
+        test.publish("paused/k");
+
+        test.pass(120_000);
+
+        assertBehind("paused/k", Obstacle.TENANT);
+        assertThat(late().isRequested()).isTrue();
+        assertThat(late().isStandstill()).isFalse();
+    }
+
+    @Test
+    void aPausedTenantHidesNoWaitThatNobodyHasAskedFor() {
+        pauseTenant(Balance.AUTO);
+        test.handler = job -> job.ack(25_000);
+        test.join(1, 1);
+        test.publish("paused/k");
+        test.publish("t/first");
+        test.pass(25_000);
+        test.publish("t/k", 3);
+
+        test.pass(40_000);
+
+        assertBehind("t/k2", Obstacle.CONSUMER);
+    }
+
+    @Test
+    void aMessageBehindAnExtendedJobIsBehindButNoStandstill() {
+        test.handler = job -> job.request(0, Verb.EXTEND, 600_000);
+        test.join(2, 1);
+        test.publish("t/k#1");
+        test.publish("t/k#2");
+
+        test.pass(120_000);
+
+        assertBehind("t/k", Obstacle.ORDER);
+        assertThat(late().isStandstill()).isFalse();
+    }
+
+    @Test
+    void aStallOfTheWholeQueueBecomesAStandstillAfterAMinute() {
+        test.publish("t/lost");
+        test.log.kept.remove(test.log.kept.firstKey());
+        test.change(ScriptedQueue.elastic().elastic(TimedWorkers.settings(Balance.AUTO, null, 1)));
+        test.queue.claims().holdBucket(new Resumption.Claim(1, 1, Resumption.Claim.NO_CONSUMER, 0), null);
+        test.join(2, 1);
+        test.publish("k");
+
+        test.pass(58_000);
+        assertThat(test.verdict().kind()).isNotEqualTo(Kind.KEEPS_UP);
+        assertThat(late().isStandstill()).isFalse();
+        test.pass(6_000);
+
+        assertBehind("k", Obstacle.QUEUE);
+        assertThat(late().isStandstill()).isTrue();
+        assertThat(test.queue.get(false, test.now)).isNull();
+    }
+
+    @Test
+    void aMessageThatCannotBeLoadedIsNamedAndWaitsForTheDisk() {
+        test.publish("t/k");
+        test.queue.pageOut(0);
+        test.output.hasMemory = false;
+        test.join(1, 1);
+
+        test.pass(64_000);
+
+        assertBehind("t/k", Obstacle.DISK);
+        assertThat(late().isStandstill()).isTrue();
+    }
+
+    @Test
+    void aBacklogThatIsNotSortedIsLateToo() {
+        test.publish("t/k");
+        test.output.hasMemory = false;
+        test.failOver();
+        test.join(1, 1);
+
+        test.pass(34_000);
+
+        assertBehind("t/k", Obstacle.SORTING);
+        assertThat(late().age().isSinceStart()).isTrue();
+    }
+
+    @Test
+    void aKeyThatHoldsItsBucketForLackOfMemoryIsNamed() {
+        test.output.keyMemory = () -> false;
+        test.handler = job -> job.request(0, Verb.POSTPONE, 600_000);
+        test.join(1, 1);
+        test.publish("t/k");
+
+        test.pass(34_000);
+
+        assertThat(test.verdict().kind()).isNotEqualTo(Kind.KEEPS_UP);
+        assertThat(late().waitsFor()).isEqualTo(Obstacle.MEMORY);
+    }
+
+    @Test
+    void aPostponedKeyWaitsOnlyFromItsDueTime() {
+        test.handler = job -> job.request(0, job.name.equals("t/long") ? Verb.EXTEND : Verb.POSTPONE, 100_000);
+        test.join(1, 1);
+        test.publish("t/k#1");
+        test.publish("t/k#2");
+        test.queue.pageOut(0);
+        test.pass(99_000);
+        assertThat(test.verdict().kind()).isEqualTo(Kind.KEEPS_UP);
+        test.publish("t/long");
+
+        test.pass(30_000);
+        assertThat(test.verdict().kind()).isEqualTo(Kind.KEEPS_UP);
+        test.pass(4_000);
+
+        assertBehind("t/k", Obstacle.CONSUMER);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1_500, 3_000})
+    void aTenantsOutageIsNoLagWhileItsMessagesArePagedOut(long keepBytes) {
+        test.output.keepBytes = keepBytes;
+        test.handler = job -> {
+            if (job.name.startsWith("down/")) {
+                job.fail(30);
+            } else {
+                job.ack(30);
+            }
+        };
+        IntStream.range(0, 120).forEach(i -> test.publish("down/k" + i % 30 + "#" + i));
+        test.pass(3_000);
+        test.join(4, 1);
+
+        for (int step = 0; step < 400; step++) {
+            test.publish("up/k" + step);
+            test.pass(250);
+            assertThat(test.verdict().kind()).as("step %d", step).isNotIn(Kind.HOT_KEY, Kind.BUSY_MEMBER, Kind.SLOW_MEMBER, Kind.NEEDS_CONSUMERS);
+            if (step == 100) {
+                test.failOver();
+                test.join(4, 1);
+            }
+        }
+    }
+
+    @Test
+    void aTenantThatHasMostHandlersIsNamedOnlyWhileOthersWait() {
+        test.handler = job -> job.request(0, Verb.EXTEND, 600_000);
+        test.join(2, 5);
+        test.publish("hung/k", 100);
+        test.pass(10_000);
+        assertThat(test.figures().tenants().occupation()).isNull();
+
+        test.publish("other/k");
+        test.pass(6_000);
+
+        TenantFigures.Occupation occupation = test.figures().tenants().occupation();
+        assertThat(occupation.tenant().tenant()).isEqualTo("hung");
+        assertThat(occupation.unsettled()).isEqualTo(10);
+    }
+}
