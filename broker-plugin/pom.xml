@@ -1055,7 +1055,7 @@
                   <skip>false</skip>
                   <reportsDirectory>${project.build.directory}/pit-reports/lines</reportsDirectory>
                   <targetClasses>
-                    <param>~io.jumpmq.broker.queue.(backlog.Pager|elastic.index.PositionLine)\b.*</param>
+                    <param>~io.jumpmq.broker.queue.(backlog.Pager|elastic.index.PositionList)\b.*</param>
                     <param>io.jumpmq.broker.queue.elastic.lines.*</param>
                     <param>io.jumpmq.broker.queue.elastic.paging.*</param>
                   </targetClasses>
@@ -1063,7 +1063,7 @@
                     <param>~io.jumpmq.broker.queue.(BucketHandOver|BucketLoads|BucketPaging|BucketTurns|Claims|ConsumerTakeover|ElasticDrops|ElasticQueue|EntrySource)Test</param>
                     <param>~io.jumpmq.broker.queue.(FairDispatch|KeyChange|KeyOrder|KeyPause|LineLimit|LoadWaits|Pager|ParkedKeys|RetryRules|TenantLimits)Test</param>
                     <param>~io.jumpmq.broker.queue.(TenantOutageRules|TenantTrial|TenantTurns|Trial|WorkerRequests)Test</param>
-                    <param>io.jumpmq.broker.queue.index.PositionLine*Test</param>
+                    <param>io.jumpmq.broker.queue.index.PositionList*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.lines.*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.paging.*Test</param>
                   </targetTests>

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Backlog;
@@ -16,6 +15,7 @@ import io.jumpmq.broker.queue.delivery.Deliveries;
 import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.delivery.DeliveryMemory;
 import io.jumpmq.broker.queue.delivery.Feed;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;

@@ -77,7 +77,7 @@ class EntrySourceTest {
         assertThat(test.buckets.unsorted().common().count()).isEqualTo(2);
 
         assertThat(test.load()).containsExactly(0, 1);
-        assertThat(test.buckets.line(1).readyCount()).isEqualTo(2);
+        assertThat(test.buckets.get(1).readyCount()).isEqualTo(2);
     }
 
     @Test
@@ -88,8 +88,8 @@ class EntrySourceTest {
 
         test.paging.recover(test.log.recovered(-1));
 
-        assertThat(test.buckets.line(1).headPosition()).isZero();
-        assertThat(test.buckets.line(2).headPosition()).isOne();
+        assertThat(test.buckets.get(1).headPosition()).isZero();
+        assertThat(test.buckets.get(2).headPosition()).isOne();
     }
 
     @Test

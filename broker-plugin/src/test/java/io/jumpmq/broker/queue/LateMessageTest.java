@@ -1,8 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import static io.jumpmq.broker.queue.TimedWorkers.JOB_MILLIS;
 import static io.jumpmq.broker.queue.TimedWorkers.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,6 +16,8 @@ import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A queue keeps up only if no message has waited 30 s. Otherwise its verdict says which one waits, and for what. */
 class LateMessageTest {
@@ -212,7 +211,9 @@ class LateMessageTest {
         for (int step = 0; step < 400; step++) {
             test.publish("up/k" + step);
             test.pass(250);
-            assertThat(test.verdict().kind()).as("step %d", step).isNotIn(Kind.HOT_KEY, Kind.BUSY_MEMBER, Kind.SLOW_MEMBER, Kind.NEEDS_CONSUMERS);
+            assertThat(test.verdict().kind())
+                    .as("step %d", step)
+                    .isNotIn(Kind.HOT_KEY, Kind.BUSY_MEMBER, Kind.SLOW_MEMBER, Kind.NEEDS_CONSUMERS);
             if (step == 100) {
                 test.failOver();
                 test.join(4, 1);

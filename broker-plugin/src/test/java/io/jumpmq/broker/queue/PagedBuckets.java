@@ -19,7 +19,7 @@ import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.paging.BucketLoads;
 import io.jumpmq.broker.queue.elastic.paging.BucketPaging;
 import io.jumpmq.broker.queue.elastic.paging.EntrySource;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -54,7 +54,7 @@ final class PagedBuckets {
     final EntrySource entries;
     final BucketPaging paging;
     final BucketLoads loads;
-    final List<LineOwner> members = new ArrayList<>();
+    final List<Owner> members = new ArrayList<>();
 
     private final Sum total = new Sum();
 
@@ -86,8 +86,8 @@ final class PagedBuckets {
         return new Capacities(lines, 100, 100, 100, 100, 64, loadMessages);
     }
 
-    private LineOwner newMember() {
-        return new LineOwner(buckets.turns()) {
+    private Owner newMember() {
+        return new Owner(buckets.turns()) {
             {
                 setActive(new QueueConsumer(new RecordingChannel(), "c", false, false, 0, false, 0));
             }
@@ -136,7 +136,7 @@ final class PagedBuckets {
     }
 
     SharedLine lineOf(BucketEntry entry) {
-        return entry.tenant().lineIn(buckets.line(entry.bucket()));
+        return entry.tenant().lineIn(buckets.get(entry.bucket()));
     }
 
     /** Removes a line's first message, which must be in memory. */

@@ -265,15 +265,22 @@ class ParkedKeysTest {
     void aStuckKeysBacklogIsReportedAsARangeUntilItsPagedOutMessagesAreRead() {
         start(16, 1, Balance.KEYS, RETRY);
         List.of("bad", "bad", "bad").forEach(this::publish);
+        publish(IntStream.range(0, 999)
+                .mapToObj(i -> "good" + i)
+                .filter(key -> ElasticHash.bucket(key.getBytes(UTF_8), 16) == ElasticHash.bucket(BAD, 16))
+                .findFirst()
+                .orElseThrow());
         Delivery first = next();
         test.queue.pageOut(0);
-        assertWaiting(0, 2);
+        assertWaiting(0, 3);
+
         test.requeue(first);
-        assertWaiting(0, 2);
+        assertWaiting(0, 3);
 
         while (!log.answers.isEmpty()) {
             test.queue.loaded(log.answers.remove(), test.now);
         }
+        test.acknowledge(next());
         assertWaiting(2, 2);
     }
 

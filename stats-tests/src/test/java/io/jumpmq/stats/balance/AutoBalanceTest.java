@@ -1,10 +1,10 @@
 package io.jumpmq.stats.balance;
 
-import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import static io.jumpmq.stats.balance.Scenario.EVEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import org.junit.jupiter.api.Tag;

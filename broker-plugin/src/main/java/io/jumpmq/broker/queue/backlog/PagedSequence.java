@@ -41,7 +41,7 @@ public final class PagedSequence {
     private final Sum total;
 
     /** The newly published messages in memory. They follow all paged-out ones. */
-    private final EntryLine published = new EntryLine();
+    private final EntryList published = new EntryList();
 
     /** All other messages in memory, such as requeued and loaded ones. */
     private final PriorityQueue<QueueEntry> inserted =

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue.delay;
 
-import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
@@ -8,6 +7,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.Deliveries;
 import io.jumpmq.broker.queue.delivery.Feed;
 import io.jumpmq.broker.queue.forward.Forwarding;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import org.jspecify.annotations.Nullable;

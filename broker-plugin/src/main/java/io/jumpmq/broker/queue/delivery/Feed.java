@@ -1,9 +1,9 @@
 package io.jumpmq.broker.queue.delivery;
 
-import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;

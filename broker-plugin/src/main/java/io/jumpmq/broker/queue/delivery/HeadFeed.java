@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue.delivery;
 
-import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.backlog.Pager;
@@ -10,6 +9,7 @@ import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.settings.QueueSettings;

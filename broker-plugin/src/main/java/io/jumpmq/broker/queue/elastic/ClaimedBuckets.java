@@ -2,7 +2,7 @@ package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.DeliveryControl;
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * those of {@code Feed} with similar names.
  */
 final class ClaimedBuckets {
-    /** @param line null if the bucket is unknown */
-    private record Claim(@Nullable BucketLine line, long position, boolean isWithHolder) {}
+    /** @param bucket null if the bucket is unknown */
+    private record Claim(@Nullable Bucket bucket, long position, boolean isWithHolder) {}
 
     private final Buckets buckets;
     private final DeliveryControl control;
@@ -31,9 +31,9 @@ final class ClaimedBuckets {
         this.control = control;
     }
 
-    int hold(BucketLine line, long position, @Nullable QueueConsumer consumer) {
-        byAttempt.put(--lastAttempt, new Claim(line, position, line.hold(consumer, position)));
-        buckets.place(line);
+    int hold(Bucket bucket, long position, @Nullable QueueConsumer consumer) {
+        byAttempt.put(--lastAttempt, new Claim(bucket, position, bucket.hold(consumer, position)));
+        buckets.place(bucket);
         return lastAttempt;
     }
 
@@ -70,12 +70,12 @@ final class ClaimedBuckets {
         if (claim == null) {
             return false;
         }
-        BucketLine line = claim.line;
-        if (line == null) {
+        Bucket bucket = claim.bucket;
+        if (bucket == null) {
             countUnknown(-1);
         } else {
-            line.release(claim.isWithHolder);
-            buckets.place(line);
+            bucket.release(claim.isWithHolder);
+            buckets.place(bucket);
         }
         return true;
     }

@@ -1,15 +1,15 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.delivery.DeliveryControl;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.lines.UnsortedLine;
 import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.tenant.Tenant;
@@ -29,7 +29,7 @@ final class DeliveryRule {
     }
 
     /** For a line's first message, which may be paged out, and a taker that has room. */
-    Obstacle obstacleTo(MessageLine line, LineOwner taker, long nowMillis) {
+    Obstacle obstacleTo(MessageLine line, Owner taker, long nowMillis) {
         SharedLine shared = line.shared();
         Obstacle obstacle =
                 obstacle(shared.tenant(), shared.bucket(), line.headPosition(), line.head(), taker, nowMillis);
@@ -38,16 +38,16 @@ final class DeliveryRule {
 
     /** For a new or relayed message, which is in no line and is meant for its bucket's owner. */
     Obstacle obstacleTo(BucketEntry entry, long nowMillis) {
-        BucketLine bucket = buckets.line(entry.bucket());
+        Bucket bucket = buckets.get(entry.bucket());
         return obstacle(entry.tenant(), bucket, entry.position(), entry, ownerOf(bucket), nowMillis);
     }
 
     private Obstacle obstacle(
             TenantBacklog tenant,
-            BucketLine bucket,
+            Bucket bucket,
             long position,
             @Nullable BucketEntry entry,
-            LineOwner taker,
+            Owner taker,
             long nowMillis) {
         Recipient recipient = taker == buckets.gets() ? buckets.gets().recipient() : Recipient.CONSUMER;
         if (tenant.opensAtMillis(recipient) > nowMillis) {
@@ -72,7 +72,7 @@ final class DeliveryRule {
         } else if (line.shared().tenant().hasOutage()) {
             return Obstacle.TENANT; // Even while a probe may leave.
         }
-        BucketLine bucket = line.shared().bucket();
+        Bucket bucket = line.shared().bucket();
         Obstacle obstacle = obstacleTo(line, ownerOf(bucket), nowMillis);
         if (obstacle == Obstacle.ORDER && bucket.unsettled() == 0) {
             return Obstacle.CONSUMER; // The bucket's owner has no consumer.
@@ -86,7 +86,7 @@ final class DeliveryRule {
         return line.head() == null ? Obstacle.DISK : Obstacle.NONE;
     }
 
-    private LineOwner ownerOf(BucketLine bucket) {
+    private Owner ownerOf(Bucket bucket) {
         return Objects.requireNonNullElse(bucket.owner(), buckets.turns().pool());
     }
 }

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue.elastic;
 
-import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
@@ -9,8 +8,8 @@ import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.Deliveries;
 import io.jumpmq.broker.queue.delivery.Feed;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.GetOwner;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
@@ -20,9 +19,10 @@ import io.jumpmq.broker.queue.elastic.members.AssignmentHeaders;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
 import io.jumpmq.broker.queue.elastic.paging.BucketLoads;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.elastic.turns.Turns;
 import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
@@ -245,7 +245,7 @@ public final class ElasticFeed implements Feed {
      * because otherwise the slowest would collect them all.
      */
     private boolean serveNext(Deliveries deliveries, long nowMillis) {
-        LineOwner owner = turns.awake().next(consumers.control().limitsUnsettled());
+        Owner owner = turns.awake().next(consumers.control().limitsUnsettled());
         if (owner == null) {
             return false;
         }
@@ -346,7 +346,8 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public boolean awaitsLoad(boolean accumulates, long nowMillis) {
-        MessageLine line = nextToFetch(consumers.control().recipientOf(Recipient.MOVE), nowMillis); // Any get may follow.
+        MessageLine line =
+                nextToFetch(consumers.control().recipientOf(Recipient.MOVE), nowMillis); // Any get may follow.
         if (line == null && buckets.unsorted().maySort()) {
             startLoad();
             return !loads.isIdle();
@@ -461,7 +462,7 @@ public final class ElasticFeed implements Feed {
             earlier.held(claim.position());
             return claimed.holdAll(claim.position());
         }
-        BucketLine line = buckets.line(claim.bucket());
+        Bucket line = buckets.get(claim.bucket());
         noteReceiver(line.number(), consumer);
         return claimed.hold(line, claim.position(), consumer);
     }

@@ -1,13 +1,13 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.lines.KeyLine;
 import io.jumpmq.broker.queue.elastic.lines.ParkedKeys;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.tenant.Tenant;
 import io.jumpmq.broker.queue.tenant.Tenants;
@@ -47,7 +47,7 @@ public final class KeyLookup {
     public MessageSelection ofKey(long hash, byte[] key) {
         return new MessageSelection(
                 () -> parts.entries().linesOf(hash, key),
-                position -> PositionLine.NONE,
+                position -> PositionList.NONE,
                 message -> parts.messageKeys().hashOf(message) == hash);
     }
 
@@ -77,7 +77,7 @@ public final class KeyLookup {
         Map<Long, Integer> counts = new HashMap<>();
         Set<SharedLine> lines = new HashSet<>();
         for (long hash : hashes) {
-            BucketLine bucket = parts.buckets().lineOfKey(hash);
+            Bucket bucket = parts.buckets().ofKey(hash);
             parts.buckets().unpack(bucket, hash);
             KeyLine own = parts.buckets().parked().lineOf(hash);
             counts.put(hash, own == null ? 0 : own.count());

@@ -15,7 +15,7 @@ import io.jumpmq.broker.queue.elastic.diagnosis.VerdictEvents;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
@@ -147,7 +147,7 @@ public final class LagControl {
             interruptions.caughtUp();
         }
         long oldestReady = buckets.firstPosition();
-        boolean lacksConsumers = oldestReady != PositionLine.NONE && activeMembers() == 0;
+        boolean lacksConsumers = oldestReady != PositionList.NONE && activeMembers() == 0;
         int needed = isInterrupted()
                 ? neededInInterruption
                 : Math.max(
@@ -174,7 +174,7 @@ public final class LagControl {
             neededInInterruption = Math.min(status.verdict.neededConsumers(), activeMembers());
         }
         interruptions.update(
-                unacked.count() > 0 || buckets.firstPosition() != PositionLine.NONE,
+                unacked.count() > 0 || buckets.firstPosition() != PositionList.NONE,
                 buckets.table().hasLag(),
                 nowMillis);
         if (interruptions.phase() == Phase.OUTAGE || interruptions.phase() == Phase.RECOVERY) {

@@ -12,7 +12,7 @@ public final class IdHeap {
     public static final int NONE = -1;
 
     /** The first key of an empty heap. */
-    public static final long NO_KEY = PositionLine.NONE;
+    public static final long NO_KEY = PositionList.NONE;
 
     /** Stores the index of each id in its heap. Heaps that never hold the same id at once may share it. */
     public static final class Slots {

@@ -1,12 +1,12 @@
 package io.jumpmq.broker.queue.delivery;
 
-import io.jumpmq.broker.queue.limit.Recipient;
 import static io.jumpmq.broker.queue.settings.DeliveryLimits.UNLIMITED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.delivery.DeliveryControl.Pause;
 import io.jumpmq.broker.queue.limit.BackOff;
+import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.Rate;
@@ -44,7 +44,9 @@ class DeliveryControlTest {
     @Test
     void withoutPausesAndLimitsEverythingMayLeaveAndNoTimerIsNeeded() {
         assertThat(List.of(
-                        control.mayDeliver(0), control.mayPassThrough(0), control.allows(control.recipientOf(Recipient.GET), 0)))
+                        control.mayDeliver(0),
+                        control.mayPassThrough(0),
+                        control.allows(control.recipientOf(Recipient.GET), 0)))
                 .containsOnly(true);
         assertThat(List.of(
                         control.isRestricted(), control.holdsBack(), control.isAtLimit(0), control.limitsUnsettled()))
@@ -130,14 +132,18 @@ class DeliveryControlTest {
     void theLimitOnUnsettledDeliveriesStopsDeliveriesAndGetsWithoutATimer() {
         control.adopt(ONE_UNSETTLED);
         assertThat(List.of(
-                        control.mayDeliver(0), control.allows(control.recipientOf(Recipient.GET), 0), control.limitsUnsettled()))
+                        control.mayDeliver(0),
+                        control.allows(control.recipientOf(Recipient.GET), 0),
+                        control.limitsUnsettled()))
                 .containsOnly(true);
         assertThat(List.of(control.holdsBack(), control.isAtLimit(0))).containsOnly(false);
 
         holdOne();
 
         assertThat(List.of(
-                        control.mayDeliver(0), control.mayPassThrough(0), control.allows(control.recipientOf(Recipient.GET), 0)))
+                        control.mayDeliver(0),
+                        control.mayPassThrough(0),
+                        control.allows(control.recipientOf(Recipient.GET), 0)))
                 .containsOnly(false);
         assertThat(List.of(control.holdsBack(), control.isAtLimit(0))).containsOnly(true);
         assertThat(control.nextDeadline()).isEqualTo(QueueEntry.NEVER);

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue.elastic.balancing;
 
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.stats.Verdict.Age;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,9 +55,9 @@ public final class ArrivalTimes {
         return age(position, nowMillis).millis();
     }
 
-    /** As {@link #ageMillis}; {@link Age#NONE} for {@link PositionLine#NONE}. */
+    /** As {@link #ageMillis}; {@link Age#NONE} for {@link PositionList#NONE}. */
     public Age age(long position, long nowMillis) {
-        if (position == PositionLine.NONE || samples.isEmpty()) {
+        if (position == PositionList.NONE || samples.isEmpty()) {
             return Age.NONE;
         }
         int index = samples.size() - 1;

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.balancing;
 
 import io.jumpmq.broker.queue.elastic.balancing.Interruptions.Phase;
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.lines.BucketDemand;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
@@ -178,12 +178,12 @@ public final class FailingMembers {
         if (!suspect.failures().buckets().get(bucket)) {
             return false;
         }
-        BucketLine line = buckets.line(bucket);
+        BucketDemand demand = buckets.get(bucket).demand();
         boolean isAtHome = suspect.id().equals(members.roster().assignment().homeOf(bucket));
-        if (!isAtHome && line.demand().isPinned(nowMillis)) {
+        if (!isAtHome && demand.isPinned(nowMillis)) {
             return false;
         }
-        line.demand().pin(nowMillis + LagBalancer.PIN * round.toleranceMillis());
+        demand.pin(nowMillis + LagBalancer.PIN * round.toleranceMillis());
         return true;
     }
 }

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue.elastic.balancing;
 
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.members.ConsumerProfile;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.ring.Assignment;
@@ -91,16 +91,16 @@ public final class LagBalancer {
         Plan(MemberLag lag, double weight) {
             this.lag = lag;
             this.weight = weight;
-            for (BucketLine line : lag.lines()) {
-                add(line, 1);
+            for (Bucket bucket : lag.buckets()) {
+                add(bucket, 1);
             }
             this.firstLevel = levelWith(0);
         }
 
-        void add(BucketLine line, int sign) {
-            load += sign * line.demand().load();
-            demand += sign * demandOf(line);
-            heavyLoad += isHeavy(line) ? sign * line.demand().load() : 0;
+        void add(Bucket bucket, int sign) {
+            load += sign * bucket.demand().load();
+            demand += sign * demandOf(bucket);
+            heavyLoad += isHeavy(bucket) ? sign * bucket.demand().load() : 0;
         }
 
         double levelWith(double change) {
@@ -176,14 +176,14 @@ public final class LagBalancer {
                 .sorted(Comparator.comparingLong(plan -> -plan.lag.millis()))
                 .toList();
         for (Plan giver : givers) {
-            List<BucketLine> lines = new ArrayList<>(giver.lag.lines());
-            lines.sort(Comparator.comparingDouble(this::demandOf).reversed());
+            List<Bucket> buckets = new ArrayList<>(giver.lag.buckets());
+            buckets.sort(Comparator.comparingDouble(this::demandOf).reversed());
             if (!takersFrom(giver).isEmpty()
                     && giver.firstLevel > targetOf(giver) + MIN_EXCESS
                     && !hasIdleThreads(giver)) {
-                lines.removeIf(line -> hasTenants && !waits(line));
-                moveHeavyBucket(giver, lines);
-                relieve(giver, lines);
+                buckets.removeIf(bucket -> hasTenants && !waits(bucket));
+                moveHeavyBucket(giver, buckets);
+                relieve(giver, buckets);
             }
         }
         reclaim();
@@ -194,8 +194,8 @@ public final class LagBalancer {
         return hasTenants && takers.isEmpty() && giver.lag.member().isSlow() ? notSlow : takers;
     }
 
-    private boolean waits(BucketLine line) {
-        return 2 * arrivals.ageMillis(line.headPosition(), nowMillis) > round.toleranceMillis();
+    private boolean waits(Bucket bucket) {
+        return 2 * arrivals.ageMillis(bucket.headPosition(), nowMillis) > round.toleranceMillis();
     }
 
     /**
@@ -228,14 +228,14 @@ public final class LagBalancer {
      * The work per second that a bucket needs for its arrivals, and to clear its backlog soon. A backlog counts only so far
      * that an idle member can still take the bucket.
      */
-    private double demandOf(BucketLine line) {
-        double load = line.demand().load();
-        double withBacklog = load + 1_000 * line.demand().backlog() / (DRAIN * round.toleranceMillis());
+    private double demandOf(Bucket bucket) {
+        double load = bucket.demand().load();
+        double withBacklog = load + 1_000 * bucket.demand().backlog() / (DRAIN * round.toleranceMillis());
         return Math.max(load, Math.min(withBacklog, MAX_BACKLOG_DEMAND * round.capacity()));
     }
 
-    private boolean isHeavy(BucketLine line) {
-        return line.demand().load() >= HEAVY * round.capacity();
+    private boolean isHeavy(Bucket bucket) {
+        return bucket.demand().load() >= HEAVY * round.capacity();
     }
 
     /**
@@ -243,35 +243,35 @@ public final class LagBalancer {
      * while: a key that is both hot and costly makes each owner seem slow, and would otherwise move from member to
      * member.
      */
-    private void moveHeavyBucket(Plan giver, List<BucketLine> lines) {
+    private void moveHeavyBucket(Plan giver, List<Bucket> buckets) {
         if (giver.heavyLevelWith(0) <= MAX_TARGET || moves.size() >= budget) {
             return;
         }
-        for (BucketLine line : lines) {
-            if (isHeavy(line) && !line.demand().isPinned(nowMillis)) {
-                double load = line.demand().load();
+        for (Bucket bucket : buckets) {
+            if (isHeavy(bucket) && !bucket.demand().isPinned(nowMillis)) {
+                double load = bucket.demand().load();
                 Plan taker = Collections.min(
                         takersFrom(giver), Comparator.comparingDouble(plan -> plan.heavyLevelWith(load)));
                 double peak = Math.max(taker.heavyLevelWith(load), giver.heavyLevelWith(-load));
                 if (CLEARLY * peak < giver.heavyLevelWith(0)) {
-                    line.demand().pin(nowMillis + PIN * round.toleranceMillis());
-                    move(line, giver, taker);
+                    bucket.demand().pin(nowMillis + PIN * round.toleranceMillis());
+                    move(bucket, giver, taker);
                     return;
                 }
             }
         }
     }
 
-    private void relieve(Plan giver, List<BucketLine> lines) {
-        for (BucketLine line : lines) {
-            double demand = demandOf(line);
+    private void relieve(Plan giver, List<Bucket> buckets) {
+        for (Bucket bucket : buckets) {
+            double demand = demandOf(bucket);
             if (moves.size() >= budget || giver.levelWith(0) <= targetOf(giver) || demand == 0) {
                 return;
             }
-            if (!moves.containsKey(line.number())) {
+            if (!moves.containsKey(bucket.number())) {
                 Plan taker = takerOf(demand, giver);
                 if (taker != null) {
-                    move(line, giver, taker);
+                    move(bucket, giver, taker);
                 }
             }
         }
@@ -300,17 +300,17 @@ public final class LagBalancer {
     private void reclaim() {
         int most = Math.max(1, assignment.bucketCount() / Math.max(1, plans.size()) / BUDGET_ONE_IN);
         for (Plan owner : plans.values()) {
-            for (BucketLine line : owner.lag.lines()) {
-                Plan home = plans.get(assignment.homeOf(line.number()));
+            for (Bucket bucket : owner.lag.buckets()) {
+                Plan home = plans.get(assignment.homeOf(bucket.number()));
                 if (home != null
                         && home != owner
                         && home.reclaimed < most
-                        && line.readyCount() == line.count()
+                        && bucket.readyCount() == bucket.count()
                         && moves.size() < budget
-                        && !moves.containsKey(line.number())
-                        && mayReclaim(home, owner, line.demand().load())) {
+                        && !moves.containsKey(bucket.number())
+                        && mayReclaim(home, owner, bucket.demand().load())) {
                     home.reclaimed++;
-                    move(line, owner, home);
+                    move(bucket, owner, home);
                 }
             }
         }
@@ -329,9 +329,9 @@ public final class LagBalancer {
                 && CLEARLY * (home.load + load) / home.weight < owner.load / owner.weight;
     }
 
-    private void move(BucketLine line, Plan from, Plan to) {
-        from.add(line, -1);
-        to.add(line, 1);
-        moves.put(line.number(), to.lag.member().id());
+    private void move(Bucket bucket, Plan from, Plan to) {
+        from.add(bucket, -1);
+        to.add(bucket, 1);
+        moves.put(bucket.number(), to.lag.member().id());
     }
 }

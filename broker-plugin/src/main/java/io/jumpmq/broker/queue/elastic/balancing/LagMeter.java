@@ -3,8 +3,8 @@ package io.jumpmq.broker.queue.elastic.balancing;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.balancing.Interruptions.Phase;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.members.ConsumerProfile;
@@ -135,7 +135,7 @@ public final class LagMeter {
 
     /** Counts a message that has been acknowledged, or needs no acknowledgement. */
     public void completed(QueueEntry entry) {
-        buckets.line(entry.bucket()).demand().completed();
+        buckets.get(entry.bucket()).demand().completed();
         hasCompleted = true;
         hadWork = true;
     }
@@ -154,7 +154,7 @@ public final class LagMeter {
         completed(entry);
         ElasticMember member = ElasticMember.of(consumer);
         if (member != null) {
-            member.profile().sent(buckets.line(entry.bucket()).demand().cost());
+            member.profile().sent(buckets.get(entry.bucket()).demand().cost());
         }
     }
 
@@ -185,13 +185,13 @@ public final class LagMeter {
             }
         }
         MemberLag unowned = new MemberLag(null, false);
-        buckets.forEach(line -> line.demand().setStuck(isStuck(line)));
+        buckets.forEach(bucket -> bucket.demand().setStuck(isStuck(bucket)));
         unacked.entries().forEach(entry -> countBuffered(entry, lags));
         unacked.entries().forEach(entry -> examine(entry, unacked.isExtended(entry), lags, nowMillis));
         // The messages that the first round finds may have been recovered from the log, so they do not count as
         // arrivals. Nor do those of the keys that return after an outage.
         boolean countsArrivals = !isFirst && uninterruptedMillis >= millis;
-        int bucketsWithWork = examineLines(lags, unowned, millis, countsArrivals ? rateWeight(millis) : 0);
+        int bucketsWithWork = examineBuckets(lags, unowned, millis, countsArrivals ? rateWeight(millis) : 0);
         hadWork = bucketsWithWork > 0;
 
         List<MemberLag> all = new ArrayList<>(lags.values());
@@ -232,7 +232,7 @@ public final class LagMeter {
                 && interruptions.uninterruptedMillis(nowMillis) >= overdueMillis
                 && unacked.entries()
                         .anyMatch(entry -> entry.unsettledMillis(nowMillis) >= overdueMillis
-                                && buckets.line(entry.bucket()).count() > 0);
+                                && buckets.get(entry.bucket()).count() > 0);
     }
 
     /** Whether a message was requeued more than once. A single requeue may only mean that its consumer disconnected. */
@@ -240,8 +240,8 @@ public final class LagMeter {
         return Math.max(entry.acquiredCount(), entry.deliveryCount()) > 1;
     }
 
-    private boolean isStuck(BucketLine line) {
-        MessageLine front = line.front();
+    private boolean isStuck(Bucket bucket) {
+        MessageLine front = bucket.front();
         if (front == null) {
             return false;
         }
@@ -255,27 +255,28 @@ public final class LagMeter {
         MemberLag holder = lags.get(ElasticMember.of(entry.consumer()));
         if (holder != null) {
             holder.count(
-                    ElasticMember.isPassed(entry), buckets.line(entry.bucket()).owner() == holder.member());
+                    ElasticMember.isPassed(entry), buckets.get(entry.bucket()).owner() == holder.member());
         }
     }
 
     private void examine(QueueEntry entry, boolean isExtended, Map<ElasticMember, MemberLag> lags, long nowMillis) {
-        BucketLine line = buckets.line(entry.bucket());
+        Bucket bucket = buckets.get(entry.bucket());
         MemberLag holder = lags.get(ElasticMember.of(entry.consumer()));
         long heldMillis = entry.unsettledMillis(nowMillis);
         if (isExtended && holder != null) {
             holder.markExtended();
-            line.demand().setStuck(true);
+            bucket.demand().setStuck(true);
         } else if (holder == null || ElasticMember.isPassed(entry)) {
-            line.demand().setStuck(line.demand().isStuck() || heldMillis > STALL * toleranceMillis);
-        } else if (hasFailed(entry) || (heldMillis > toleranceMillis && delaysOnlyItsBucket(holder, line, nowMillis))) {
-            line.demand().setStuck(true);
+            bucket.demand().setStuck(bucket.demand().isStuck() || heldMillis > STALL * toleranceMillis);
+        } else if (hasFailed(entry)
+                || (heldMillis > toleranceMillis && delaysOnlyItsBucket(holder, bucket, nowMillis))) {
+            bucket.demand().setStuck(true);
         } else {
             holder.markAwaited();
             if (entry.acquiredCount() > 0) {
-                line.demand().setStuck(true); // Its key's messages have waited for the retry, and not for the member.
+                bucket.demand().setStuck(true); // Its key's messages have waited for the retry, and not for the member.
             } else if (!((BucketEntry) entry).tenant().isRestrained()) {
-                holder.waitsWith(line, entry.position());
+                holder.waitsWith(bucket, entry.position());
             }
         }
     }
@@ -285,29 +286,29 @@ public final class LagMeter {
      * ignored only a few deliveries. A holder is slow instead if it is still working through them, or if it was also
      * late with its last message and so has a backlog.
      */
-    private boolean delaysOnlyItsBucket(MemberLag holder, BucketLine line, long nowMillis) {
+    private boolean delaysOnlyItsBucket(MemberLag holder, Bucket bucket, long nowMillis) {
         return capacity > 0
                 && !holder.isFull()
                 && !holder.member().profile().hasAcknowledgedSince(nowMillis - toleranceMillis)
                 && holder.buffered() <= MAX_WAITING_DELIVERIES
-                && (line.count() == 0 || holder.member().profile().lastMillis() <= toleranceMillis);
+                && (bucket.count() == 0 || holder.member().profile().lastMillis() <= toleranceMillis);
     }
 
     /** Ends the round for each bucket, and adds its load and lag to its owner. Returns how many buckets had work. */
-    private int examineLines(Map<ElasticMember, MemberLag> lags, MemberLag unowned, long millis, double weight) {
+    private int examineBuckets(Map<ElasticMember, MemberLag> lags, MemberLag unowned, long millis, double weight) {
         int[] withWork = {0};
-        buckets.forEach(line -> {
-            withWork[0] += line.demand().endRound(line.count() + line.unsettled(), millis, weight) ? 1 : 0;
-            MemberLag owner = lags.getOrDefault(line.responsible(), unowned);
-            MemberLag holder = lags.get(ElasticMember.of(line.holder()));
+        buckets.forEach(bucket -> {
+            withWork[0] += bucket.demand().endRound(bucket.count() + bucket.unsettled(), millis, weight) ? 1 : 0;
+            MemberLag owner = lags.getOrDefault(bucket.responsible(), unowned);
+            MemberLag holder = lags.get(ElasticMember.of(bucket.holder()));
             // A bucket that waits for a stalled holder does not yet add to its new owner's load.
             if (holder != null && holder != owner && isStalled(holder)) {
-                line.demand().setStuck(true);
-            } else if (!line.demand().isStuck()) {
-                owner.own(line);
-                MessageLine front = line.unsettled() == 0 || holder == owner ? line.front() : null;
+                bucket.demand().setStuck(true);
+            } else if (!bucket.demand().isStuck()) {
+                owner.own(bucket);
+                MessageLine front = bucket.unsettled() == 0 || holder == owner ? bucket.front() : null;
                 if (front != null && !front.isRetry()) {
-                    owner.waitsWith(line, front.headPosition());
+                    owner.waitsWith(bucket, front.headPosition());
                 }
             }
         });

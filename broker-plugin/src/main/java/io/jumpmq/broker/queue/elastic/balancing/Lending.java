@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.balancing;
 
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import java.util.List;
 import java.util.Objects;
 
@@ -17,7 +17,7 @@ public final class Lending {
     private Lending() {}
 
     /** To be called after each of the {@link LagMeter}'s rounds. Returns whether a member has changed. */
-    public static boolean review(List<MemberLag> lags, LineOwner pool, long nowMillis) {
+    public static boolean review(List<MemberLag> lags, Owner pool, long nowMillis) {
         lags.forEach(lag -> sampleRoom(lag.member(), pool, nowMillis));
         boolean isAnyWorking = lags.stream().anyMatch(Lending::works);
         boolean isAnyIdle = lags.stream().anyMatch(lag -> works(lag) && isIdle(lag.member()));
@@ -31,7 +31,7 @@ public final class Lending {
     }
 
     /** A consumer can also lose or gain room without a delivery, for example when its socket is full or its credit ends. */
-    private static void sampleRoom(ElasticMember member, LineOwner pool, long nowMillis) {
+    private static void sampleRoom(ElasticMember member, Owner pool, long nowMillis) {
         if (!hasRoom(member)) {
             member.wasFull(nowMillis);
         } else if (!member.hasInMemory() && !(member.borrows() && pool.hasInMemory())) {

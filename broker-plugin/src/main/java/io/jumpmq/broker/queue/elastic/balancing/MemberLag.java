@@ -1,8 +1,8 @@
 package io.jumpmq.broker.queue.elastic.balancing;
 
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberLag {
     private final @Nullable ElasticMember member;
-    private final List<BucketLine> lines = new ArrayList<>();
+    private final List<Bucket> buckets = new ArrayList<>();
     private final boolean isFull;
     private boolean isAwaited;
     private boolean hasPassedDelivery;
@@ -24,9 +24,9 @@ public final class MemberLag {
     private double load;
 
     // The position and the bucket of its oldest message, and the position of its oldest in any other bucket.
-    private long oldestPosition = PositionLine.NONE;
-    private @Nullable BucketLine oldestLine;
-    private long secondPosition = PositionLine.NONE;
+    private long oldestPosition = PositionList.NONE;
+    private @Nullable Bucket oldestBucket;
+    private long secondPosition = PositionList.NONE;
 
     private long millis;
     private long secondMillis;
@@ -44,9 +44,9 @@ public final class MemberLag {
 
     // Measuring.
 
-    void own(BucketLine line) {
-        lines.add(line);
-        load += line.demand().load();
+    void own(Bucket bucket) {
+        buckets.add(bucket);
+        load += bucket.demand().load();
     }
 
     /** Counts one of its unsettled deliveries. */
@@ -64,12 +64,12 @@ public final class MemberLag {
         isAwaited = true;
     }
 
-    void waitsWith(BucketLine line, long position) {
+    void waitsWith(Bucket bucket, long position) {
         if (position < oldestPosition) {
-            secondPosition = line == oldestLine ? secondPosition : oldestPosition;
+            secondPosition = bucket == oldestBucket ? secondPosition : oldestPosition;
             oldestPosition = position;
-            oldestLine = line;
-        } else if (line != oldestLine) {
+            oldestBucket = bucket;
+        } else if (bucket != oldestBucket) {
             secondPosition = Math.min(secondPosition, position);
         }
     }
@@ -97,8 +97,8 @@ public final class MemberLag {
     }
 
     /** The buckets that it owns, except those that are stuck. */
-    public List<BucketLine> lines() {
-        return lines;
+    public List<Bucket> buckets() {
+        return buckets;
     }
 
     /** The work that arrives per second in its buckets. */
@@ -123,8 +123,8 @@ public final class MemberLag {
         return oldestPosition;
     }
 
-    public @Nullable BucketLine oldestLine() {
-        return oldestLine;
+    public @Nullable Bucket oldestBucket() {
+        return oldestBucket;
     }
 
     /** Whether its consumer has no room. It is false during a pause, an outage and its recovery, which explain any wait. */

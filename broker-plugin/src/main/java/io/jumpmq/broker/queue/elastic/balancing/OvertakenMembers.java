@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.balancing;
 
 import io.jumpmq.broker.queue.elastic.balancing.Interruptions.Phase;
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
@@ -36,7 +36,7 @@ public record OvertakenMembers(
                     && !receiver.failures().isSuspect();
             member.noteBehind(nowMillis);
             for (int id : overtaking.lineIds()) {
-                BucketLine bucket = buckets.table().line(id).bucket();
+                Bucket bucket = buckets.table().line(id).bucket();
                 if (mayMove && bucket.unsettled() == 0) {
                     moves.put(bucket.number(), receiver.id());
                 } else if (waiting == null) {

@@ -2,13 +2,12 @@ package io.jumpmq.broker.queue.elastic.diagnosis;
 
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
-import io.jumpmq.broker.queue.stats.ElasticSnapshot.Bucket;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -33,12 +32,12 @@ public final class BucketKeys {
 
     /** For each of the longest lines, the key with the most ready messages, or else one with an unsettled delivery. */
     public static Map<Integer, byte[]> ofLongestLines(
-            Buckets lines, MessageKeys names, UnackedMessages unacked, List<Bucket> buckets) {
+            Buckets all, MessageKeys names, UnackedMessages unacked, List<ElasticSnapshot.Bucket> buckets) {
         Set<Integer> longest = ElasticSnapshot.longest(buckets, ElasticSnapshot.LONGEST_LINES).stream()
-                .map(Bucket::number)
+                .map(ElasticSnapshot.Bucket::number)
                 .collect(Collectors.toSet());
         Map<Integer, byte[]> keys = unsettled(names, unacked, longest::contains);
-        lines.forEach(bucket -> {
+        all.forEach(bucket -> {
             if (longest.contains(bucket.number())) {
                 typicalOf(bucket).ifPresent(entry -> put(keys, bucket.number(), names, entry));
             }
@@ -47,7 +46,7 @@ public final class BucketKeys {
     }
 
     /** A ready message of the key that has most of them; empty if none is in memory. */
-    static Optional<QueueEntry> typicalOf(BucketLine bucket) {
+    static Optional<QueueEntry> typicalOf(Bucket bucket) {
         return bucket.lines().stream()
                 .filter(line -> line.head() != null)
                 .max(Comparator.comparingInt(MessageLine::count))
@@ -55,7 +54,8 @@ public final class BucketKeys {
     }
 
     /** For each bucket that waits for a hand-over, a key with an unsettled delivery. */
-    public static Map<Integer, byte[]> ofHandOvers(MessageKeys names, UnackedMessages unacked, List<Bucket> buckets) {
+    public static Map<Integer, byte[]> ofHandOvers(
+            MessageKeys names, UnackedMessages unacked, List<ElasticSnapshot.Bucket> buckets) {
         return unsettled(names, unacked, number -> buckets.get(number).waitedMillis() >= 0);
     }
 

@@ -4,7 +4,7 @@ import io.jumpmq.broker.queue.elastic.balancing.FailingMembers;
 import io.jumpmq.broker.queue.elastic.balancing.LagMeter;
 import io.jumpmq.broker.queue.elastic.balancing.MemberLag;
 import io.jumpmq.broker.queue.elastic.balancing.OvertakenMembers;
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.Verdict;
@@ -57,16 +57,16 @@ public final class Diagnosis {
      * The lagging members whose lag is caused by one overloaded bucket, each with that bucket. This class calls that
      * cause a <i>hot key</i>.
      */
-    private final Map<MemberLag, BucketLine> hot = new HashMap<>();
+    private final Map<MemberLag, Bucket> hot = new HashMap<>();
 
     private Diagnosis(LagMeter.Round round, Balance balance) {
         this.balance = balance;
         this.round = round;
         this.lagging = round.members().stream().filter(this::lags).toList();
         for (MemberLag lag : lagging) {
-            BucketLine line = hotBucket(lag);
-            if (line != null) {
-                hot.put(lag, line);
+            Bucket bucket = hotBucket(lag);
+            if (bucket != null) {
+                hot.put(lag, bucket);
             }
         }
     }
@@ -121,9 +121,9 @@ public final class Diagnosis {
         }
         // A further consumer can relieve a member only if its lag does not come from a hot key.
         int atMost = Math.min(needed, members + lagging.size() - hot.size());
-        BucketLine line = hot.get(worst);
-        return line != null
-                ? verdict(Kind.HOT_KEY, atMost, worst, line.number())
+        Bucket bucket = hot.get(worst);
+        return bucket != null
+                ? verdict(Kind.HOT_KEY, atMost, worst, bucket.number())
                 : verdict(worst.isSlow() ? Kind.SLOW_MEMBER : Kind.BUSY_MEMBER, atMost, worst, -1);
     }
 
@@ -153,7 +153,7 @@ public final class Diagnosis {
     private @Nullable MemberLag holderOfOthersWork() {
         if (round.capacity() == 0
                 || round.members().stream()
-                        .noneMatch(lag -> !lag.isAwaited() && lag.oldestLine() == null && lag.buffered() == 0)
+                        .noneMatch(lag -> !lag.isAwaited() && lag.oldestBucket() == null && lag.buffered() == 0)
                 || lagging.stream().anyMatch(lag -> lag.hangs() || lag.isSlow())) {
             return null;
         }
@@ -205,13 +205,13 @@ public final class Diagnosis {
     }
 
     /** The bucket that is to blame for a member's lag, if there is one. */
-    private @Nullable BucketLine hotBucket(MemberLag lag) {
-        BucketLine oldest = lag.oldestLine();
+    private @Nullable Bucket hotBucket(MemberLag lag) {
+        Bucket oldest = lag.oldestBucket();
         if (oldest == null || round.capacity() == 0) {
             return null;
         }
-        BucketLine longest = lag.lines().stream()
-                .max(Comparator.comparingDouble(line -> line.demand().backlog()))
+        Bucket longest = lag.buckets().stream()
+                .max(Comparator.comparingDouble(bucket -> bucket.demand().backlog()))
                 .orElse(oldest);
         // The backlog of an interruption always ends in some bucket, which need not be hot.
         if (!lag.isCatchingUp() && hasTheBacklog(longest, lag)) {
@@ -221,11 +221,11 @@ public final class Diagnosis {
     }
 
     /** Whether most of the member's backlog is in this bucket, and the member's speed does not explain that. */
-    private boolean hasTheBacklog(BucketLine line, MemberLag lag) {
-        double total = lag.lines().stream()
+    private boolean hasTheBacklog(Bucket bucket, MemberLag lag) {
+        double total = lag.buckets().stream()
                 .mapToDouble(each -> each.demand().backlog())
                 .sum();
-        return line.demand().backlog() > total / 2
+        return bucket.demand().backlog() > total / 2
                 && (!lag.member().isSlow()
                         || (!lag.isWidelyBehind() && ROUND_TRIPS * lag.capacity() > round.capacity()));
     }
@@ -235,16 +235,16 @@ public final class Diagnosis {
      * up a third of the member's work. If the member is slow, the bucket must take a typical member's whole capacity,
      * or else half of that capacity and over ten times as much as the member's other buckets.
      */
-    private boolean bringsTooMuch(BucketLine line, MemberLag lag) {
-        double demand = demandOf(line);
-        double others = lag.lines().stream().mapToDouble(this::demandOf).sum() - demand;
+    private boolean bringsTooMuch(Bucket bucket, MemberLag lag) {
+        double demand = demandOf(bucket);
+        double others = lag.buckets().stream().mapToDouble(this::demandOf).sum() - demand;
         return lag.member().isSlow()
                 ? demand >= round.capacity() || (others < demand / 10 && demand >= HOT * round.capacity())
                 : demand >= HOT * lag.capacity() && demand >= others / 2;
     }
 
-    private double demandOf(BucketLine line) {
-        return line.demand().load() + 1_000 * line.demand().backlog() / (DRAIN * round.toleranceMillis());
+    private double demandOf(Bucket bucket) {
+        return bucket.demand().load() + 1_000 * bucket.demand().backlog() / (DRAIN * round.toleranceMillis());
     }
 
     /**
@@ -260,8 +260,8 @@ public final class Diagnosis {
                 .orElse(round.capacity());
         double consumers = round.capacity() == 0
                 ? round.members().size()
-                : all().flatMap(lag -> lag.lines().stream())
-                        .mapToDouble(line -> Math.min(1, demandOf(line) / (UTILISATION * capacity)))
+                : all().flatMap(lag -> lag.buckets().stream())
+                        .mapToDouble(bucket -> Math.min(1, demandOf(bucket) / (UTILISATION * capacity)))
                         .sum();
         double useful =
                 round.isAllDelivered() ? Math.min(consumers, round.members().size()) : consumers;

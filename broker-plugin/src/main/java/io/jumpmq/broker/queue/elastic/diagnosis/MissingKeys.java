@@ -26,7 +26,7 @@ public final class MissingKeys {
         if (verdict.kind() != Kind.HOT_KEY) {
             return verdict;
         }
-        boolean lacksKey = BucketKeys.typicalOf(buckets.line(verdict.bucket()))
+        boolean lacksKey = BucketKeys.typicalOf(buckets.get(verdict.bucket()))
                 .or(() -> unacked.entries()
                         .filter(entry -> entry.bucket() == verdict.bucket())
                         .findFirst())

@@ -4,12 +4,12 @@ import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.elastic.keys.BucketInts;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.elastic.turns.RankedLine;
 import io.jumpmq.broker.queue.elastic.turns.TenantRestraints;
 import io.jumpmq.broker.queue.elastic.turns.Turns;
 import io.jumpmq.broker.queue.index.IdHeap;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * which keeps this invariant: a line competes in the {@link Turns} if its owner's consumer may get one of its messages. It may
  * still compete when a delivery has since closed its bucket, so the queue checks each message before it leaves.
  *
- * <p>With {@link Balance#FREE}, or while its member {@linkplain LineOwner#lends lends} it, a bucket's owner is the member whose
+ * <p>With {@link Balance#FREE}, or while its member {@linkplain Owner#lends lends} it, a bucket's owner is the member whose
  * consumer has its unsettled deliveries, or else the pool.
  */
 public final class Buckets {
@@ -37,16 +37,16 @@ public final class Buckets {
     private final LineTable table = new LineTable();
     private final GetOwner gets = new GetOwner(turns, table);
     private final ResidentLines resident = new ResidentLines();
-    private final UnsortedLines unsorted;
+    private final Sorting unsorted;
     private final ParkedKeys parked;
     private final OrderRule order;
     private final int size;
 
     /** The buckets by number, in a two-level array. A bucket and its inner array are created with their first message. */
-    private final @Nullable BucketLine[] @Nullable [] pages;
+    private final @Nullable Bucket[] @Nullable [] pages;
 
     /** Gives the owner of a bucket that has not been created yet. */
-    private IntFunction<@Nullable LineOwner> assigned = bucket -> null;
+    private IntFunction<@Nullable Owner> assigned = bucket -> null;
 
     private int unsettled;
 
@@ -57,8 +57,8 @@ public final class Buckets {
             BooleanSupplier hasKeyMemory,
             BiConsumer<KeyLine, BucketEntry> mover) {
         this.size = settings.buckets();
-        this.pages = new BucketLine[BucketInts.pageCount(size)][];
-        this.unsorted = new UnsortedLines(table, capacities.lines());
+        this.pages = new Bucket[BucketInts.pageCount(size)][];
+        this.unsorted = new Sorting(table, capacities.lines());
         this.parked = new ParkedKeys(new PackedMessages(this), hasKeyMemory, mover);
         this.order = new OrderRule(turns.pool(), gets, parked, capacities.keysInFlight());
         adopt(settings);
@@ -114,7 +114,7 @@ public final class Buckets {
         return resident;
     }
 
-    public UnsortedLines unsorted() {
+    public Sorting unsorted() {
         return unsorted;
     }
 
@@ -147,25 +147,25 @@ public final class Buckets {
      * Returns a bucket, and creates it if necessary. An invalid bucket number, which can come from a damaged log, is
      * treated as 0.
      */
-    public BucketLine line(int bucket) {
+    public Bucket get(int bucket) {
         int number = bucket >= 0 && bucket < size ? bucket : 0;
-        @Nullable BucketLine[] page = pages[number >> BucketInts.PAGE_BITS];
+        @Nullable Bucket[] page = pages[number >> BucketInts.PAGE_BITS];
         if (page == null) {
-            page = new BucketLine[BucketInts.PAGE_SIZE];
+            page = new Bucket[BucketInts.PAGE_SIZE];
             pages[number >> BucketInts.PAGE_BITS] = page;
         }
         int index = number & (BucketInts.PAGE_SIZE - 1);
-        BucketLine line = page[index];
-        if (line == null) {
-            line = new BucketLine(number);
-            assign(line, QueueEntry.NEVER);
-            page[index] = line;
+        Bucket found = page[index];
+        if (found == null) {
+            found = new Bucket(number);
+            assign(found, QueueEntry.NEVER);
+            page[index] = found;
         }
-        return line;
+        return found;
     }
 
-    public BucketLine lineOfKey(long hash) {
-        return line(ElasticHash.bucket(hash, size));
+    public Bucket ofKey(long hash) {
+        return get(ElasticHash.bucket(hash, size));
     }
 
     /**
@@ -175,7 +175,7 @@ public final class Buckets {
      *     newer message outside the common line
      */
     public MessageLine lineFor(BucketEntry entry, boolean mayStayUnsorted) {
-        BucketLine bucket = line(entry.bucket());
+        Bucket bucket = get(entry.bucket());
         unpack(bucket, entry.key());
         SharedLine shared = entry.tenant().lineIn(bucket);
         UnsortedLine waiting = unsorted.lineFor(entry, shared == null && mayStayUnsorted);
@@ -194,14 +194,14 @@ public final class Buckets {
     /** Whether a new message would overtake no ready one of its shared line, and none that waits for its tenant. */
     public boolean isFirst(BucketEntry entry) {
         TenantBacklog tenant = entry.tenant();
-        SharedLine shared = tenant.lineIn(line(entry.bucket()));
+        SharedLine shared = tenant.lineIn(get(entry.bucket()));
         return (shared == null || shared.unparkedCount() == 0) && !tenant.isWaiting() && !tenant.hasUnsorted();
     }
 
     /** The line with the oldest ready message. */
     public @Nullable MessageLine oldest() {
         long first = firstPosition();
-        if (first == PositionLine.NONE) {
+        if (first == PositionList.NONE) {
             return null;
         } else if (first == table.firstPosition()) {
             return table.oldest().front();
@@ -211,7 +211,7 @@ public final class Buckets {
         return own != null ? own : unsorted.byAge().get(first);
     }
 
-    /** The position of the oldest ready message, or {@link PositionLine#NONE}. */
+    /** The position of the oldest ready message, or {@link PositionList#NONE}. */
     public long firstPosition() {
         return Math.min(
                 firstUnparkedPosition(),
@@ -224,16 +224,16 @@ public final class Buckets {
     }
 
     private static long firstKey(NavigableMap<Long, ?> lines) {
-        return lines.isEmpty() ? PositionLine.NONE : lines.firstKey();
+        return lines.isEmpty() ? PositionList.NONE : lines.firstKey();
     }
 
     /** Visits the buckets that exist. Another thread may call this for statistics. */
-    public void forEach(Consumer<BucketLine> visitor) {
-        for (@Nullable BucketLine[] page : pages) {
+    public void forEach(Consumer<Bucket> visitor) {
+        for (@Nullable Bucket[] page : pages) {
             for (int index = 0; page != null && index < page.length; index++) {
-                BucketLine line = page[index];
-                if (line != null) {
-                    visitor.accept(line);
+                Bucket found = page[index];
+                if (found != null) {
+                    visitor.accept(found);
                 }
             }
         }
@@ -263,7 +263,7 @@ public final class Buckets {
 
     /** See {@link Backlog#park}. Only a search of the bucket finds a key that has no line of its own. */
     public void park(long hash, boolean searches) {
-        BucketLine bucket = lineOfKey(hash);
+        Bucket bucket = ofKey(hash);
         KeyLine own = parked.lineOf(hash);
         parked.park(bucket, hash);
         if (own != null) {
@@ -275,7 +275,7 @@ public final class Buckets {
 
     /** Resumes a key. Its next message has waited, and so is preferred. */
     public void unpark(long hash) {
-        BucketLine bucket = lineOfKey(hash);
+        Bucket bucket = ofKey(hash);
         unpack(bucket, hash);
         if (parked.unpark(bucket, hash)) {
             place(bucket);
@@ -290,7 +290,7 @@ public final class Buckets {
 
     /** Lets other keys pass those that stop their lines, as far as there is memory for that now. */
     public void stopBlocking() {
-        for (BucketLine bucket = parked.stopBlocking(); bucket != null; bucket = parked.stopBlocking()) {
+        for (Bucket bucket = parked.stopBlocking(); bucket != null; bucket = parked.stopBlocking()) {
             place(bucket);
         }
     }
@@ -303,7 +303,7 @@ public final class Buckets {
     }
 
     /** Gives a key its line back, if it is packed. */
-    public void unpack(BucketLine bucket, long hash) {
+    public void unpack(Bucket bucket, long hash) {
         KeyLine line = parked.unpack(bucket, hash);
         if (line != null) {
             place(line.shared());
@@ -314,7 +314,7 @@ public final class Buckets {
     public void unpackOldest(int keys) {
         for (int i = 0; i < keys && parked.packed().firstPosition() < firstUnparkedPosition(); i++) {
             long hash = parked.packed().oldestKey();
-            unpack(lineOfKey(hash), hash);
+            unpack(ofKey(hash), hash);
         }
     }
 
@@ -335,7 +335,7 @@ public final class Buckets {
 
     /** Moves the line of a requeued message behind the other lines of its tenant. */
     public void sendBehind(BucketEntry entry) {
-        SharedLine line = entry.tenant().lineIn(line(entry.bucket()));
+        SharedLine line = entry.tenant().lineIn(get(entry.bucket()));
         if (line != null && line.bucket().owner() != null) {
             turns.sendBehind(line.ranked());
             place(line);
@@ -344,7 +344,7 @@ public final class Buckets {
 
     /** Counts a message as an unsettled delivery. The consumer is null for a get. */
     public void hold(BucketEntry entry, @Nullable QueueConsumer consumer, long nowMillis) {
-        BucketLine bucket = line(entry.bucket());
+        Bucket bucket = get(entry.bucket());
         unsettled++;
         entry.tenant().held();
         entry.delivered(consumer, bucket.hold(consumer, entry.position()), nowMillis);
@@ -357,8 +357,8 @@ public final class Buckets {
 
     /** Ends {@link #hold}. That mostly does not affect the lines of other tenants, which may be many. */
     public void release(BucketEntry entry) {
-        BucketLine bucket = line(entry.bucket());
-        LineOwner owner = bucket.owner();
+        Bucket bucket = get(entry.bucket());
+        Owner owner = bucket.owner();
         boolean wasOpen = order.isPerKey() && order.isOpen(bucket, entry.position());
         unsettled--;
         bucket.untrack(entry);
@@ -375,22 +375,22 @@ public final class Buckets {
         entry.tenant().settled();
     }
 
-    private void placeLineOf(BucketEntry entry, BucketLine bucket) {
+    private void placeLineOf(BucketEntry entry, Bucket bucket) {
         SharedLine own = entry.tenant().lineIn(bucket);
         if (own != null) {
             place(own);
         }
     }
 
-    private void followHolder(BucketLine bucket) {
+    private void followHolder(Bucket bucket) {
         if (isFree() || bucket.isLent()) {
             QueueConsumer holder = bucket.holder();
-            bucket.setOwner(holder == null ? turns.pool() : (LineOwner) holder.member());
+            bucket.setOwner(holder == null ? turns.pool() : (Owner) holder.member());
         }
     }
 
     /** Places all lines of a bucket. */
-    public void place(BucketLine bucket) {
+    public void place(Bucket bucket) {
         followHolder(bucket);
         transfer(bucket, bucket.owner());
     }
@@ -435,7 +435,7 @@ public final class Buckets {
         }
     }
 
-    private void transfer(BucketLine bucket, @Nullable LineOwner owner) {
+    private void transfer(Bucket bucket, @Nullable Owner owner) {
         bucket.setOwner(owner);
         for (SharedLine line = bucket.first(); line != null; line = line.nextInBucket()) {
             place(line);
@@ -447,7 +447,7 @@ public final class Buckets {
      *
      * @param ownerOf must give the same answers until the next call
      */
-    public void reassign(IntFunction<@Nullable LineOwner> ownerOf, long nowMillis) {
+    public void reassign(IntFunction<@Nullable Owner> ownerOf, long nowMillis) {
         assigned = isFree() ? bucket -> turns.pool() : ownerOf;
         forEach(bucket -> {
             if (assign(bucket, nowMillis)) {
@@ -456,8 +456,8 @@ public final class Buckets {
         });
     }
 
-    private boolean assign(BucketLine bucket, long nowMillis) {
-        LineOwner member = assigned.apply(bucket.number());
+    private boolean assign(Bucket bucket, long nowMillis) {
+        Owner member = assigned.apply(bucket.number());
         return member != null && member.lends()
                 ? bucket.assign(turns.pool(), member, nowMillis)
                 : bucket.assign(member, null, nowMillis);

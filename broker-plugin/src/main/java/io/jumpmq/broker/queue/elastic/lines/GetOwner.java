@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.elastic.turns.Turns;
 import io.jumpmq.broker.queue.index.IdHeap;
 import io.jumpmq.broker.queue.limit.Recipient;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The owner on whose behalf {@code basic.get} takes messages. It shares every line with that line's member, so it needs no
  * ranks of its own: the tenants take turns on its clock, and each offers its lines by age.
  */
-public final class GetOwner extends LineOwner {
+public final class GetOwner extends Owner {
 
     private final LineTable table;
 

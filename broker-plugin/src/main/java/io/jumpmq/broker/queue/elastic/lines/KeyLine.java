@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
 import io.jumpmq.broker.queue.elastic.turns.Turns;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 
 /**
  * The messages of one key that were moved out of their shared line, because the key was parked or had a delivery in
@@ -16,7 +16,7 @@ public final class KeyLine extends MessageLine {
     private long lastMoved;
 
     // Its first position and its number of messages when ParkedKeys last indexed it.
-    private long indexedHead = PositionLine.NONE;
+    private long indexedHead = PositionList.NONE;
     private int indexedCount;
 
     private long dueRank = Turns.NOT_DUE;

@@ -55,7 +55,7 @@ public final class LineTable {
     }
 
     /** Finds or creates a tenant's line in a bucket. */
-    public SharedLine open(TenantBacklog tenant, BucketLine bucket) {
+    public SharedLine open(TenantBacklog tenant, Bucket bucket) {
         SharedLine line = tenant.lineIn(bucket);
         if (line == null) {
             line = new SharedLine(bucket, tenant, lines.nextId());
@@ -128,7 +128,7 @@ public final class LineTable {
         tenantsWithMessages().forEach(tenant -> tenant.byAge().visit(id -> visitor.test(line(id))));
     }
 
-    /** The position of the oldest of those, or {@code PositionLine.NONE}. */
+    /** The position of the oldest of those, or {@code PositionList.NONE}. */
     public long firstLagPosition() {
         return lagging.firstKey();
     }

@@ -1,14 +1,14 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
 import io.jumpmq.broker.queue.elastic.turns.Turns;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Ready messages in the order of their positions, each in memory or paged out. */
 public abstract sealed class MessageLine permits SharedLine, KeyLine, UnsortedLine {
-    private final PositionLine pagedOut = new PositionLine();
+    private final PositionList pagedOut = new PositionList();
 
     // The ready messages in memory, linked by ascending position.
     private @Nullable BucketEntry first;
@@ -51,7 +51,7 @@ public abstract sealed class MessageLine permits SharedLine, KeyLine, UnsortedLi
         return head == null ? dueRank() != Turns.NOT_DUE : head.acquiredCount() > 0;
     }
 
-    public PositionLine pagedOut() {
+    public PositionList pagedOut() {
         return pagedOut;
     }
 
@@ -93,7 +93,7 @@ public abstract sealed class MessageLine permits SharedLine, KeyLine, UnsortedLi
         return inMemory + pagedOut.size();
     }
 
-    /** The position of the oldest message; {@link PositionLine#NONE} if the line is empty. */
+    /** The position of the oldest message; {@link PositionList#NONE} if the line is empty. */
     public long headPosition() {
         return first == null ? pagedOut.first() : Math.min(first.position(), pagedOut.first());
     }

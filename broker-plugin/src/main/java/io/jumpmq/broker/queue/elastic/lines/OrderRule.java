@@ -2,7 +2,7 @@ package io.jumpmq.broker.queue.elastic.lines;
 
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import org.jspecify.annotations.Nullable;
 
@@ -17,14 +17,14 @@ public final class OrderRule {
      */
     private static final int MAX_DELIVERIES_FOR_SECOND_KEY = 256;
 
-    private final LineOwner pool;
-    private final LineOwner gets;
+    private final Owner pool;
+    private final Owner gets;
     private final ParkedKeys parked;
     private final int maxKeysInFlight;
     private long gate = Backlog.NO_GATE;
     private int bucketPrefetch;
 
-    OrderRule(LineOwner pool, LineOwner gets, ParkedKeys parked, int maxKeysInFlight) {
+    OrderRule(Owner pool, Owner gets, ParkedKeys parked, int maxKeysInFlight) {
         this.gets = gets;
         this.pool = pool;
         this.parked = parked;
@@ -43,7 +43,7 @@ public final class OrderRule {
      * Whether a bucket remembers the key of its holder's next delivery. A consumer can have any number from before a change of
      * the key. Those beyond the limit are only counted, so they close the bucket to all keys.
      */
-    boolean tracks(BucketLine bucket) {
+    boolean tracks(Bucket bucket) {
         return isPerKey() && bucket.tracked() < maxKeysInFlight;
     }
 
@@ -61,7 +61,7 @@ public final class OrderRule {
      * @param entry null if the message is paged out, so that its key is not known yet
      *
      */
-    public boolean allows(BucketLine bucket, long position, @Nullable BucketEntry entry, LineOwner taker) {
+    public boolean allows(Bucket bucket, long position, @Nullable BucketEntry entry, Owner taker) {
         boolean isOwner = bucket.owner() == taker || bucket.owner() == pool;
         return (taker == gets ? bucket.unsettled() == 0 : isOwner && isOpen(bucket, position))
                 && (entry == null
@@ -74,8 +74,8 @@ public final class OrderRule {
     }
 
     /** Whether the bucket's unsettled deliveries let its owner get the message at this position, whatever its key. */
-    boolean isOpen(BucketLine bucket, long position) {
-        LineOwner owner = bucket.owner();
+    boolean isOpen(Bucket bucket, long position) {
+        Owner owner = bucket.owner();
         QueueConsumer consumer = owner == null ? null : owner.active();
         if (owner == null || consumer == null) {
             return owner == pool && bucket.unsettled() == 0;

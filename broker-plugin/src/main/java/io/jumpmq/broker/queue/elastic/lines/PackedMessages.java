@@ -2,7 +2,7 @@ package io.jumpmq.broker.queue.elastic.lines;
 
 import io.jumpmq.broker.queue.index.IdHeap;
 import io.jumpmq.broker.queue.index.KeyRows;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
@@ -41,9 +41,9 @@ public final class PackedMessages {
             return count;
         }
 
-        /** A lower bound for its positions above this one; {@link PositionLine#NONE} if it has none. */
+        /** A lower bound for its positions above this one; {@link PositionList#NONE} if it has none. */
         long after(long position) {
-            return position >= last ? PositionLine.NONE : Math.max(position + 1, rows.firstKey());
+            return position >= last ? PositionList.NONE : Math.max(position + 1, rows.firstKey());
         }
     }
 
@@ -53,7 +53,7 @@ public final class PackedMessages {
      * @param positions null if the key has one message. Its position is then the row's rank
      * @param seen see {@link MessageLine#seen}
      */
-    private record Row(@Nullable PositionLine positions, long seen) {
+    private record Row(@Nullable PositionList positions, long seen) {
         static final Row ONE_SEEN = new Row(null, Long.MAX_VALUE);
         static final Row ONE_UNSEEN = new Row(null, -1);
     }
@@ -88,9 +88,9 @@ public final class PackedMessages {
         return rows.find(hash) != IdHeap.NONE;
     }
 
-    /** The position of the oldest message, or {@link PositionLine#NONE}. */
+    /** The position of the oldest message, or {@link PositionList#NONE}. */
     long firstPosition() {
-        return byAge.isEmpty() ? PositionLine.NONE : byAge.firstKey();
+        return byAge.isEmpty() ? PositionList.NONE : byAge.firstKey();
     }
 
     /** The hash of that message's key, which must exist. */
@@ -133,7 +133,7 @@ public final class PackedMessages {
         int messages = line.count();
         Row row = first <= line.seen() ? Row.ONE_SEEN : Row.ONE_UNSEEN;
         if (messages > 1) {
-            PositionLine positions = new PositionLine();
+            PositionList positions = new PositionList();
             positions.takeFrom(line.pagedOut());
             row = new Row(positions, line.seen());
         }
@@ -146,7 +146,7 @@ public final class PackedMessages {
     }
 
     /** Removes a packed key, and returns its new line; null if its messages were {@linkplain #dropMessages dropped}. */
-    @Nullable KeyLine unpack(BucketLine bucket, long hash) {
+    @Nullable KeyLine unpack(Bucket bucket, long hash) {
         int number = rows.find(hash);
         OfTenant group = rows.group(number);
         if (group == null) {
@@ -169,7 +169,7 @@ public final class PackedMessages {
     }
 
     /** Counts the messages of a row that was added, or with a negative number of one that was removed. */
-    private void recount(OfTenant group, BucketLine bucket, Row row, int messages) {
+    private void recount(OfTenant group, Bucket bucket, Row row, int messages) {
         group.count += messages;
         group.tenant.setPacked(group.count == 0 ? null : group);
         if (group.count > 0) {

@@ -37,7 +37,7 @@ public final class ParkedKeys {
     private final Set<Long> parked = new HashSet<>(0);
 
     /** The buckets of the keys that were parked while there was no memory for their lines, by hash, the earliest first. */
-    private final Map<Long, BucketLine> blocking = new LinkedHashMap<>();
+    private final Map<Long, Bucket> blocking = new LinkedHashMap<>();
 
     private int messages;
     private int blockedBuckets;
@@ -75,7 +75,7 @@ public final class ParkedKeys {
     }
 
     /** Parks a key that is not parked yet. Without memory, the key stops its whole shared line instead. */
-    void park(BucketLine bucket, long hash) {
+    void park(Bucket bucket, long hash) {
         if (hasMemory.getAsBoolean()) {
             add(bucket, hash);
         } else {
@@ -84,14 +84,14 @@ public final class ParkedKeys {
         }
     }
 
-    private void add(BucketLine bucket, long hash) {
+    private void add(Bucket bucket, long hash) {
         parked.add(hash);
         bucket.countParked(hash, 1);
         setParked(hash, true);
     }
 
     /** Resumes a parked key that is not packed. Returns whether it was blocking, and so may have stopped a line. */
-    boolean unpark(BucketLine bucket, long hash) {
+    boolean unpark(Bucket bucket, long hash) {
         if (blocking.containsKey(hash)) {
             unblock(hash);
             return true;
@@ -107,12 +107,12 @@ public final class ParkedKeys {
     }
 
     /** Lets other keys pass the earliest blocking key, if there is memory for that now. Returns its bucket, or null. */
-    @Nullable BucketLine stopBlocking() {
+    @Nullable Bucket stopBlocking() {
         if (blocking.isEmpty() || !hasMemory.getAsBoolean()) {
             return null;
         }
         long hash = blocking.keySet().iterator().next();
-        BucketLine bucket = unblock(hash);
+        Bucket bucket = unblock(hash);
         add(bucket, hash);
         return bucket;
     }
@@ -125,7 +125,7 @@ public final class ParkedKeys {
     }
 
     /** Gives a packed key its line back, and returns that; null if the key is not packed, or has no messages. */
-    @Nullable KeyLine unpack(BucketLine bucket, long hash) {
+    @Nullable KeyLine unpack(Bucket bucket, long hash) {
         if (!bucket.mayHaveParked(hash) || !packed.has(hash)) {
             return null;
         }
@@ -138,8 +138,8 @@ public final class ParkedKeys {
         return line;
     }
 
-    private BucketLine unblock(long hash) {
-        BucketLine bucket = Objects.requireNonNull(blocking.remove(hash));
+    private Bucket unblock(long hash) {
+        Bucket bucket = Objects.requireNonNull(blocking.remove(hash));
         blockedBuckets += bucket.countBlocking(-1);
         return bucket;
     }
@@ -157,11 +157,11 @@ public final class ParkedKeys {
     }
 
     /** Whether a key is parked, with a line of its own or without. */
-    boolean holdsBack(BucketLine bucket, long hash) {
+    boolean holdsBack(Bucket bucket, long hash) {
         return isParked(bucket, hash) || (bucket.hasBlockingKeys() && blocking.containsKey(hash));
     }
 
-    private boolean isParked(BucketLine bucket, long hash) {
+    private boolean isParked(Bucket bucket, long hash) {
         return bucket.mayHaveParked(hash) && (parked.contains(hash) || packed.has(hash));
     }
 
@@ -186,7 +186,7 @@ public final class ParkedKeys {
         } else if (head != null && blocking.containsKey(head.key())) {
             return head.key();
         }
-        KeyLines keys = shared.keys();
+        KeyTurns keys = shared.keys();
         return keys == null
                 ? null
                 : keys.byHash().keySet().stream()
@@ -240,7 +240,7 @@ public final class ParkedKeys {
     }
 
     private void index(KeyLine line, boolean isParked) {
-        KeyLines lines = Objects.requireNonNull(line.shared().keys());
+        KeyTurns lines = Objects.requireNonNull(line.shared().keys());
         boolean moves = isParked != line.isParked() || line.headPosition() != line.indexedHead();
         count(lines, line, -1);
         if (moves && line.isParked()) {
@@ -260,7 +260,7 @@ public final class ParkedKeys {
         }
     }
 
-    private void count(KeyLines lines, KeyLine line, int sign) {
+    private void count(KeyTurns lines, KeyLine line, int sign) {
         lines.count(line, sign);
         messages += line.isParked() ? sign * line.indexedCount() : 0;
     }

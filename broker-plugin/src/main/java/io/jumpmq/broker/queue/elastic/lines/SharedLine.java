@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * line chooses among its parts.
  */
 public final class SharedLine extends MessageLine {
-    private final BucketLine bucket;
+    private final Bucket bucket;
     private final TenantBacklog tenant;
     private final RankedLine ranked;
 
@@ -22,7 +22,7 @@ public final class SharedLine extends MessageLine {
     private @Nullable SharedLine nextInBucket;
 
     /** Null unless one of its keys has a line of its own. */
-    private @Nullable KeyLines keys;
+    private @Nullable KeyTurns keys;
 
     private @Nullable MessageLine next;
 
@@ -49,7 +49,7 @@ public final class SharedLine extends MessageLine {
     private long successor = -1;
 
     /** Creates a line, and links it before the others of its bucket. */
-    SharedLine(BucketLine bucket, TenantBacklog tenant, int id) {
+    SharedLine(Bucket bucket, TenantBacklog tenant, int id) {
         this.bucket = bucket;
         this.tenant = tenant;
         this.ranked = new RankedLine(id);
@@ -82,7 +82,7 @@ public final class SharedLine extends MessageLine {
         return this;
     }
 
-    public BucketLine bucket() {
+    public Bucket bucket() {
         return bucket;
     }
 
@@ -138,7 +138,7 @@ public final class SharedLine extends MessageLine {
 
     // Its parts.
 
-    @Nullable KeyLines keys() {
+    @Nullable KeyTurns keys() {
         return keys;
     }
 
@@ -148,7 +148,7 @@ public final class SharedLine extends MessageLine {
 
     /** Finds or adds a key's own line. */
     KeyLine openLineOf(long key, boolean isParked) {
-        keys = keys == null ? new KeyLines(this) : keys;
+        keys = keys == null ? new KeyTurns(this) : keys;
         return keys.byHash().computeIfAbsent(key, hash -> new KeyLine(this, hash, isParked));
     }
 

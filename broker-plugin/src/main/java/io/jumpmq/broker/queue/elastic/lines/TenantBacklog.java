@@ -2,7 +2,7 @@ package io.jumpmq.broker.queue.elastic.lines;
 
 import io.jumpmq.broker.queue.elastic.turns.TenantShare;
 import io.jumpmq.broker.queue.index.IdHeap;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.tenant.Tenants;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,7 +18,7 @@ public final class TenantBacklog extends TenantShare {
     /** Its shared lines with messages of keys that are not parked, by the position of the oldest such message. */
     private final IdHeap byAge;
 
-    private Map<BucketLine, SharedLine> lines = Map.of();
+    private Map<Bucket, SharedLine> lines = Map.of();
 
     /** Identifies it in the heaps of tenants, while it has shared lines. */
     private int id = IdHeap.NONE;
@@ -44,7 +44,7 @@ public final class TenantBacklog extends TenantShare {
         return own;
     }
 
-    /** Whether some of its messages may be in the {@linkplain UnsortedLines#common common line}. */
+    /** Whether some of its messages may be in the {@linkplain Sorting#common common line}. */
     public boolean mayBeInCommonLine() {
         return number() == Tenants.NO_NUMBER && buckets.unsorted().common().count() > 0;
     }
@@ -63,9 +63,9 @@ public final class TenantBacklog extends TenantShare {
         packed = next;
     }
 
-    /** A lower bound for the positions of its packed messages above this one; {@link PositionLine#NONE} if there are none. */
+    /** A lower bound for the positions of its packed messages above this one; {@link PositionList#NONE} if there are none. */
     public long packedAfter(long position) {
-        return packed == null ? PositionLine.NONE : packed.after(position);
+        return packed == null ? PositionList.NONE : packed.after(position);
     }
 
     IdHeap byAge() {
@@ -77,7 +77,7 @@ public final class TenantBacklog extends TenantShare {
     }
 
     /** Its shared line in a bucket; null if it has none. */
-    public @Nullable SharedLine lineIn(BucketLine bucket) {
+    public @Nullable SharedLine lineIn(Bucket bucket) {
         SharedLine first = bucket.first();
         return first == null || first.tenant() == this ? first : lines.get(bucket);
     }
@@ -109,7 +109,7 @@ public final class TenantBacklog extends TenantShare {
     }
 
     /** Whether it may have messages of keys that are not parked in another bucket than this one. */
-    public boolean hasReadyOutside(BucketLine bucket) {
+    public boolean hasReadyOutside(Bucket bucket) {
         SharedLine line = lineIn(bucket);
         return hasUnsorted() || byAge.size() > (line != null && line.unparkedCount() > 0 ? 1 : 0);
     }
@@ -129,7 +129,7 @@ public final class TenantBacklog extends TenantShare {
         return allLines().mapToLong(MessageLine::headPosition).reduce(packedAfter(-1), Math::min);
     }
 
-    /** The position of its oldest sorted message of a key that is not parked, or {@link PositionLine#NONE}. */
+    /** The position of its oldest sorted message of a key that is not parked, or {@link PositionList#NONE}. */
     public long oldestUnparkedPosition() {
         return byAge.firstKey();
     }

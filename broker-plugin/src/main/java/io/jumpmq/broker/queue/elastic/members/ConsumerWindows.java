@@ -53,7 +53,7 @@ public final class ConsumerWindows {
         long latencyMillis = entry.unsettledMillis(nowMillis);
         if (member != null) {
             ConsumerProfile profile = member.profile();
-            BucketDemand demand = buckets.line(entry.bucket()).demand();
+            BucketDemand demand = buckets.get(entry.bucket()).demand();
             profile.acknowledged(
                     Objects.requireNonNull(member.active()), entry.deliveryNumber(), demand, latencyMillis, nowMillis);
             Objects.requireNonNull(member.window()).acknowledged(entry.depth(), latencyMillis);

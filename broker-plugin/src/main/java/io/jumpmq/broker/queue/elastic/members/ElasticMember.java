@@ -2,7 +2,7 @@ package io.jumpmq.broker.queue.elastic.members;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.elastic.turns.Turns;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import java.util.ArrayList;
@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A member of an elastic queue: its consumers, and what is known of the active one. */
-public final class ElasticMember extends LineOwner {
+public final class ElasticMember extends Owner {
     private final String id;
 
     /** Its consumers, by descending priority and then by age. The first is active; the others stand by. */

@@ -6,7 +6,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.consumer.RoundRobin;
 import io.jumpmq.broker.queue.delivery.Dispatcher;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.elastic.turns.Turns;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
@@ -211,7 +211,7 @@ public final class ElasticMembers implements Dispatcher {
     }
 
     /** Whether a consumer that may get an owner's messages has capacity. Unlike {@link #withCapacity}, it changes nothing. */
-    public boolean hasRoom(LineOwner owner) {
+    public boolean hasRoom(Owner owner) {
         if (owner != buckets.turns().pool()) {
             return withCapacity(owner) != null;
         }
@@ -221,11 +221,11 @@ public final class ElasticMembers implements Dispatcher {
     /** The caller must have checked that the message may leave. */
     @Override
     public @Nullable QueueConsumer next(QueueEntry entry) {
-        return takingTurn(buckets.line(entry.bucket()).owner());
+        return takingTurn(buckets.get(entry.bucket()).owner());
     }
 
     /** As {@link #withCapacity}, for the consumer whose turn it is. */
-    private @Nullable QueueConsumer takingTurn(@Nullable LineOwner owner) {
+    private @Nullable QueueConsumer takingTurn(@Nullable Owner owner) {
         QueueConsumer consumer;
         do {
             consumer = owner == null ? null : withCapacity(owner);
@@ -237,7 +237,7 @@ public final class ElasticMembers implements Dispatcher {
      * The consumer that gets the next message of this member's buckets, or of the buckets without an owner if the
      * owner is the pool. Null if none has capacity.
      */
-    public @Nullable QueueConsumer withCapacity(LineOwner owner) {
+    public @Nullable QueueConsumer withCapacity(Owner owner) {
         if (owner != buckets.turns().pool()) {
             QueueConsumer active = owner.active();
             return active != null && hasCapacity(active) ? active : null;

@@ -6,8 +6,8 @@ import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.UnsortedLine;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
 import io.jumpmq.broker.queue.elastic.turns.LoadChoice;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.elastic.turns.RankedLine;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.Arrays;
@@ -42,10 +42,10 @@ public final class BucketLoads {
     private final KeySearch search;
 
     /** The members that wait for the next load, in the order in which they asked. */
-    private final Set<LineOwner> waiting = new LinkedHashSet<>();
+    private final Set<Owner> waiting = new LinkedHashSet<>();
 
     /** The members for which the load in flight reads, each with the index of its first message there. */
-    private final Map<LineOwner, Integer> starts = new LinkedHashMap<>(0);
+    private final Map<Owner, Integer> starts = new LinkedHashMap<>(0);
 
     /** The line whose first message a {@code basic.get} waits for. */
     private @Nullable MessageLine fetched;
@@ -93,7 +93,7 @@ public final class BucketLoads {
      * Requests a load for a member if its oldest messages are paged out, or few are in memory. It is called when the
      * member has capacity, or has just taken a message.
      */
-    public void supply(LineOwner member) {
+    public void supply(Owner member) {
         if (member.hasPagedOut() && member.wantsLoad(shareMessages())) {
             waiting.add(member);
         }
@@ -199,8 +199,8 @@ public final class BucketLoads {
         long horizon = middle
                 + (long) (READ_AHEAD * share * Math.max(1, buckets.turns().busyOwners()));
         LoadChoice choice = new LoadChoice(buckets.turns(), share, horizon, targetFor(next));
-        for (Iterator<LineOwner> members = waiting.iterator(); members.hasNext() && next.size() < end; ) {
-            LineOwner member = members.next();
+        for (Iterator<Owner> members = waiting.iterator(); members.hasNext() && next.size() < end; ) {
+            Owner member = members.next();
             members.remove();
             starts.put(member, next.size());
             choice.addFor(member);
@@ -234,7 +234,7 @@ public final class BucketLoads {
         }
         asked.lines().forEach(buckets::changed);
         search.loaded(asked, reached);
-        for (Map.Entry<LineOwner, Integer> start : starts.entrySet()) {
+        for (Map.Entry<Owner, Integer> start : starts.entrySet()) {
             buckets.turns().awake().wake(start.getKey());
             if (start.getValue() >= reached) {
                 waiting.add(start.getKey()); // The load ended before this member's messages, so it asks again.

@@ -9,7 +9,7 @@ import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.lines.UnsortedLine;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.ArrayList;
@@ -88,7 +88,7 @@ public final class BucketPaging {
         if (entry.position() < line.pagedOut().first() || line instanceof UnsortedLine) {
             return false;
         }
-        LineOwner owner = line.shared().bucket().owner();
+        Owner owner = line.shared().bucket().owner();
         return owner == null || (long) owner.ready() * entry.footprint() > keepBytes(storage.keepBytes());
     }
 
@@ -168,7 +168,7 @@ public final class BucketPaging {
             return;
         }
         List<MessageLine> lines = buckets.resident().takeAll();
-        Map<@Nullable LineOwner, Share> shares = new HashMap<>();
+        Map<@Nullable Owner, Share> shares = new HashMap<>();
         List<Resident> residents = new ArrayList<>();
         List<Resident> leaving = new ArrayList<>();
         for (MessageLine line : lines) {
@@ -213,7 +213,7 @@ public final class BucketPaging {
     }
 
     /** The most that each member may keep so that all together keep at most {@code bytes}. */
-    private static long level(Map<@Nullable LineOwner, Share> shares, long bytes) {
+    private static long level(Map<@Nullable Owner, Share> shares, long bytes) {
         long[] wanted = shares.values().stream()
                 .mapToLong(share -> share.wanted)
                 .sorted()

@@ -3,14 +3,14 @@ package io.jumpmq.broker.queue.elastic.paging;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.elastic.keys.KeySpread;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
+import io.jumpmq.broker.queue.elastic.lines.Bucket;
 import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
-import io.jumpmq.broker.queue.elastic.lines.BucketLine;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
 import io.jumpmq.broker.queue.elastic.lines.UnsortedLine;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Stamp;
@@ -83,7 +83,7 @@ public final class EntrySource {
                 earlier.position(),
                 earlier.expiresAtMillis(),
                 earlier.stamp(),
-                buckets.lineOfKey(hash).number(),
+                buckets.ofKey(hash).number(),
                 hash,
                 tenantOf(message));
         entry.takeOver(earlier);
@@ -106,7 +106,7 @@ public final class EntrySource {
         boolean isSorted = !(line instanceof UnsortedLine);
         TenantBacklog tenant = isSorted ? line.shared().tenant() : tenantOf(message);
         long hash = MessageKeys.hash(messageKeys.qualified(messageKeys.keyOf(message), tenant.name()));
-        BucketLine bucket = isSorted ? line.shared().bucket() : buckets.lineOfKey(hash);
+        Bucket bucket = isSorted ? line.shared().bucket() : buckets.ofKey(hash);
         return new BucketEntry(
                 message, stored.position(), stored.expiresAtMillis(), stored.stamp(), bucket.number(), hash, tenant);
     }
@@ -121,7 +121,7 @@ public final class EntrySource {
         if (position < keyChangePosition || (tenants == null && commonLine().count() > 0)) {
             return commonLine();
         } else if (tenants == null) {
-            return buckets.table().open(Objects.requireNonNull(known), buckets.line(storedBucket));
+            return buckets.table().open(Objects.requireNonNull(known), buckets.get(storedBucket));
         }
         TenantBacklog tenant = tenants.ofStored(storedBucket);
         return tenant == null ? commonLine() : tenant.unsorted();
@@ -149,7 +149,7 @@ public final class EntrySource {
     /** See {@link TenantBacklog#packedAfter}. */
     public long packedAfter(String name, long position) {
         TenantBacklog tenant = find(name);
-        return tenant == null ? PositionLine.NONE : tenant.packedAfter(position);
+        return tenant == null ? PositionList.NONE : tenant.packedAfter(position);
     }
 
     private Stream<MessageLine> commonLineOf(@Nullable TenantBacklog tenant) {
@@ -157,7 +157,7 @@ public final class EntrySource {
     }
 
     private Stream<MessageLine> linesOf(long hash, @Nullable TenantBacklog tenant) {
-        BucketLine bucket = buckets.lineOfKey(hash);
+        Bucket bucket = buckets.ofKey(hash);
         buckets.unpack(bucket, hash);
         SharedLine shared = tenant == null ? null : tenant.lineIn(bucket);
         MessageLine own = shared == null ? null : shared.lineOf(hash);

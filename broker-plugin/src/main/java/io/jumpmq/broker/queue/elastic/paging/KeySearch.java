@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue.elastic.paging;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -35,7 +35,7 @@ final class KeySearch {
             size = entry.getKey().pagedOut().copy(wanted, size, size + Math.min(each, entry.getValue()));
         }
         Arrays.sort(wanted, 0, size);
-        long last = size > count ? wanted[count - 1] : PositionLine.NONE;
+        long last = size > count ? wanted[count - 1] : PositionList.NONE;
         for (var entries = depths.entrySet().iterator(); entries.hasNext(); ) {
             Map.Entry<SharedLine, Integer> entry = entries.next();
             SharedLine line = entry.getKey();

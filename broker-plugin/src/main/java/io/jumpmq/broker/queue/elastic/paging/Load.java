@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.paging;
 
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -41,7 +41,7 @@ final class Load {
     }
 
     void addParts(MessageLine first, int depth) {
-        addParts(first, depth, PositionLine.NONE);
+        addParts(first, depth, PositionList.NONE);
     }
 
     /**
@@ -66,7 +66,7 @@ final class Load {
     }
 
     void add(MessageLine line, int depth) {
-        add(line, depth, PositionLine.NONE);
+        add(line, depth, PositionList.NONE);
     }
 
     /** Adds the first messages of a line up to a position, unless its head is in memory or already asked for. */

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The owners that may be able to take a message, in the order of their turns. To <i>wake</i> one is to add it here. */
 public final class AwakeOwners {
-    private final ArrayDeque<LineOwner> awake = new ArrayDeque<>();
+    private final ArrayDeque<Owner> awake = new ArrayDeque<>();
 
-    public void wake(LineOwner owner) {
+    public void wake(Owner owner) {
         if (owner.firstKey() == Turns.URGENT && (!owner.isAwake() || awake.remove(owner))) {
             awake.addFirst(owner);
         } else if (!owner.isAwake()) {
@@ -23,14 +23,14 @@ public final class AwakeOwners {
      *
      * @param prefersIdle whether the one with the fewest buffered deliveries goes first, among the next few
      */
-    public @Nullable LineOwner next(boolean prefersIdle) {
-        LineOwner best = awake.peek();
+    public @Nullable Owner next(boolean prefersIdle) {
+        Owner best = awake.peek();
         if (best == null || !prefersIdle || best.firstKey() == Turns.URGENT) {
             return awake.poll();
         }
-        Iterator<LineOwner> others = awake.iterator();
+        Iterator<Owner> others = awake.iterator();
         for (int compared = 0; others.hasNext() && compared < RoundRobin.MAX_COMPARED; compared++) {
-            LineOwner other = others.next();
+            Owner other = others.next();
             best = other.buffered() < best.buffered() ? other : best;
         }
         awake.remove(best);
@@ -38,7 +38,7 @@ public final class AwakeOwners {
     }
 
     /** Ends an owner's turn. If it can take more, it goes behind the others. */
-    public void served(LineOwner owner, boolean canTakeMore) {
+    public void served(Owner owner, boolean canTakeMore) {
         owner.setAwake(false);
         if (canTakeMore) {
             wake(owner);
@@ -46,7 +46,7 @@ public final class AwakeOwners {
     }
 
     /** Lets an owner go first next time, because the queue may deliver nothing now. */
-    public void keepTurn(LineOwner owner) {
+    public void keepTurn(Owner owner) {
         awake.addFirst(owner);
     }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Lane {
     /** The deliverable lines of one kind, by rank, and by where their next message is. */
-    record Lines(IdHeap inMemory, IdHeap pagedOut) {
+    record Heaps(IdHeap inMemory, IdHeap pagedOut) {
 
         /** Whether a line on disk has its turn, or few of the {@code share} that may be in memory are left. */
         boolean wantLoad(int share) {
@@ -29,16 +29,16 @@ final class Lane {
     }
 
     private final int id;
-    private final LineOwner owner;
+    private final Owner owner;
     private final TenantShare tenant;
-    private final Lines regular;
-    private final Lines preferred;
+    private final Heaps regular;
+    private final Heaps preferred;
 
     /**
      * All its deliverable lines again. Those in memory go by the negated position of their newest message, and those on disk
      * by the position of their next.
      */
-    private final Lines byAge;
+    private final Heaps byAge;
 
     /** The number of its lines in memory that its owner counts. */
     private int countedInMemory;
@@ -65,27 +65,21 @@ final class Lane {
      *
      * @param slots where its heaps by rank record the place of each line; all lanes share them
      * @param ageSlots the same for its heaps by age */
-    Lane(
-            int id,
-            LineOwner owner,
-            TenantShare tenant,
-            @Nullable Lane account,
-            IdHeap.Slots slots,
-            IdHeap.Slots ageSlots) {
-        this.byAge = new Lines(new IdHeap(ageSlots), new IdHeap(ageSlots));
+    Lane(int id, Owner owner, TenantShare tenant, @Nullable Lane account, IdHeap.Slots slots, IdHeap.Slots ageSlots) {
+        this.byAge = new Heaps(new IdHeap(ageSlots), new IdHeap(ageSlots));
         this.id = id;
         this.owner = owner;
         this.tenant = tenant;
         this.account = account == null ? this : account;
-        this.regular = new Lines(new IdHeap(slots), new IdHeap(slots));
-        this.preferred = new Lines(new IdHeap(slots), new IdHeap(slots));
+        this.regular = new Heaps(new IdHeap(slots), new IdHeap(slots));
+        this.preferred = new Heaps(new IdHeap(slots), new IdHeap(slots));
     }
 
     int id() {
         return id;
     }
 
-    LineOwner owner() {
+    Owner owner() {
         return owner;
     }
 
@@ -133,7 +127,7 @@ final class Lane {
     }
 
     IdHeap heapFor(boolean isPreferred, boolean isInMemory) {
-        Lines kind = isPreferred ? preferred : regular;
+        Heaps kind = isPreferred ? preferred : regular;
         return isInMemory ? kind.inMemory : kind.pagedOut;
     }
 

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
 import io.jumpmq.broker.queue.index.IdHeap;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 
 /**
  * Chooses which messages on disk one load reads for the owners that ask. Most are their oldest, up to a horizon that they
@@ -29,7 +29,7 @@ public final class LoadChoice {
     /** A lane or a line may take this much more than its part of the backlog, so that it catches up if it lags. */
     private static final double CATCH_UP = 1.5;
 
-    private static final long ANYWHERE = PositionLine.NONE;
+    private static final long ANYWHERE = PositionList.NONE;
 
     private final Turns turns;
     private final int share;
@@ -53,7 +53,7 @@ public final class LoadChoice {
     }
 
     /** Chooses at most about one share of an owner's messages. */
-    public void addFor(LineOwner owner) {
+    public void addFor(Owner owner) {
         taken = 0;
         int laneShare = owner.laneShare(share);
         owner.lanesOnDisk(false).visit(lane -> {

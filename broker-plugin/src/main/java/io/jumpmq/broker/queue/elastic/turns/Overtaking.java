@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param receiver the member that had the latest turn
  * @param lineIds the first lines that wait, about one for each missed turn
  */
-public record Overtaking(LineOwner member, LineOwner receiver, List<Integer> lineIds) {
+public record Overtaking(Owner member, Owner receiver, List<Integer> lineIds) {
     /** Fewer missed turns may be chance. */
     private static final int MIN_MISSED = 4;
 
@@ -23,9 +23,9 @@ public record Overtaking(LineOwner member, LineOwner receiver, List<Integer> lin
      * @param isAtLimit whether a limit determines the queue's speed
      */
     public static List<Overtaking> sample(
-            Turns turns, TenantRestraints restraints, List<? extends LineOwner> members, boolean isAtLimit) {
+            Turns turns, TenantRestraints restraints, List<? extends Owner> members, boolean isAtLimit) {
         List<Overtaking> found = new ArrayList<>();
-        for (LineOwner member : members) {
+        for (Owner member : members) {
             long missed = member.sampleMissedTurns(members.size());
             if (isAtLimit && missed >= MIN_MISSED) {
                 member.addFirstLines(add(found, member, turns.lastReceiver()), missed);
@@ -42,7 +42,7 @@ public record Overtaking(LineOwner member, LineOwner receiver, List<Integer> lin
         return found;
     }
 
-    private static List<Integer> add(List<Overtaking> found, LineOwner member, @Nullable LineOwner receiver) {
+    private static List<Integer> add(List<Overtaking> found, Owner member, @Nullable Owner receiver) {
         List<Integer> lineIds = new ArrayList<>();
         found.add(new Overtaking(member, Objects.requireNonNull(receiver), lineIds));
         return lineIds;

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
 import io.jumpmq.broker.queue.index.IdHeap;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,7 @@ public final class RankedLine {
     private long waitsSince;
 
     /** The position of its oldest message when it got that rank. */
-    private long rankedHead = PositionLine.NONE;
+    private long rankedHead = PositionList.NONE;
 
     public RankedLine(int id) {
         this.id = id;
@@ -87,7 +87,7 @@ public final class RankedLine {
         return rankedHead;
     }
 
-    public boolean competesAt(@Nullable LineOwner owner) {
+    public boolean competesAt(@Nullable Owner owner) {
         return heap != null && Objects.requireNonNull(lane).owner() == owner;
     }
 

@@ -11,21 +11,21 @@ public abstract class TenantShare extends Tenant {
     /** The weight of one message in its average cost. It is high, so that calls which begin to time out soon cost their turns. */
     private static final double SMOOTHING = 1.0 / 8;
 
-    private final Map<LineOwner, Lane> lanes = new LinkedHashMap<>(2);
+    private final Map<Owner, Lane> lanes = new LinkedHashMap<>(2);
 
     /** The lanes that wait until it may deliver again, in the order of their turns. */
     private final ArrayDeque<Lane> waiting = new ArrayDeque<>(0);
 
     private double cost = 1;
     private long deliveries;
-    private @Nullable LineOwner lastReceiver;
+    private @Nullable Owner lastReceiver;
     private boolean isRestrained;
 
     protected TenantShare(String name) {
         super(name);
     }
 
-    Map<LineOwner, Lane> lanes() {
+    Map<Owner, Lane> lanes() {
         return lanes;
     }
 
@@ -47,7 +47,7 @@ public abstract class TenantShare extends Tenant {
         cost += (messageCost - cost) * SMOOTHING;
     }
 
-    void deliveredTo(LineOwner receiver) {
+    void deliveredTo(Owner receiver) {
         deliveries++;
         lastReceiver = receiver;
     }
@@ -56,7 +56,7 @@ public abstract class TenantShare extends Tenant {
         return deliveries;
     }
 
-    @Nullable LineOwner lastReceiver() {
+    @Nullable Owner lastReceiver() {
         return lastReceiver;
     }
 

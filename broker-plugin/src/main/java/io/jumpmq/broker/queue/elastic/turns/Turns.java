@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue.elastic.turns;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.index.IdHeap;
 import io.jumpmq.broker.queue.index.IdTable;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * is overtaken without a bound:
  *
  * <ol>
- * <li>Each {@link LineOwner} is served by itself. While the queue has a limit, the {@link AwakeOwners} take turns.
+ * <li>Each {@link Owner} is served by itself. While the queue has a limit, the {@link AwakeOwners} take turns.
  * <li>An owner's tenants share its time by their weights. A queue without tenants has one.
- * <li>A tenant's lines at an owner form a {@link Lane}, and go in the order of their {@link LineRanks}.
+ * <li>A tenant's lines at an owner form a {@link Lane}, and go in the order of their {@link Ranks}.
  * </ol>
  *
  * <p>An <i>urgent</i> line goes first on all three levels. Reasons: {@code docs/decisions/0026-tenants.md}.
@@ -34,7 +34,7 @@ public final class Turns {
 
     record LaneSlots(IdHeap.Slots inMemory, IdHeap.Slots pagedOut, IdHeap.Slots newest, IdHeap.Slots oldest) {}
 
-    private final LineRanks ranks = new LineRanks();
+    private final Ranks ranks = new Ranks();
     private final AwakeOwners awake = new AwakeOwners();
     private final IdTable<Lane> lanes = new IdTable<>();
 
@@ -44,16 +44,16 @@ public final class Turns {
     private final LaneSlots laneSlots =
             new LaneSlots(new IdHeap.Slots(), new IdHeap.Slots(), new IdHeap.Slots(), new IdHeap.Slots());
 
-    private final LineOwner pool = new LineOwner(this);
+    private final Owner pool = new Owner(this);
     private boolean isFree;
     private int busyOwners;
     private long deliveries;
-    private @Nullable LineOwner lastReceiver;
+    private @Nullable Owner lastReceiver;
     private double averageMillis;
     private long measured;
 
     /** The owner of the free and the lent buckets that no consumer holds. Any member may take a message from them. */
-    public LineOwner pool() {
+    public Owner pool() {
         return pool;
     }
 
@@ -87,7 +87,7 @@ public final class Turns {
     // Lines and their lanes.
 
     /** Puts a line into its tenant's lane at an owner, if it has an owner and ready messages. */
-    public void assign(RankedLine line, TenantShare tenant, @Nullable LineOwner owner, int ready) {
+    public void assign(RankedLine line, TenantShare tenant, @Nullable Owner owner, int ready) {
         Lane before = line.lane();
         Lane lane = owner == null || ready == 0
                 ? null
@@ -98,7 +98,7 @@ public final class Turns {
         }
     }
 
-    private Lane laneOf(TenantShare tenant, LineOwner owner) {
+    private Lane laneOf(TenantShare tenant, Owner owner) {
         Lane lane = tenant.lanes().get(owner);
         if (lane == null) {
             Lane account = isFree && owner != pool ? laneOf(tenant, pool) : null;
@@ -131,12 +131,12 @@ public final class Turns {
     // Ranks. They take effect with the line's next offer.
 
     /**
-     * Ranks a line that has {@linkplain RankedLine#advance advanced}; see {@link LineRanks#rank}.
+     * Ranks a line that has {@linkplain RankedLine#advance advanced}; see {@link Ranks#rank}.
      *
      * @param unsettled the number of the queue's unsettled deliveries
      */
     public void rank(RankedLine line, boolean takesTurns, int unsettled) {
-        if (line.head() != PositionLine.NONE) {
+        if (line.head() != PositionList.NONE) {
             Lane lane = line.lane();
             QueueConsumer consumer = lane == null ? null : lane.owner().active();
             ranks.rank(line, takesTurns, consumer == null ? unsettled : consumer.unacknowledged());
@@ -168,9 +168,9 @@ public final class Turns {
      *
      * @param prefersNewest whether the whole queue is due for a probe; see {@link Lane#next}
      */
-    public int next(LineOwner member, boolean prefersNewest) {
+    public int next(Owner member, boolean prefersNewest) {
         boolean byNewest = prefersNewest && Math.min(pool.firstKey(), member.firstKey()) != URGENT;
-        LineOwner first = takesFromPool(member, byNewest) ? pool : member;
+        Owner first = takesFromPool(member, byNewest) ? pool : member;
         Lane lane = lane(first.lanes(byNewest).first());
         Lane twin = isFree ? lane.tenant().lanes().get(first == pool ? member : pool) : null;
         Lane other = twin != null && twin.isOffered() ? twin : lane;
@@ -179,7 +179,7 @@ public final class Turns {
     }
 
     /** With free buckets, all lanes share the pool's clock. Otherwise a member's own lines and the lent ones alternate. */
-    private boolean takesFromPool(LineOwner member, boolean byNewest) {
+    private boolean takesFromPool(Owner member, boolean byNewest) {
         if (!pool.hasInMemory() || !member.borrows()) {
             return false;
         } else if (isFree || !member.hasInMemory() || Math.min(pool.firstKey(), member.firstKey()) == URGENT) {
@@ -194,7 +194,7 @@ public final class Turns {
     }
 
     /** Counts a delivery to a member, whether or not the message has waited in a line. */
-    public void delivered(TenantShare tenant, LineOwner member) {
+    public void delivered(TenantShare tenant, Owner member) {
         deliveries++;
         lastReceiver = member;
         tenant.deliveredTo(member);
@@ -206,7 +206,7 @@ public final class Turns {
         return deliveries;
     }
 
-    @Nullable LineOwner lastReceiver() {
+    @Nullable Owner lastReceiver() {
         return lastReceiver;
     }
 

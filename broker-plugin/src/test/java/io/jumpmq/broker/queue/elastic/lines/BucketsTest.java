@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.Capacities;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
@@ -46,8 +46,8 @@ class BucketsTest {
 
     @Test
     void anAssignmentChangesABucketOnlyIfItGetsAnotherOwner() {
-        LineOwner member = new LineOwner(buckets.turns()) {};
-        BucketLine bucket = buckets.line(0);
+        Owner member = new Owner(buckets.turns()) {};
+        Bucket bucket = buckets.get(0);
 
         assertThat(bucket.assign(member, null, 0)).isTrue();
         assertThat(bucket.assign(member, null, 0)).isFalse();
@@ -56,7 +56,7 @@ class BucketsTest {
 
     private KeyLine parkWithMessage(long key) {
         buckets.park(key, true);
-        BucketLine bucket = buckets.lineOfKey(key);
+        Bucket bucket = buckets.ofKey(key);
         SharedLine line = buckets.table().open(tenant, bucket);
         insert(line, new BucketEntry(MESSAGE, key, Long.MAX_VALUE, null, bucket.number(), key, tenant));
         buckets.changed(line);

@@ -8,7 +8,7 @@ import io.jumpmq.broker.queue.RecordingChannel;
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.ring.hash.ElasticHash;
@@ -35,7 +35,7 @@ class KeyMemoryShortageTest {
     private final TenantBacklog tenant = buckets.newTenant("", true);
 
     private final QueueConsumer consumer = new QueueConsumer(new RecordingChannel(), "c", false, false, 0, false, 0);
-    private final LineOwner member = new LineOwner(buckets.turns()) {
+    private final Owner member = new Owner(buckets.turns()) {
         {
             setActive(consumer);
         }
@@ -98,12 +98,12 @@ class KeyMemoryShortageTest {
 
         buckets.park(failing, true);
         assertThat(next()).isNull();
-        assertThat(tenant.lineIn(buckets.line(0)).isStopped()).isTrue();
+        assertThat(tenant.lineIn(buckets.get(0)).isStopped()).isTrue();
         assertThat(buckets.parked().figures().heldBuckets()).isOne();
 
         buckets.unpark(failing);
         assertThat(next()).isEqualTo(failing);
-        assertThat(tenant.lineIn(buckets.line(0)).isStopped()).isFalse();
+        assertThat(tenant.lineIn(buckets.get(0)).isStopped()).isFalse();
     }
 
     @Test
@@ -120,9 +120,9 @@ class KeyMemoryShortageTest {
     void aNewMessageOfTheKeyDoesNotPassThrough() {
         buckets.park(failing, true);
 
-        assertThat(buckets.order().allows(buckets.line(0), 0, entry(failing), member))
+        assertThat(buckets.order().allows(buckets.get(0), 0, entry(failing), member))
                 .isFalse();
-        assertThat(buckets.order().allows(buckets.line(0), 1, entry(healthy), member))
+        assertThat(buckets.order().allows(buckets.get(0), 1, entry(healthy), member))
                 .isTrue();
     }
 
@@ -143,7 +143,7 @@ class KeyMemoryShortageTest {
     void theLineStaysStoppedWhenTheKeysMessageIsPagedOut() {
         publish(failing);
         buckets.park(failing, true);
-        SharedLine line = tenant.lineIn(buckets.line(0));
+        SharedLine line = tenant.lineIn(buckets.get(0));
 
         line.takeFromMemory(entry -> line.pagedOut().add(entry.position()));
         buckets.changed(line);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.index.IdHeap;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -22,12 +22,12 @@ class LineIndexTest {
 
     @Test
     void aBucketsLagLeavesOutParkedKeysAndRestrainedTenants() {
-        BucketLine bucket = buckets.line(0);
-        assertThat(bucket.headPosition()).isEqualTo(PositionLine.NONE);
+        Bucket bucket = buckets.get(0);
+        assertThat(bucket.headPosition()).isEqualTo(PositionList.NONE);
         buckets.park(test.publish("p", 0, 0).key(), true);
         test.publish("r", 0, 0);
         test.restrain("r");
-        assertThat(bucket.headPosition()).isEqualTo(PositionLine.NONE);
+        assertThat(bucket.headPosition()).isEqualTo(PositionList.NONE);
 
         Stream.of("a", "b", "a").forEach(tenant -> test.publish(tenant, 0, 0));
 
@@ -72,7 +72,7 @@ class LineIndexTest {
     @Test
     void aTenantCountsItsSortedParkedAndUnsortedMessages() {
         TenantBacklog tenant = test.tenant("a");
-        assertThat(tenant.oldestPosition()).isEqualTo(PositionLine.NONE);
+        assertThat(tenant.oldestPosition()).isEqualTo(PositionList.NONE);
         test.publish("b", 0, 0);
         buckets.park(test.publish("a", 0, 0).key(), true);
         test.publish("a", 1, 0);
@@ -88,24 +88,24 @@ class LineIndexTest {
 
         test.recover(tenant, 1);
 
-        assertThat(tenant.oldestPosition()).isEqualTo(PositionLine.NONE);
+        assertThat(tenant.oldestPosition()).isEqualTo(PositionList.NONE);
     }
 
     @Test
     void aTenantKnowsWhetherItHasMessagesInOtherBuckets() {
         BucketEntry entry = test.publish("a", 0, 0);
         TenantBacklog tenant = entry.tenant();
-        assertThat(tenant.hasReadyOutside(buckets.line(0))).isFalse();
-        assertThat(tenant.hasReadyOutside(buckets.line(1))).isTrue();
+        assertThat(tenant.hasReadyOutside(buckets.get(0))).isFalse();
+        assertThat(tenant.hasReadyOutside(buckets.get(1))).isTrue();
 
         buckets.park(entry.key(), true);
-        assertThat(tenant.hasReadyOutside(buckets.line(1))).isFalse();
+        assertThat(tenant.hasReadyOutside(buckets.get(1))).isFalse();
         BucketEntry other = test.publish("a", 1, 0);
-        assertThat(tenant.hasReadyOutside(buckets.line(0))).isTrue();
+        assertThat(tenant.hasReadyOutside(buckets.get(0))).isTrue();
 
         test.take(other);
         test.recover(tenant, 1);
-        assertThat(tenant.hasReadyOutside(buckets.line(0))).isTrue();
+        assertThat(tenant.hasReadyOutside(buckets.get(0))).isTrue();
     }
 
     @ParameterizedTest
@@ -113,7 +113,7 @@ class LineIndexTest {
     void anEmptyLineLeavesItsBucketAndKeepsNoMemory(int first, int second, int third) {
         List<BucketEntry> entries =
                 Stream.of("a", "b", "c").map(name -> test.publish(name, 0, 0)).toList();
-        List<SharedLine> left = new ArrayList<>(buckets.line(0).sharedLines());
+        List<SharedLine> left = new ArrayList<>(buckets.get(0).sharedLines());
         long each = table.footprint() / 3;
         assertThat(each).isGreaterThan(100);
 
@@ -123,7 +123,7 @@ class LineIndexTest {
             buckets.changed(line); // A load may end after its line was discarded.
             left.remove(line);
 
-            assertThat(buckets.line(0).sharedLines()).isEqualTo(left);
+            assertThat(buckets.get(0).sharedLines()).isEqualTo(left);
             assertThat(table.footprint()).isEqualTo(each * left.size());
             assertThat(table.busyLines()).isEqualTo(left.size());
             assertThat(table.tenantCount()).isEqualTo(left.size());
@@ -184,7 +184,7 @@ class LineIndexTest {
 
     @Test
     void aDamagedBucketNumberMeansTheFirstBucket() {
-        assertThat(List.of(buckets.line(-1), buckets.line(buckets.size()))).containsOnly(buckets.line(0));
+        assertThat(List.of(buckets.get(-1), buckets.get(buckets.size()))).containsOnly(buckets.get(0));
     }
 
     @Test
@@ -215,7 +215,7 @@ class LineIndexTest {
     void aLineKeepsItsMessagesInOrderWhereverTheyAreInsertedOrRemoved() {
         List<BucketEntry> entries =
                 IntStream.range(0, 6).mapToObj(i -> test.entry("a", 0, 0)).toList();
-        MessageLine line = table.open(test.tenant("a"), buckets.line(0));
+        MessageLine line = table.open(test.tenant("a"), buckets.get(0));
         assertThat(line.lastPositionInMemory()).isEqualTo(-1);
 
         IntStream.of(4, 1, 2, 0, 5).forEach(i -> line.insert(entries.get(i)));

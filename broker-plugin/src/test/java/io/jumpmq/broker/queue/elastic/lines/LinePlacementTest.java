@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue.elastic.lines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -85,8 +85,8 @@ class LinePlacementTest {
     void aNewOwnerWaitsFromTheAssignmentUntilTheHolderHasSettled() {
         BucketEntry held = test.deliver(test.publish("a", 0, 0));
         test.publish("b", 0, 0);
-        BucketLine bucket = buckets.line(0);
-        LineOwner next = test.newMember();
+        Bucket bucket = buckets.get(0);
+        Owner next = test.newMember();
         assertThat(bucket.assign(test.member, null, 0)).isFalse();
         assertThat(bucket.waitingSinceMillis()).isEqualTo(QueueEntry.NEVER);
 
@@ -296,7 +296,7 @@ class LinePlacementTest {
     @Test
     void onlyTheOwnerMayTakeAMessageAndOnlyOfAKeyThatIsNeitherBusyNorParked() {
         OrderRule order = buckets.order();
-        BucketLine bucket = buckets.line(0);
+        Bucket bucket = buckets.get(0);
         BucketEntry busy = test.deliver(test.publish("a", 0, 0));
         BucketEntry parked = test.entry("a", 0, 1);
         BucketEntry free = test.entry("a", 0, 2);

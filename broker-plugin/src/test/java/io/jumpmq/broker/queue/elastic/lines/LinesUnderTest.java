@@ -6,7 +6,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.RecordingChannel;
 import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.log.VolatileLog;
@@ -31,7 +31,7 @@ final class LinesUnderTest {
             new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
 
     final Buckets buckets;
-    final LineOwner member;
+    final Owner member;
 
     private final Tenants<TenantBacklog> tenants;
     private long position;
@@ -56,8 +56,8 @@ final class LinesUnderTest {
         return new ElasticSettings(BUCKETS, null, null, bucketPrefetch, 0, 0, Map.of(), balance);
     }
 
-    LineOwner newMember() {
-        return new LineOwner(buckets.turns()) {
+    Owner newMember() {
+        return new Owner(buckets.turns()) {
             {
                 setActive(new QueueConsumer(new RecordingChannel(), "c", false, false, 0, false, 0));
             }
@@ -119,7 +119,7 @@ final class LinesUnderTest {
     }
 
     @Nullable SharedLine lineOf(BucketEntry entry) {
-        return entry.tenant().lineIn(buckets.line(entry.bucket()));
+        return entry.tenant().lineIn(buckets.get(entry.bucket()));
     }
 
     /** Removes a message that is the first of its line. */

@@ -24,7 +24,7 @@ class KeySearchTest {
 
     /** A line with these positions on disk, whose keys are unknown. */
     private SharedLine line(long from, int count) {
-        SharedLine line = buckets.table().open(tenant, buckets.line(lines++));
+        SharedLine line = buckets.table().open(tenant, buckets.get(lines++));
         LongStream.range(from, from + count).forEach(line.pagedOut()::add);
         line.recovered(from + count - 1);
         buckets.changed(line);

@@ -10,7 +10,7 @@ import io.jumpmq.broker.queue.elastic.lines.KeyLine;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.lines.SharedLine;
 import io.jumpmq.broker.queue.elastic.lines.TenantBacklog;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.session.amqp091.BasicFormat;
@@ -32,7 +32,7 @@ class LoadTest {
             () -> true,
             (line, entry) -> line.pagedOut().add(entry.position()));
     private final TenantBacklog tenant = buckets.newTenant("", true);
-    private final SharedLine shared = buckets.table().open(tenant, buckets.line(0));
+    private final SharedLine shared = buckets.table().open(tenant, buckets.get(0));
     private final Load load = new Load(1);
 
     private void onDisk(MessageLine line, long from, int count) {
@@ -97,7 +97,7 @@ class LoadTest {
         onDisk(shared, 300, 20);
         load.add(earlier, 2);
 
-        assertThat(load.addParts(first, 9, PositionLine.NONE)).isEqualTo(9);
+        assertThat(load.addParts(first, 9, PositionList.NONE)).isEqualTo(9);
 
         assertThat(load.positionsFrom(2)).containsExactlyInAnyOrder(0, 1, 2, 3, 100, 300, 301, 302, 303);
     }

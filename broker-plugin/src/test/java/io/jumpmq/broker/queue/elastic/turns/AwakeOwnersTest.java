@@ -11,8 +11,8 @@ class AwakeOwnersTest {
     private final Turns turns = new Turns();
     private final AwakeOwners awake = turns.awake();
 
-    private LineOwner wake(int deliveries) {
-        LineOwner member = new LineOwner(turns) {
+    private Owner wake(int deliveries) {
+        Owner member = new Owner(turns) {
             @Override
             protected int buffered() {
                 return deliveries;
@@ -24,8 +24,8 @@ class AwakeOwnersTest {
 
     @Test
     void theLeastBusyMemberThatHasWaitedLongestGoesFirst() {
-        LineOwner busy = wake(2);
-        LineOwner earlier = wake(1);
+        Owner busy = wake(2);
+        Owner earlier = wake(1);
         wake(1);
 
         assertThat(awake.next(true)).isSameAs(earlier);
@@ -36,7 +36,7 @@ class AwakeOwnersTest {
 
     @Test
     void onlyTheFirstMembersAreCompared() {
-        LineOwner first = wake(1);
+        Owner first = wake(1);
         IntStream.range(1, RoundRobin.MAX_COMPARED).forEach(unused -> wake(1));
         wake(0);
 

@@ -73,7 +73,7 @@ class LoadChoiceTest implements LoadChoice.Target {
 
     @Test
     void eachOwnerOfALoadGetsItsOwnShare() {
-        LineOwner other = new LineOwner(test.turns);
+        Owner other = new Owner(test.turns);
         test.lines("a", 0, 40, false);
         range(100, 40).forEach(head -> test.line(other, "a", head, 1, false));
         LoadChoice choice = new LoadChoice(test.turns, SHARE, NO_HORIZON, this);

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A member that keeps missing its turns under a limit is found, with one waiting line for each missed turn. */
 class OvertakingTest {
     private final TurnsUnderTest test = new TurnsUnderTest();
-    private final LineOwner fast = new LineOwner(test.turns);
+    private final Owner fast = new Owner(test.turns);
     private final RankedLine served = test.line(fast, "a", 0, 100, true);
 
     private List<Overtaking> sampleAfter(int deliveries, boolean isAtLimit) {

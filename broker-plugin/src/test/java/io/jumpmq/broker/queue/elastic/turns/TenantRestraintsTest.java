@@ -40,7 +40,7 @@ class TenantRestraintsTest {
 
     @Test
     void tenantsThatMayDeliverAtTheSameTimeAllReturnInTheirOrder() {
-        LineOwner other = new LineOwner(test.turns);
+        Owner other = new Owner(test.turns);
         holdUntil(500, line, test.line(other, "b", 1, 1, true));
 
         assertThat(restraints.releaseOne(500)).isTrue();
@@ -52,7 +52,7 @@ class TenantRestraintsTest {
 
     @Test
     void aLaneWithAnUrgentLineReturnsFirst() {
-        LineOwner other = new LineOwner(test.turns);
+        Owner other = new Owner(test.turns);
         RankedLine urgent = test.line(other, "a", 1, 1, true);
         urgent.offer(true, test.turns.dueRank(true), -1);
         holdUntil(500, line, urgent);

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TurnsTest {
     private final TurnsUnderTest test = new TurnsUnderTest();
     private final Turns turns = test.turns;
-    private final LineOwner owner = test.owner;
+    private final Owner owner = test.owner;
 
     private RankedLine line(String tenant, long head, int ready) {
         return test.line(owner, tenant, head, ready, true);
@@ -60,7 +60,7 @@ class TurnsTest {
         RankedLine longest = line("a", 10, 99);
         RankedLine line = line("a", 20, 50);
         advance(longest, 1);
-        turns.assign(longest, test.tenant("a"), new LineOwner(turns), 99);
+        turns.assign(longest, test.tenant("a"), new Owner(turns), 99);
 
         advance(line, 1);
 
@@ -96,7 +96,7 @@ class TurnsTest {
 
     @Test
     void anUrgentLineGoesBeforeOtherTenantsProbesAndMembers() {
-        LineOwner other = new LineOwner(turns);
+        Owner other = new Owner(turns);
         test.line(other, "a", 0, 1, true);
         line("a", 100, 1);
         line("b", 50, 1);
@@ -161,7 +161,7 @@ class TurnsTest {
     void aLineKeepsItsMissedTurnsOnlyWhenItMovesBetweenThePoolAndAMember(boolean isFree) {
         turns.setFree(isFree);
         RankedLine served = line("a", 0, 9);
-        RankedLine moving = test.line(isFree ? turns.pool() : new LineOwner(turns), "a", 1, 1, true);
+        RankedLine moving = test.line(isFree ? turns.pool() : new Owner(turns), "a", 1, 1, true);
         IntStream.range(0, 3).forEach(i -> test.serve(served));
 
         turns.assign(moving, test.tenant("a"), owner, 1);

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue.elastic.turns;
 
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.index.PositionList;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -11,7 +11,7 @@ import java.util.stream.LongStream;
 final class TurnsUnderTest {
     final Turns turns = new Turns();
     final TenantRestraints restraints = new TenantRestraints();
-    final LineOwner owner = new LineOwner(turns);
+    final Owner owner = new Owner(turns);
     final List<RankedLine> lines = new ArrayList<>();
 
     private final Map<String, TenantShare> tenants = new HashMap<>();
@@ -25,7 +25,7 @@ final class TurnsUnderTest {
 
             @Override
             public long oldestPosition() {
-                return PositionLine.NONE;
+                return PositionList.NONE;
             }
 
             @Override
@@ -36,7 +36,7 @@ final class TurnsUnderTest {
     }
 
     /** Adds a deliverable line whose rank is the position of its first message. */
-    RankedLine line(LineOwner at, String tenant, long head, int ready, boolean isInMemory) {
+    RankedLine line(Owner at, String tenant, long head, int ready, boolean isInMemory) {
         RankedLine line = new RankedLine(lines.size());
         lines.add(line);
         turns.assign(line, tenant(tenant), at, ready);

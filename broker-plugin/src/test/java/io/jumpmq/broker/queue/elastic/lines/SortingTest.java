@@ -12,11 +12,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Sorting serves all tenants in turn, keeps the limit on shared lines, and resumes as soon as a line is free. */
-class UnsortedLinesTest {
+class SortingTest {
     private static final int MAX_LINES = 12;
 
     private final LinesUnderTest test = new LinesUnderTest(new Capacities(MAX_LINES, 100, 100, 100, 100, 64, 100));
-    private final UnsortedLines unsorted = test.buckets.unsorted();
+    private final Sorting unsorted = test.buckets.unsorted();
     private final Map<UnsortedLine, String> names = new HashMap<>();
 
     private UnsortedLine recover(String tenant) {

@@ -13,8 +13,8 @@ import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@link EntryLine}, the FIFO queue that holds a backlog in memory. */
-class EntryLineTest {
+/** Tests {@link EntryList}, the FIFO queue that holds a backlog in memory. */
+class EntryListTest {
     private static final Message MESSAGE =
             BasicFormat.INSTANCE.message("", new byte[0], MessageProperties.NONE, new byte[0]);
 
@@ -26,7 +26,7 @@ class EntryLineTest {
     @ValueSource(longs = {1, 2, 3})
     void keepsTheOrderOfADeque(long seed) {
         Random random = new Random(seed);
-        EntryLine line = new EntryLine();
+        EntryList line = new EntryList();
         ArrayDeque<QueueEntry> expected = new ArrayDeque<>();
         long position = 0;
         for (int longest = 1; longest <= 300; longest++) {

@@ -10,13 +10,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A {@link PositionLine} loses no position at the ends of its chunks, or where a gap needs another byte. */
-class PositionLineEdgesTest {
+/** A {@link PositionList} loses no position at the ends of its chunks, or where a gap needs another byte. */
+class PositionListEdgesTest {
     /** Enough even positions for three chunks. */
     private static final long[] EVEN =
             LongStream.rangeClosed(1, 600).map(i -> 2 * i).toArray();
 
-    private final PositionLine line = new PositionLine();
+    private final PositionList line = new PositionList();
 
     private long[] positions() {
         long[] all = new long[line.size() + 1];
@@ -35,12 +35,12 @@ class PositionLineEdgesTest {
 
     @Test
     void afterFindsTheNextPositionFromAnywhere() {
-        assertThat(line.after(0)).isEqualTo(PositionLine.NONE);
+        assertThat(line.after(0)).isEqualTo(PositionList.NONE);
         Arrays.stream(EVEN).forEach(line::add);
 
         assertThat(LongStream.range(0, 1_200).map(line::after).toArray())
                 .isEqualTo(LongStream.range(0, 1_200).map(i -> i / 2 * 2 + 2).toArray());
-        assertThat(line.after(1_200)).isEqualTo(PositionLine.NONE);
+        assertThat(line.after(1_200)).isEqualTo(PositionList.NONE);
     }
 
     @Test

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The ascending positions of one bucket's paged-out messages, at two to three bytes each: linked chunks hold the gaps
  * between them as varints. Adding at either end and removing the first cost O(1); anything else rewrites one chunk.
  */
-public final class PositionLine {
+public final class PositionList {
     /** The value of {@link #first} for an empty line. */
     public static final long NONE = Long.MAX_VALUE;
 
@@ -166,7 +166,7 @@ public final class PositionLine {
     }
 
     /** Takes all positions of another list, which must be above its own. Costs O(1). */
-    public void takeFrom(PositionLine other) {
+    public void takeFrom(PositionList other) {
         if (other.head == null) {
             return;
         } else if (tail == null) {

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link KeyLine}s of one shared line. Those that are not parked take turns with each other and with that line. */
-final class KeyLines {
+final class KeyTurns {
     private final Map<Long, KeyLine> byHash = new HashMap<>();
 
     /** The lines that are not parked, by the position of their oldest message. */
@@ -25,7 +25,7 @@ final class KeyLines {
     private int parkedMessages;
     private int unparkedMessages;
 
-    KeyLines(SharedLine shared) {
+    KeyTurns(SharedLine shared) {
         turns.add(shared);
     }
 

@@ -8,8 +8,8 @@ import io.jumpmq.broker.queue.port.Subscription;
 import org.junit.jupiter.api.Test;
 
 /** Which consumer may get a bucket's next message. */
-class BucketLineTest {
-    private final BucketLine line = new BucketLine(0);
+class BucketTest {
+    private final Bucket line = new Bucket(0);
     private final QueueConsumer one = consumer("one");
     private final QueueConsumer other = consumer("other");
 

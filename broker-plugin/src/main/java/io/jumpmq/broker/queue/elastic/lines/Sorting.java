@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Order rests on one invariant: a tenant's sorted messages are older than those in its unsorted line, and those are older
  * than its messages in the common line.
  */
-public final class UnsortedLines {
+public final class Sorting {
     /** A tenant's share of the lines is at least this many. */
     private static final int MIN_SHARE = 4;
 
@@ -42,7 +42,7 @@ public final class UnsortedLines {
     private final Set<UnsortedLine> overShare = new LinkedHashSet<>(0);
 
     /** @param maxLines once the queue has this many shared lines, only a tenant with less than an equal share gets more */
-    UnsortedLines(LineTable table, int maxLines) {
+    Sorting(LineTable table, int maxLines) {
         this.table = table;
         this.maxLines = maxLines;
     }

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A FIFO queue in linked chunks, so that a backlog of millions grows without copying, and emptied chunks are freed. */
-final class EntryLine {
+final class EntryList {
     /**
      * The capacity of the first chunk, which is small because most queues stay short. Each further chunk is twice as
      * large, up to {@link #MAX_CHUNK}.

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A member of an elastic queue as the owner of lines, or the {@linkplain Turns#pool pool}. It has a {@link Lane} for each tenant. */
-public class LineOwner implements QueueConsumer.Member {
+public class Owner implements QueueConsumer.Member {
 
     private static final int MAX_STREAK = 16;
 
@@ -44,7 +44,7 @@ public class LineOwner implements QueueConsumer.Member {
     private int offered;
     private int streak;
 
-    protected LineOwner(Turns turns) {
+    protected Owner(Turns turns) {
         this.turns = turns;
         this.inMemory = new IdHeap(turns.laneSlots().inMemory());
         this.pagedOut = new IdHeap(turns.laneSlots().pagedOut());

@@ -6,7 +6,7 @@ package io.jumpmq.broker.queue.elastic.turns;
  * one after each of its messages, and one whose message has failed. <i>Preferred</i> lines are ranked apart from the others,
  * in the order in which they became so.
  */
-final class LineRanks {
+final class Ranks {
     /** Lines up to this length deliver in the order of publishing. */
     private static final int MAX_SHORT_LINE = 8;
 

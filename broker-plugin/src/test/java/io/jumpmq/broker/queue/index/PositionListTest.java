@@ -8,8 +8,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@link PositionLine}, the compressed list of the positions of one bucket's paged-out messages. */
-class PositionLineTest {
+/** Tests {@link PositionList}, the compressed list of the positions of one bucket's paged-out messages. */
+class PositionListTest {
     /**
      * Each gap between two positions is stored as a varint of one to nine bytes. The largest gaps occur between leader
      * epochs. {@code maxGap} is also the random seed.
@@ -18,7 +18,7 @@ class PositionLineTest {
     @ValueSource(longs = {3, 5_000, 1L << 40, 1L << 49})
     void behavesLikeASortedSet(long maxGap) {
         SplittableRandom random = new SplittableRandom(maxGap);
-        PositionLine line = new PositionLine();
+        PositionList line = new PositionList();
         TreeSet<Long> model = new TreeSet<>();
         long last = 0;
         for (int step = 0; step < 12_000; step++) {
@@ -35,7 +35,7 @@ class PositionLineTest {
                 long position = near == null || random.nextInt(10) == 0 ? any : near;
                 assertThat(line.remove(position)).isEqualTo(model.remove(position));
             }
-            assertThat(line.first()).isEqualTo(model.isEmpty() ? PositionLine.NONE : model.first());
+            assertThat(line.first()).isEqualTo(model.isEmpty() ? PositionList.NONE : model.first());
             if (step % 200 == 0) {
                 long[] copied = new long[1 + random.nextInt(3_000)];
                 assertThat(line.size()).isEqualTo(model.size());

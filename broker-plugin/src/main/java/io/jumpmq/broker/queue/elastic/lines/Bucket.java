@@ -1,8 +1,8 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.elastic.turns.LineOwner;
-import io.jumpmq.broker.queue.index.PositionLine;
+import io.jumpmq.broker.queue.elastic.turns.Owner;
+import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  * One bucket of an elastic queue: its owner, its unsettled deliveries, and its ready messages. Those wait in one {@link
  * SharedLine} for each tenant that has any.
  */
-public final class BucketLine {
+public final class Bucket {
     private final int number;
     private final BucketDemand demand = new BucketDemand();
-    private @Nullable LineOwner owner;
-    private @Nullable LineOwner lender;
+    private @Nullable Owner owner;
+    private @Nullable Owner lender;
 
     /** The consumer of its owner at the latest assignment. */
     private @Nullable QueueConsumer assignedTo;
@@ -54,7 +54,7 @@ public final class BucketLine {
 
     private long waitingSinceMillis = QueueEntry.NEVER;
 
-    BucketLine(int number) {
+    Bucket(int number) {
         this.number = number;
     }
 
@@ -67,7 +67,7 @@ public final class BucketLine {
     }
 
     /** Null while no member is present. */
-    public @Nullable LineOwner owner() {
+    public @Nullable Owner owner() {
         return owner;
     }
 
@@ -76,11 +76,11 @@ public final class BucketLine {
     }
 
     /** The member that has lent it, or else its owner. Its messages count towards that member's load and backlog. */
-    public @Nullable LineOwner responsible() {
+    public @Nullable Owner responsible() {
         return lender == null ? owner : lender;
     }
 
-    void setOwner(@Nullable LineOwner next) {
+    void setOwner(@Nullable Owner next) {
         owner = next;
     }
 
@@ -90,7 +90,7 @@ public final class BucketLine {
      *
      * @param lentBy the member that it is assigned to, if that lends it to the pool
      */
-    boolean assign(@Nullable LineOwner next, @Nullable LineOwner lentBy, long nowMillis) {
+    boolean assign(@Nullable Owner next, @Nullable Owner lentBy, long nowMillis) {
         lender = lentBy;
         QueueConsumer consumer = next == null ? null : next.active();
         boolean changes = next != owner || consumer != assignedTo;
@@ -194,10 +194,10 @@ public final class BucketLine {
         return oldest;
     }
 
-    /** The position of that message; {@link PositionLine#NONE} if there is none. */
+    /** The position of that message; {@link PositionList#NONE} if there is none. */
     public long headPosition() {
         MessageLine front = front();
-        return front == null ? PositionLine.NONE : front.headPosition();
+        return front == null ? PositionList.NONE : front.headPosition();
     }
 
     // Unsettled deliveries.
