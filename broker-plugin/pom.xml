@@ -1021,7 +1021,7 @@
                     <param>~io.jumpmq.broker.queue.settings.RetrySettings\b.*</param>
                   </targetClasses>
                   <targetTests>
-                    <param>~io.jumpmq.broker.queue.(KeyPause|LastOutcome|OutageRules|RetryMemory|RetryRules|RunningTrial|SlowRestart|TenantOutageRules)Test</param>
+                    <param>~io.jumpmq.broker.queue.(KeyPause|LastOutcome|OutageRules|PackedKeys|RefusedKey|RetryMemory|RetryRules|RunningTrial|SlowRestart|TenantOutageRules)Test</param>
                     <param>~io.jumpmq.broker.queue.(BatchFailure|DelayedRetry|HungHandler|ParkedKeys|RetryEdges|TenantTrial|Trial|WaitingSuspect|WorkerRequests)Test</param>
                     <param>io.jumpmq.broker.queue.retry.*Test</param>
                   </targetTests>
@@ -1043,7 +1043,7 @@
                     <param>~io.jumpmq.broker.queue.(DeliveryOrder|DeliveryWindows|ElasticDrops|ExclusiveConsumer|Expiry|FairDispatch|HeadLoads|KeyOrder)Test</param>
                     <param>~io.jumpmq.broker.queue.(BoundedOvertaking|BucketLoads|LateAcknowledgement|LengthLimit|LifeCycle|LineLimit|LoadWaits|ProbeDelivery|QuorumPriority|Relay)Test</param>
                     <param>~io.jumpmq.broker.queue.(SingleActiveConsumer|TenantLimits|TenantTurns|UnsettledDeliveries|WaitingDeadLetters|WaitingSuspect|WorkerRequests)Test</param>
-                    <param>~io.jumpmq.broker.queue.(DeepPrefetch|DispatchEdges|ElasticQueue|KeyChange|Lag|ParkedKeys|RetryEdges|RetryRules)Test</param>
+                    <param>~io.jumpmq.broker.queue.(DeepPrefetch|DispatchEdges|ElasticQueue|KeyChange|Lag|LateMessage|Lending|ParkedKeys|RetryEdges|RetryRules)Test</param>
                     <param>io.jumpmq.broker.queue.delivery.*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.*Test</param>
                   </targetTests>
@@ -1055,15 +1055,15 @@
                   <skip>false</skip>
                   <reportsDirectory>${project.build.directory}/pit-reports/lines</reportsDirectory>
                   <targetClasses>
-                    <param>~io.jumpmq.broker.queue.(backlog.Pager|elastic.index.PositionList)\b.*</param>
+                    <param>~io.jumpmq.broker.queue.(backlog.Pager|index.KeyRows|index.PositionList)\b.*</param>
                     <param>io.jumpmq.broker.queue.elastic.lines.*</param>
                     <param>io.jumpmq.broker.queue.elastic.paging.*</param>
                   </targetClasses>
                   <targetTests>
                     <param>~io.jumpmq.broker.queue.(BucketHandOver|BucketLoads|BucketPaging|BucketTurns|Claims|ConsumerTakeover|ElasticDrops|ElasticQueue|EntrySource)Test</param>
-                    <param>~io.jumpmq.broker.queue.(FairDispatch|KeyChange|KeyOrder|KeyPause|LineLimit|LoadWaits|Pager|ParkedKeys|RetryRules|TenantLimits)Test</param>
+                    <param>~io.jumpmq.broker.queue.(ChangedQueue|FairDispatch|KeyChange|KeyOrder|KeyPause|LineLimit|LoadWaits|PackedKeys|Pager|ParkedKeys|RetryRules|TenantLimits)Test</param>
                     <param>~io.jumpmq.broker.queue.(TenantOutageRules|TenantTrial|TenantTurns|Trial|WorkerRequests)Test</param>
-                    <param>io.jumpmq.broker.queue.index.PositionList*Test</param>
+                    <param>io.jumpmq.broker.queue.index.*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.lines.*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.paging.*Test</param>
                   </targetTests>
@@ -1080,7 +1080,7 @@
                     <param>io.jumpmq.broker.queue.tenant.*</param>
                   </targetClasses>
                   <targetTests>
-                    <param>~io.jumpmq.broker.queue.(BackOffLifeCycle|FairDispatch|LineLimit|TenantLimits|TenantOutageRules|TenantTurns|WorkerRequests)Test</param>
+                    <param>~io.jumpmq.broker.queue.(BackOffLifeCycle|FairDispatch|LineLimit|RefusedKey|TenantLimits|TenantOutageRules|TenantTurns|WorkerRequests)Test</param>
                     <param>io.jumpmq.broker.queue.limit.*Test</param>
                     <param>io.jumpmq.broker.queue.tenant.*Test</param>
                   </targetTests>

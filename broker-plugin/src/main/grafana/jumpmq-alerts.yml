@@ -14,7 +14,7 @@ groups:
         annotations:
           summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} has the problem {{ $labels.kind }}"
           description: "Its messages do not flow. 'jumpmq problems' gives the cause and the next step."
-          problems: stopped hanging needs_consumers hot_key no_key slow_member no_prefetch_limit high_prefetch retirement_blocked
+          problems: stopped hanging needs_consumers hot_key no_key slow_member no_prefetch_limit high_prefetch retirement_blocked behind key_memory
       - alert: JumpMqDeadLettersWait
         expr: max by (job, vhost, queue) (jumpmq_queue_problem{kind="dead_letters_waiting"})
         for: 5m
@@ -300,6 +300,15 @@ groups:
         annotations:
           summary: "Nearly all messages of queue {{ $labels.queue }} in {{ $labels.vhost }} fall into one bucket"
           description: "One consumer gets them all. Check that publishers set the key; jumpmq_elastic_messages_without_key_total counts messages that have none."
+      - alert: JumpMqQueueIsBehind
+        expr: max by (job, vhost, queue) (jumpmq_queue_problem{kind="behind", severity="warning"})
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Messages of queue {{ $labels.queue }} in {{ $labels.vhost }} wait over 30 s, and its backlog does not shrink"
+          description: "'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the oldest message and what it waits for."
+          problems: behind
       - alert: JumpMqMemberFallsBehind
         expr: |
           max by (job, vhost, queue) (jumpmq_elastic_largest_backlog_messages) > 10000

@@ -338,6 +338,19 @@ tests:
       - expr: *firing
         eval_time: 25m
         exp_samples: [{labels: '{alertname="JumpMqNodeOutOfService"}', value: 1}]
+  - name: a queue that is behind is reported unless its backlog shrinks
+    interval: 1m
+    input_series:
+      - series: jumpmq_queue_problem{job="mq", instance="n1", vhost="/", queue="q", kind="behind", severity="info"}
+        values: 1x20 stale
+      - series: jumpmq_queue_problem{job="mq", instance="n1", vhost="/", queue="q", kind="behind", severity="warning"}
+        values: _x21 1x20
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 30m
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="JumpMqQueueIsBehind"}', value: 1}]
   - name: a paused queue needs no members, and a limit is not lag
     interval: 1m
     input_series:

@@ -275,6 +275,8 @@ class ProblemsTest extends KeyScenario {
         worker.basicConsume("work", false, process, tag -> {});
 
         assertThat(awaitRow("outage").path("cause").asText()).startsWith("All keys fail since");
+        assertThat(awaitRow("outage").path("advice").asText())
+                .contains("may be healthy", "tenants", "outage-detection=false");
         assertThat(kinds(api)).containsExactly("outage");
         paste("queues stuck");
 
@@ -314,6 +316,53 @@ class ProblemsTest extends KeyScenario {
         assertThat(user("", "").get("problems").text()).doesNotContain("big one");
         paste("queues resume");
         awaitRow("tenant_limited");
+    }
+
+    @Test
+    void aLateMessageAndTheTenantWithMostHandlersAreNamedOnlyToReaders() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer", "x-tenant-header", "tenant"));
+        for (int key = 0; key < 4; key++) {
+            publish("", "work", Map.of("customer", "k" + key, "tenant", "hung one"), "m");
+        }
+        Channel worker = connection.createChannel();
+        worker.basicQos(4);
+        worker.basicConsume(
+                "work",
+                false,
+                (tag, delivery) -> {
+                    Map<String, Object> request =
+                            Map.of("tag", delivery.getEnvelope().getDeliveryTag(), "ms", 600_000);
+                    worker.basicPublish(
+                            "amq.delivery",
+                            "extend",
+                            new AMQP.BasicProperties.Builder().headers(request).build(),
+                            new byte[0]);
+                },
+                tag -> {});
+        publish("", "work", Map.of("customer", "secret\n", "tenant", "small"), "m");
+
+        JsonNode row = awaitRow("behind");
+
+        assertThat(row.path("severity").asText()).isEqualTo("warning");
+        assertThat(row.path("late_message").path("tenant").asText()).isEqualTo("small");
+        assertThat(row.path("cause").asText())
+                .contains("the tenant 'small', waits for a consumer with room.")
+                .contains("Tenant 'hung one' has 4 of the 4 running deliveries");
+        JsonNode verdict = api.get("queues/%2F/work/members").json().path("verdict");
+        assertThat(verdict.path("late_message").path("waits_for").asText()).isEqualTo("consumer");
+        assertThat(verdict.path("occupying_tenant").asText()).isEqualTo("hung one");
+        String hex = verdict.path("late_message").path("hex").asText();
+        Api outsider = user("", "");
+        assertThat(outsider.get("problems").text()
+                        + outsider.get("queues/%2F/work/members").text())
+                .contains("behind")
+                .doesNotContain("hung one", "small", "secret", hex);
+        paste("queues set-tenant");
+        await().until(() -> !awaitRow("behind").has("max_unacked"));
+        paste("queues running");
+        worker.close();
+        api.delete("queues/%2F/work/contents").expect(204);
+        awaitNone();
     }
 
     @Test

@@ -43,7 +43,7 @@ final class StuckMetrics {
         families.gauge("stuck_parked_messages", "Ready messages of parked keys", figures.parkedMessages(), labels);
         families.gauge(
                 "stuck_held_buckets",
-                "Buckets that wait because too many keys are parked",
+                "Buckets that wait because the node has no memory for their parked keys",
                 figures.heldBuckets(),
                 labels);
     }

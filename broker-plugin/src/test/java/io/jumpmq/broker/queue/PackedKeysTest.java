@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue;
 
-import static io.jumpmq.broker.queue.TimedWorkers.JOB_MILLIS;
 import static io.jumpmq.broker.queue.TimedWorkers.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -239,29 +238,39 @@ class PackedKeysTest {
         assertThat(test.queue.oldestPosition()).isEqualTo(test.log.kept.firstKey());
     }
 
-    @Test
-    void aNewLeaderRetriesAllAtOnceIfTheFirstSucceed() {
-        List<String> names = park(true, "t/k");
-        test.failOver();
-        test.join(2, 10);
-
-        assertThat(test.awaitDone(names, HOUR)).isLessThan(1_000);
-    }
-
-    @Test
-    void aNewLeaderDelaysTheOthersAgainIfTheFirstFail() {
-        park(true, "t/k");
+    /** Most failures in a row do not count while the queue detects outages. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNewLeaderRetriesAFewAtOnceAndDelaysTheOthersAgain(boolean detectsOutages) {
+        RetrySettings.Incidents incidents = new RetrySettings.Incidents(true, true, detectsOutages, false);
+        test = new TimedWorkers(
+                rules(Balance.AUTO, true)
+                        .retry(new RetrySettings(RetrySettings.Type.ALL, HOUR, HOUR, 2, false, true, 0, incidents)),
+                SMALL);
+        test.handler = job -> {
+            if (job.name.startsWith("t/bad")) {
+                job.fail(1);
+            } else {
+                job.ack(1);
+            }
+        };
+        test.join(1, 1);
+        for (int i = 0; i < KEYS; i++) {
+            test.publish("t/bad" + i);
+            test.publish("t/good" + i + "#", i % 50 == 0 ? 1 : 0);
+            test.pass(10);
+        }
         test.failOver();
         test.deliveries = 0;
-        test.handler = job -> job.fail(JOB_MILLIS);
-        test.join(2, 10);
+        test.join(2, 100);
 
+        assertThat(test.awaitDone(test.publish("t/healthy", 100), HOUR)).isLessThan(100);
         test.pass(HOUR - 1_000);
-        assertThat(test.deliveries).isBetween(16, 40);
+        assertThat(test.deliveries - 100).isBetween(16, 32);
         assertThat(figures().stuckKeys()).isEqualTo(KEYS);
         test.handler = job -> job.ack(1);
 
-        assertThat(test.awaitDone(List.of(ScriptedQueue.names("t/k", KEYS)), 2 * HOUR))
-                .isLessThan(2 * HOUR);
+        assertThat(test.awaitDone(List.of(ScriptedQueue.names("t/bad", KEYS)), HOUR))
+                .isLessThan(10_000);
     }
 }

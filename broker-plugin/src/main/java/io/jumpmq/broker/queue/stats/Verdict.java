@@ -130,6 +130,7 @@ public record Verdict(
     public Verdict with(LateMessage message) {
         boolean explains = switch (kind) {
             case KEEPS_UP -> false;
+            case BUSY_MEMBER -> missesTurns() && !message.isStandstill(); // Otherwise it names no cause.
             case STUCK_KEYS -> message.waitsFor() == Obstacle.ORDER;
             case PAUSED, OUTAGE, NO_CONSUMERS -> true;
             default -> !message.isStandstill() || isStall();
