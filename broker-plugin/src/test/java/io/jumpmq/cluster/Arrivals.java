@@ -61,6 +61,11 @@ final class Arrivals {
         of(job).isDead = true;
     }
 
+    /** Whether it has been delivered or dead-lettered. */
+    boolean hasLeft(Job job) {
+        return !of(job).consumers.isEmpty() || isDead(job);
+    }
+
     boolean isDead(Job job) {
         return of(job).isDead;
     }

@@ -8,6 +8,7 @@ import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.link.Links;
@@ -57,6 +58,8 @@ final class ClusteredNode {
     private int loops = 1;
     private TransferLimits limits = TransferLimits.DEFAULT;
     private long segmentBytes = SimulatedStore.SEGMENT;
+    private Capacities capacities = Capacities.DEFAULT;
+    private long takenKeyBytes;
     private Duration flushEvery = Duration.ZERO;
     private Consumer<Catalog> observer = catalog -> {};
 
@@ -147,6 +150,16 @@ final class ClusteredNode {
         segmentBytes = newSegmentBytes;
     }
 
+    /** Sets the internal limits of elastic queues from the next start on. */
+    void capacities(Capacities newCapacities) {
+        capacities = newCapacities;
+    }
+
+    /** From the next start on, each queue has only its guaranteed memory for parked keys, as if others had taken the rest. */
+    void exhaustKeyMemory() {
+        takenKeyBytes = MEMORY_BYTES * 4 / 5;
+    }
+
     /** Sets {@code store.sync = interval} from the next start on. */
     void flushEvery(Duration interval) {
         flushEvery = interval;
@@ -231,15 +244,23 @@ final class ClusteredNode {
             storage = new Storage(opened, its);
             List<ClusterQueues> queues = new ArrayList<>();
             node = new SimulatedNode(
-                    simulation, storage, new SimulatedNode.Shape(loops, MEMORY_BYTES, MEMORY_BYTES, eventLoops -> {
-                        queues.add(new ClusterQueues(
-                                opened.incarnation(),
-                                eventLoops,
-                                List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE),
-                                its,
-                                limits));
-                        return queues.get(0);
-                    }));
+                    simulation,
+                    storage,
+                    new SimulatedNode.Shape(
+                            loops,
+                            MEMORY_BYTES,
+                            MEMORY_BYTES,
+                            eventLoops -> {
+                                queues.add(new ClusterQueues(
+                                        opened.incarnation(),
+                                        eventLoops,
+                                        List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE),
+                                        its,
+                                        limits));
+                                return queues.get(0);
+                            },
+                            capacities));
+            node.broker().memory().keys().add(takenKeyBytes);
             queues.get(0).serve(node.broker(), name());
             storage.cluster().attach(queues.get(0));
         }

@@ -1,5 +1,15 @@
 package io.jumpmq.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
+import java.util.Map;
+import java.util.TreeMap;
+
 /**
  * One message of a {@link KeyedWorkStory}. When a consumer publishes it again to retry it, that copy is another job
  * with the same id.
@@ -35,6 +45,9 @@ final class Job {
      * How many spaces follow its name in the body. Large jobs use up credit, so that a transfer moves them in parts.
      */
     int padding;
+
+    /** How long its next successful attempt takes. Later ones take no time. */
+    int millis;
 
     /** The client that published it last. */
     int publisher;
@@ -83,6 +96,26 @@ final class Job {
     /** The routing key of a key's jobs. In a run with tenants, its first word is the tenant. */
     static String routingKeyOf(String key, WorkPlan plan) {
         return plan.hasTenants() ? tenantOf(key) + "." + key : key;
+    }
+
+    /** A key as a queue knows it. */
+    static byte[] fullKeyOf(String key, boolean isQualified, WorkPlan plan) {
+        return ((isQualified ? tenantOf(key) + "/" : "") + routingKeyOf(key, plan)).getBytes(UTF_8);
+    }
+
+    MessageProperties properties(WorkPlan plan) {
+        Map<String, String> headers =
+                new TreeMap<>(Map.of("x-deduplication-header", id, QueueChanger.KEY_HEADER, routingKeyOf(key, plan)));
+        if (plan.hasTenants()) {
+            headers.put(WorkQueue.TENANT_HEADER, tenant());
+        }
+        return SimulatedClient.PERSISTENT.with(FieldTable.of(headers));
+    }
+
+    /** Its message without the body, for finding its queue. */
+    Message message(WorkPlan plan) {
+        return BasicFormat.INSTANCE.message(
+                exchange, routingKeyOf(key, plan).getBytes(UTF_8), properties(plan), new byte[0]);
     }
 
     String tenant() {

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * A seeded simulation of all per-key features together, on three whole brokers. A ring feeds queues with random
@@ -34,12 +33,14 @@ import java.util.stream.Stream;
  *     paused, purged and redriven.
  * <li>{@link RequestIncidents}: a worker asks for more time, postpones a message or backs off.
  * <li>{@link BacklogIncidents}: messages wait for the ring or for a hot key, or have no key.
+ * <li>{@link HandlerIncidents}: workers delay keys, and handlers run until messages are late.
  * </ul>
  *
  * <p>Some runs end with a node permanently down, and meet another incident then. In the end the running nodes must
  * serve every key, and no ring wait, retirement, finite shovel or row in the list of problems may remain. Every confirmed
  * message must have been processed; on the ring, it may instead have been dead-lettered or counted as dropped.
- * The {@link WorkLedger} checks order, duplicates, pauses and limits.
+ * The {@link WorkLedger} checks order, duplicates, pauses and limits, and the {@link WaitInvariants} check after each tick
+ * that healthy keys leave and that late messages are reported. The {@link WorkPlan} may make the queues' internal limits small.
  */
 final class KeyedWorkStory extends Story {
     private static final int STEPS = 50;
@@ -72,11 +73,13 @@ final class KeyedWorkStory extends Story {
     private final StandardQueue standard;
     private final RequestIncidents requests;
     private final BacklogIncidents backlogs;
+    private final HandlerIncidents handlers;
+    private final WaitInvariants waits;
 
-    KeyedWorkStory(long seed, boolean hasTenants) {
+    KeyedWorkStory(long seed) {
         super(seed);
         this.seed = seed;
-        plan = WorkPlan.draw(seed, hasTenants, dice);
+        plan = WorkPlans.of(seed);
         cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
         jobs = new WorkLedger(counts, cluster::nowMillis, cluster::trace);
         nodes = new WorkNodes(cluster, jobs);
@@ -92,6 +95,8 @@ final class KeyedWorkStory extends Story {
         tenantIncidents = new TenantIncidents(context, clients, queues, standard);
         requests = new RequestIncidents(context, clients, standard);
         backlogs = new BacklogIncidents(context, clients, standard);
+        handlers = new HandlerIncidents(context, clients, standard);
+        waits = new WaitInvariants(context, clients);
     }
 
     @Override
@@ -99,13 +104,13 @@ final class KeyedWorkStory extends Story {
         declare();
         int retirementStep = dice.below(STEPS);
         int shovelStep = dice.below(STEPS);
+        int handlerStep = dice.below(STEPS * 3 / 2); // Beyond the last step, it may meet a dead node.
         Map<WorkIncidents.Kind, Integer> incidentSteps = new EnumMap<>(WorkIncidents.Kind.class);
-        for (WorkIncidents.Kind kind : WorkIncidents.Kind.values()) {
+        for (WorkIncidents.Kind kind : plan.incidents()) {
             incidentSteps.put(kind, dice.below(STEPS));
         }
         Map<TenantIncidents.Kind, Integer> tenantSteps = new EnumMap<>(TenantIncidents.Kind.class);
         if (plan.hasTenants()) {
-            incidentSteps.keySet().retainAll(List.of(incidentOf(seed))); // The run would otherwise be twice as long.
             List.of(TenantIncidents.Kind.values()).forEach(kind -> tenantSteps.put(kind, dice.below(STEPS)));
         }
         for (int i = 0; i < STEPS; i++) {
@@ -115,9 +120,12 @@ final class KeyedWorkStory extends Story {
                 }
             }
             for (WorkIncidents.Kind kind : incidentSteps.keySet()) {
-                if (plan.hasIncidents() && i == incidentSteps.get(kind)) {
+                if (i == incidentSteps.get(kind)) {
                     incidents.strike(kind);
                 }
+            }
+            if (plan.hasIncidents() && i == handlerStep) {
+                handlers.strike();
             }
             if (plan.hasFailures() && i == retirementStep) {
                 faults.stallRetiringLeader();
@@ -137,9 +145,13 @@ final class KeyedWorkStory extends Story {
             cluster.brokers.runPartly(dice.below(40));
         }
         if (plan.hasIncidents()) {
-            requests.strike(verbOf(seed));
+            requests.strike(plan.verb());
         }
         settle();
+        if (plan.hasIncidents() && handlerStep >= STEPS) {
+            counts.add("long waits beside a dead node", nodes.allServe() ? 0 : 1);
+            handlers.strike();
+        }
         if (plan.hasIncidents()) {
             strikeWithBacklog();
         }
@@ -147,10 +159,7 @@ final class KeyedWorkStory extends Story {
     }
 
     private void strikeWithBacklog() throws IOException {
-        BacklogIncidents.Kind kind = dice.pick(Stream.of(BacklogIncidents.Kind.values())
-                // In a run with tenants, each routing key begins with its tenant, so no message lacks a key.
-                .filter(each -> each != BacklogIncidents.Kind.NO_KEY || !plan.hasTenants())
-                .toList());
+        BacklogIncidents.Kind kind = plan.backlog();
         boolean lacksNode = !nodes.allServe();
         backlogs.strike(kind);
         counts.add(kind + " beside a dead node", lacksNode ? 1 : 0);
@@ -167,7 +176,12 @@ final class KeyedWorkStory extends Story {
     }
 
     private void declare() throws IOException {
-        cluster.start(3, node -> node.observe(retirementChanges::observe));
+        cluster.start(3, this::setUp);
+        cluster.afterEachTick(() -> {
+            nodes.review();
+            clients.listen();
+            waits.check();
+        });
         cluster.brokers.network().faults(new SimulatedNetwork.Faults(dice.pick(List.of(0, 5, 30)), 0, 0));
         nodes.startShovels();
         ClusteredNode first = cluster.nodes().get(0);
@@ -177,6 +191,14 @@ final class KeyedWorkStory extends Story {
         shovels.declare(first);
         clients.run(20);
         shovels.declareLateDestination(first);
+    }
+
+    private void setUp(ClusteredNode node) {
+        node.observe(retirementChanges::observe);
+        node.capacities(plan.capacities());
+        if (plan.lacksKeyMemory()) {
+            node.exhaustKeyMemory();
+        }
     }
 
     private void step(ClusteredNode node, ClusteredNode other) throws IOException {

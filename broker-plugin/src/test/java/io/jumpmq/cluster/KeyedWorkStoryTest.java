@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.simulation.Seeds;
 import java.util.List;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -140,50 +142,52 @@ class KeyedWorkStoryTest {
             "retired messages",
             "pairs in order");
 
+    private static final List<String> WAIT_EVENTS = List.of(
+            WaitInvariants.LEAVES,
+            WaitInvariants.LEAVES_AFTER_WAITING,
+            WaitInvariants.IS_REPORTED,
+            "late messages with the verdict behind",
+            "short handlers",
+            "handlers over 5 s",
+            "handlers over 30 s",
+            "handlers that extend",
+            "back-offs of one key",
+            "postponed keys",
+            "queues without memory for keys",
+            "long waits without a loss");
+
+    private static final int SEEDS_OF_THE_GATE = 13;
+
+    @Test
+    void theSeedsOfTheGateDrawEveryPairOfFeatures() {
+        assertThat(WorkPlans.pairsMissingFrom(LongStream.rangeClosed(1, SEEDS_OF_THE_GATE)))
+                .isEmpty();
+    }
+
     @Test
     void allFeaturesWorkTogetherForOneSeed() {
-        run(Seeds.from(1, 1), false, FREQUENT_EVENTS);
+        run(Seeds.from(1, 1), FREQUENT_EVENTS);
     }
 
     @Test
     @Tag("slow")
     void allFeaturesWorkTogether() {
-        run(Seeds.from(1, 7), false, FREQUENT_EVENTS);
-    }
-
-    @Test
-    @Tag("sweep")
-    void allFeaturesWorkTogetherForMoreSeeds() {
-        run(Seeds.from(8, 38), false, RARE_EVENTS);
+        run(Seeds.from(1, SEEDS_OF_THE_GATE), FREQUENT_EVENTS);
     }
 
     @Test
     @Tag("sweep")
     void allFeaturesWorkTogetherForManySeeds() {
-        run(Seeds.from(100, 100), false, RARE_EVENTS);
+        run(Seeds.from(SEEDS_OF_THE_GATE + 1, 200), RARE_EVENTS);
     }
 
-    @Test
-    void tenantsAndLimitsWorkWithAllFeaturesForOneSeed() {
-        run(Seeds.from(1, 1), true, TENANT_EVENTS);
-    }
-
-    @Test
-    @Tag("slow")
-    void tenantsAndLimitsWorkWithAllFeatures() {
-        run(Seeds.from(1, 6), true, TENANT_EVENTS);
-    }
-
-    @Test
-    @Tag("sweep")
-    void tenantsAndLimitsWorkWithAllFeaturesForManySeeds() {
-        run(Seeds.from(7, 60), true, TENANT_EVENTS);
-    }
-
-    private static void run(Seeds seeds, boolean hasTenants, List<String> events) {
-        seeds.run(seed -> new KeyedWorkStory(seed, hasTenants), counts -> {
+    private static void run(Seeds seeds, List<String> events) {
+        seeds.run(KeyedWorkStory::new, counts -> {
             System.out.println(seeds + ": " + counts);
-            events.forEach(event -> assertThat(counts.of(event)).as(event).isPositive());
+            assertThat(Stream.of(events, TENANT_EVENTS, WAIT_EVENTS).flatMap(List::stream))
+                    .as("the events that never happened")
+                    .filteredOn(event -> counts.of(event) == 0)
+                    .isEmpty();
         });
     }
 }

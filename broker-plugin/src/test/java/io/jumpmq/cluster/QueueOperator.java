@@ -2,6 +2,7 @@ package io.jumpmq.cluster;
 
 import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
 import static io.jumpmq.cluster.WorkNodes.broker;
+import static io.jumpmq.cluster.WorkNodes.leaderOn;
 import static io.jumpmq.cluster.WorkNodes.record;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -85,10 +86,11 @@ final class QueueOperator {
     void pause(String queue, String key) {
         cluster.trace("pause " + key + " in " + queue);
         int resumes = (int) counts.of("resumes");
+        jobs.waiting(queue).key(key).pause.request(Long.MAX_VALUE);
         BooleanSupplier isUnchanged = changer.staysUnchanged(queue);
-        act(queue, Action.PAUSE, key, () -> {
-            counts.add("pauses of keys");
-            if (resumes == counts.of("resumes") && isUnchanged.getAsBoolean()) {
+        act(queue, Action.PAUSE, key, outcome -> {
+            counts.add("pauses of keys", outcome == Outcome.DONE ? 1 : 0);
+            if (outcome == Outcome.DONE && resumes == counts.of("resumes") && isUnchanged.getAsBoolean()) {
                 jobs.paused(queue, key);
             }
         });
@@ -98,8 +100,15 @@ final class QueueOperator {
     void resume(String key) {
         counts.add("resumes");
         jobs.resuming(key);
-        RingOperator.QUEUES.forEach(
-                queue -> act(queue, Action.RESUME, key, () -> cluster.trace(queue + " resumes " + key)));
+        for (String queue : RingOperator.QUEUES) {
+            Runnable ended = jobs.waiting(queue).key(key).pause.ending();
+            act(queue, Action.RESUME, key, outcome -> {
+                ended.run();
+                if (outcome == Outcome.DONE) {
+                    cluster.trace(queue + " resumes " + key);
+                }
+            });
+        }
     }
 
     /** @param durationMillis the time after which the queue resumes by itself; {@link Long#MAX_VALUE} for never */
@@ -107,6 +116,7 @@ final class QueueOperator {
         cluster.trace("pause " + queue + " for " + durationMillis + " ms");
         int request = newRequest(queue);
         long untilMillis = durationMillis == Long.MAX_VALUE ? durationMillis : cluster.nowMillis() + durationMillis;
+        jobs.waiting(queue).pause.request(untilMillis);
         atLeader(
                 queue,
                 (leader, loop) -> leader.pauseDeliveries(loop, durationMillis, reply -> {
@@ -119,7 +129,14 @@ final class QueueOperator {
 
     void resumeQueue(String queue) {
         newRequest(queue);
-        atLeader(queue, (leader, loop) -> leader.resumeDeliveries(loop, reply -> {}));
+        Runnable ended = jobs.waiting(queue).pause.ending();
+        atLeader(
+                queue,
+                (leader, loop) -> leader.resumeDeliveries(loop, reply -> {
+                    if (reply instanceof QueueReply.Answered<?>) {
+                        ended.run();
+                    }
+                }));
     }
 
     /** Notes a request that may end a queue's pause, and returns its number. */
@@ -150,21 +167,19 @@ final class QueueOperator {
     }
 
     /** Pauses or resumes a key. */
-    private void act(String queue, Action action, String key, Runnable done) {
+    private void act(String queue, Action action, String key, Consumer<Outcome> answered) {
         atLeader(
                 queue,
                 (leader, loop) -> leader.keys()
                         .act(loop, action, knownKey(queue, key), KeyOperations.ANY_POSITION, reply -> {
-                            if (reply.equals(new QueueReply.Answered<>(Outcome.DONE))) {
-                                done.run();
+                            if (reply instanceof QueueReply.Answered<Outcome> outcome) {
+                                answered.accept(outcome.value());
                             }
                         }));
     }
 
     private byte[] knownKey(String queue, String key) {
-        return (jobs.qualifiesKeys(queue) ? Job.tenantOf(key) + "/" : "")
-                .concat(Job.routingKeyOf(key, plan))
-                .getBytes(UTF_8);
+        return Job.fullKeyOf(key, jobs.qualifiesKeys(queue), plan);
     }
 
     /** The command that sets or removes one override of a tenant. */
@@ -241,17 +256,6 @@ final class QueueOperator {
                 node.broker().execute(loop, () -> loop.run(() -> request.accept(leader, loop)));
             }
         }
-    }
-
-    private static QueueLeader leaderOn(ClusteredNode node, QueueRecord queue) {
-        if (queue.replicas() == null) {
-            return broker(node).queues().localQueue(queue.id());
-        }
-        return queue.replicas().replicas().stream()
-                .filter(replica -> replica.node().equals(node.id()))
-                .findAny()
-                .map(replica -> broker(node).queues().localQueue(replica.storeId()))
-                .orElse(null);
     }
 
     /** Inspects messages. Plain queues are skipped, because a consumer could overtake the inspected messages. */

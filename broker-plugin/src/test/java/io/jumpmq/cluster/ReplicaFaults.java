@@ -93,6 +93,11 @@ final class ReplicaFaults {
         }
     }
 
+    /** Whether no fault has lasted recently, apart from a single node that is down. */
+    boolean isCalm() {
+        return lastTroubleMillis + AFTERMATH_MILLIS < cluster.nowMillis();
+    }
+
     boolean wasCalmSince(QueueHistory queue, long millis) {
         long last = queue.isQuorum ? lastTroubleMillis : Math.max(lastTroubleMillis, lastCrashMillis);
         return last + AFTERMATH_MILLIS < millis;

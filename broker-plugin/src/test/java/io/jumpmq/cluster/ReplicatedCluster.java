@@ -57,6 +57,7 @@ final class ReplicatedCluster {
     private final Map<NodeId, Long> declaredDownMillis = new HashMap<>();
 
     private long checkedVersions;
+    private Runnable afterTick = () -> {};
 
     ReplicatedCluster(SplittableRandom random, ConfirmLedger ledger, EventCounts counts, Consumer<String> trace) {
         this.random = random;
@@ -302,6 +303,11 @@ final class ReplicatedCluster {
         checkDisks();
     }
 
+    /** Sets an action that follows each tick of the clock. */
+    void afterEachTick(Runnable action) {
+        afterTick = action;
+    }
+
     void tick(long millis) {
         brokers.run(millis);
         if (!brokers.links().handlerFailures().isEmpty()) {
@@ -314,6 +320,7 @@ final class ReplicatedCluster {
                 .filter(ClusteredNode::isUp)
                 .forEach(node -> noteDownNodes(node.broker().broker().catalog()));
         listen();
+        afterTick.run();
         long versions = versions();
         if (versions != checkedVersions) {
             checkedVersions = versions;

@@ -60,7 +60,6 @@ final class RequestIncidents {
         if (verb == Verb.EXTEND && worker != null) {
             jobs.watch(job -> {});
             if (worker.finishLongJob(tag)) {
-                jobs.processed(WorkQueue.STANDARD, Objects.requireNonNull(requested));
                 counts.add("long jobs");
             }
         }

@@ -1,16 +1,21 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
-import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A connection of a {@link KeyedWorkStory}. Its one channel publishes with confirms, and may consume from one queue.
@@ -21,6 +26,12 @@ final class WorkClient implements SimulatedClient.Listener {
     private static final FieldTable PROPERTIES =
             FieldTable.of(Map.of("capabilities", FieldTable.of(Map.of("consumer_cancel_notify", true))));
 
+    /** A delivery whose handler runs. If that is the only handler, the client begins no other meanwhile. */
+    private record Running(Job job, long endMillis, boolean isOnlyHandler) {}
+
+    /** The queue to which one version of the ring sends a job. */
+    private record Route(long epoch, QueueRecord queue) {}
+
     final ClusteredNode node;
     final int id;
 
@@ -30,14 +41,21 @@ final class WorkClient implements SimulatedClient.Listener {
     private final NavigableMap<Long, Job> unconfirmed = new TreeMap<>();
     private final NavigableMap<Long, Job> held = new TreeMap<>();
 
-    /** The tags of deliveries whose handlers hang, while other handlers go on. */
-    private final List<Long> hung = new ArrayList<>();
+    private final NavigableMap<Long, Running> running = new TreeMap<>();
+
+    /** The deliveries whose handlers hang, while other handlers go on. */
+    private final NavigableMap<Long, Job> hung = new TreeMap<>();
+
+    /** The routes of the unconfirmed jobs at the time of their publishing. */
+    private final Map<Job, Optional<Route>> routes = new HashMap<>();
 
     /** What to do when a request is confirmed, by its sequence number. */
     private final NavigableMap<Long, Runnable> requests = new TreeMap<>();
 
     private String queue = "";
+    private int prefetch;
     private long published;
+    private boolean isSubscribed;
     private boolean isOpen = true;
     private boolean isLeaving;
     private boolean isBlocked;
@@ -61,24 +79,42 @@ final class WorkClient implements SimulatedClient.Listener {
     void publish(Job job) {
         unconfirmed.put(++published, job);
         jobs.published(job, id);
-        Map<String, String> named = new TreeMap<>(
-                Map.of("x-deduplication-header", job.id, QueueChanger.KEY_HEADER, Job.routingKeyOf(job.key, plan)));
-        if (plan.hasTenants()) {
-            named.put(WorkQueue.TENANT_HEADER, job.tenant());
-        }
-        FieldTable headers = FieldTable.of(named);
-        MessageProperties properties = new MessageProperties(
-                null, null, headers, 2, null, null, null, null, null, null, null, null, null, null);
+        routes.put(job, routeOf(job));
         peer.publish(
-                CHANNEL, job.exchange, Job.routingKeyOf(job.key, plan), properties, job.name + " ".repeat(job.padding));
+                CHANNEL,
+                job.exchange,
+                Job.routingKeyOf(job.key, plan),
+                job.properties(plan),
+                job.name + " ".repeat(job.padding));
+    }
+
+    /** Empty unless the job goes straight to a queue of the ring. */
+    private Optional<Route> routeOf(Job job) {
+        if (job.isShovelled() || !WorkNodes.retirements(node).isEmpty()) {
+            return Optional.empty();
+        }
+        ConsistentHashRouter ring = Rings.require(node.broker().vhost(), RingClient.RING);
+        return ring.destinationOf(ring.hashOf(job.message(plan)), 0) instanceof QueueRecord destination
+                ? Optional.of(new Route(ring.state().epoch(), destination))
+                : Optional.empty();
+    }
+
+    /** The job's queue is known if its route has not changed since it was published. */
+    private void confirmed(Job job) {
+        jobs.confirmed(job);
+        Optional<Route> route = routes.remove(job);
+        if (route != null && route.isPresent() && route.equals(routeOf(job))) {
+            jobs.enqueued(route.get().queue.name(), job);
+        }
     }
 
     int unanswered() {
         return unconfirmed.size();
     }
 
-    WorkClient consume(String from, int prefetch) {
+    WorkClient consume(String from, int limit) {
         queue = from;
+        prefetch = limit;
         send(new Method.BasicQos(0, prefetch, false));
         send(new Method.BasicConsume(from, CONSUMER_TAG, false, false, false, false, FieldTable.EMPTY));
         return this;
@@ -91,9 +127,23 @@ final class WorkClient implements SimulatedClient.Listener {
 
     /** The job of its oldest unsettled delivery; null if it has none, or has stopped working. */
     Job next() {
-        return held.isEmpty() || isLeaving || isBlocked
-                ? null
-                : held.firstEntry().getValue();
+        return held.isEmpty() || !hasIdleHandler() ? null : held.firstEntry().getValue();
+    }
+
+    private boolean hasIdleHandler() {
+        return !isLeaving && !isBlocked && running.values().stream().noneMatch(Running::isOnlyHandler);
+    }
+
+    /** Whether its prefetch allows another delivery, and it would begin that at once. */
+    boolean hasRoom() {
+        return isOpen && isSubscribed && held.isEmpty() && hasIdleHandler() && running.size() + hung.size() < prefetch;
+    }
+
+    /** The jobs that wait for a handler, run or hang. */
+    Stream<Job> unsettled() {
+        return Stream.concat(
+                running.values().stream().map(Running::job),
+                Stream.concat(held.values().stream(), hung.values().stream()));
     }
 
     Collection<Job> held() {
@@ -114,20 +164,50 @@ final class WorkClient implements SimulatedClient.Listener {
 
     /** Postpones its oldest delivery or backs off, and then acknowledges it, as a framework does when its handler returns. */
     void handBack(Verb verb, long millis, Runnable confirmed) {
-        request(verb, millis, confirmed);
+        Job job = held.firstEntry().getValue();
+        jobs.delaying(queue, job, millis);
+        request(verb, millis, () -> {
+            if (verb == Verb.POSTPONE) {
+                jobs.postponed(queue, job);
+            }
+            confirmed.run();
+        });
         ack();
+    }
+
+    /** Asks for more time for its oldest delivery. */
+    void extend(long millis) {
+        request(Verb.EXTEND, millis, () -> {});
+    }
+
+    /** Lets the handler of its oldest delivery run until a time. */
+    void begin(long endMillis, boolean isOnlyHandler) {
+        running.put(held.firstKey(), new Running(held.pollFirstEntry().getValue(), endMillis, isOnlyHandler));
+    }
+
+    /** Acknowledges the deliveries whose handlers have ended. */
+    void finish(long nowMillis) {
+        for (long tag : List.copyOf(running.keySet())) {
+            if (running.get(tag).endMillis <= nowMillis) {
+                finishLongJob(tag);
+            }
+        }
     }
 
     /** Extends its oldest delivery, whose handler then runs until {@link #finishLongJob}. */
     long beginLongJob(long millis, Runnable confirmed) {
         request(Verb.EXTEND, millis, confirmed);
-        return held.pollFirstEntry().getKey();
+        long tag = held.firstKey();
+        begin(Long.MAX_VALUE, false);
+        return tag;
     }
 
     /** Returns false if it has left or was cancelled meanwhile. */
     boolean finishLongJob(long tag) {
-        boolean isWorking = isOpen && !isLeaving && !isCancelled;
+        Running ended = running.remove(tag);
+        boolean isWorking = ended != null && !isLeaving && !isCancelled;
         if (isWorking) {
+            jobs.processed(queue, ended.job);
             send(new Method.BasicAck(tag, false));
         }
         return isWorking;
@@ -146,19 +226,20 @@ final class WorkClient implements SimulatedClient.Listener {
     /** Requeues all its deliveries with one frame, as a batch listener does. */
     void nackAll() {
         send(new Method.BasicNack(held.lastKey(), true, true));
+        running.headMap(held.lastKey()).clear();
         held.clear();
     }
 
     /** Lets the handler of the oldest delivery hang. If that is the only handler, the client settles nothing more. */
     void hang(boolean isOnlyHandler) {
-        hung.add(held.pollFirstEntry().getKey());
+        hung.put(held.firstKey(), held.pollFirstEntry().getValue());
         isBlocked = isOnlyHandler;
     }
 
     /** Lets the hanging handlers fail at last. The broker must ignore that if it has taken their deliveries back. */
     void endHangs() {
         if (!isLeaving) {
-            hung.forEach(tag -> send(new Method.BasicNack(tag, false, true)));
+            hung.keySet().forEach(tag -> send(new Method.BasicNack(tag, false, true)));
         }
         hung.clear();
         isBlocked = false;
@@ -186,6 +267,7 @@ final class WorkClient implements SimulatedClient.Listener {
         isOpen = false;
         jobs.consumerLeft(queue);
         held.clear();
+        running.clear();
         hung.clear();
         List.copyOf(unconfirmed.values()).forEach(jobs::unanswered);
         unconfirmed.clear();
@@ -208,7 +290,7 @@ final class WorkClient implements SimulatedClient.Listener {
         }
         if (method instanceof Method.BasicAck ack) {
             Map<Long, Job> answered = answered(ack.deliveryTag(), ack.multiple());
-            answered.values().forEach(jobs::confirmed);
+            answered.values().forEach(this::confirmed);
             Map<Long, Runnable> confirmed =
                     requests.subMap(ack.multiple() ? 0 : ack.deliveryTag(), true, ack.deliveryTag(), true);
             confirmed.values().forEach(Runnable::run);
@@ -223,6 +305,8 @@ final class WorkClient implements SimulatedClient.Listener {
             answered.clear();
         } else if (method instanceof Method.BasicDeliver delivery) {
             held.put(delivery.deliveryTag(), jobs.delivered(queue, id, content, delivery.redelivered()));
+        } else if (method instanceof Method.BasicConsumeOk) {
+            isSubscribed = true;
         } else if (method instanceof Method.BasicCancelOk) {
             send(new Method.ChannelClose(200, "deployment", 0, 0));
         } else if (method instanceof Method.BasicCancel && isBlocked && id % 2 == 0) {
@@ -234,6 +318,12 @@ final class WorkClient implements SimulatedClient.Listener {
                 || method instanceof Method.ConnectionClose) {
             hangUp();
         }
+    }
+
+    @Override
+    public String toString() {
+        return "client " + id + " on " + node.name() + (hasRoom() ? " has room and" : "") + " holds "
+                + unsettled().toList();
     }
 
     private Map<Long, Job> answered(long tag, boolean multiple) {

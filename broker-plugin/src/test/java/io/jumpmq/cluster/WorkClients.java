@@ -21,6 +21,9 @@ final class WorkClients {
 
     private static final int MAX_UNANSWERED = 8;
 
+    /** Half of the handlers that take this long ask for more time. */
+    private static final int LONG_MILLIS = 2_000;
+
     /**
      * A consumer rejects a message without requeueing after this many failures, so that retries end even without a
      * delivery limit.
@@ -211,7 +214,14 @@ final class WorkClients {
 
     private Job drawJob() {
         String exchange = dice.oneIn(3) ? dice.pick(List.copyOf(inlets.keySet())) : RingClient.RING;
-        return jobs.create(exchange, dice.pick(KEYS), inlets.getOrDefault(exchange, true) ? drawFate() : Fate.HEALTHY);
+        Job job =
+                jobs.create(exchange, dice.pick(KEYS), inlets.getOrDefault(exchange, true) ? drawFate() : Fate.HEALTHY);
+        job.millis = plan.takesTime() ? drawMillis() : 0;
+        return job;
+    }
+
+    private int drawMillis() {
+        return dice.oneIn(300) ? dice.between(LONG_MILLIS, 9_000) : dice.oneIn(8) ? dice.between(1, 300) : 0;
     }
 
     private Fate drawFate() {
@@ -248,14 +258,13 @@ final class WorkClients {
 
     // Consumers.
 
-    private Stream<WorkClient> consumersOf(String queue) {
+    Stream<WorkClient> consumersOf(String queue) {
         return clients.stream().filter(client -> client.queue().equals(queue));
     }
 
     /** Keeps two consumers at each queue, and lets each settle one delivery. */
     private void work() {
         nodes.startShovels();
-        nodes.review();
         if (nodes.hasRetirements()) {
             jobs.retiring();
         }
@@ -275,6 +284,7 @@ final class WorkClients {
             connect(dice.pick(serving)).consume(wanted, prefetches.get(wanted));
         }
         for (WorkClient consumer : clients) {
+            consumer.finish(cluster.nowMillis());
             Job job = consumer.next();
             if (job != null && consumer.queue().equals(WorkLedger.DEAD_LETTERS)) {
                 consumer.ack();
@@ -294,7 +304,13 @@ final class WorkClients {
                 && (requesting.test(consumer, job) || suffersIncident(consumer, job))) {
             return;
         }
-        if (job.fate != Fate.POISON && job.fate != Fate.FATAL && (job.fate != Fate.FLAKY || job.failures > 0)) {
+        boolean succeeds =
+                job.fate != Fate.POISON && job.fate != Fate.FATAL && (job.fate != Fate.FLAKY || job.failures > 0);
+        if (succeeds && job.millis > 0) {
+            begin(consumer, job.millis, job.millis >= LONG_MILLIS && dice.oneIn(2));
+            job.millis = 0;
+            return;
+        } else if (succeeds) {
             cluster.trace(consumer.queue() + " processes " + job);
             jobs.processed(consumer.queue(), job);
             if (!outlets.contains(consumer.queue()) && dice.oneIn(30)) {
@@ -313,6 +329,22 @@ final class WorkClients {
         } else {
             requeue(consumer);
         }
+    }
+
+    /** Lets a consumer work on its oldest delivery for a time. Half of the consumers have only one handler. */
+    void begin(WorkClient consumer, long millis, boolean isExtended) {
+        cluster.trace("client " + consumer.id + " begins " + consumer.next() + " for " + millis + " ms");
+        counts.add(millis > 30_000 ? "handlers over 30 s" : millis > 5_000 ? "handlers over 5 s" : "short handlers");
+        if (isExtended) {
+            counts.add("handlers that extend");
+            consumer.extend(2 * millis);
+        }
+        consumer.begin(cluster.nowMillis() + millis, consumer.id % 2 == 0);
+    }
+
+    /** Whether an incident makes a queue's consumers fail a job, and others like it. */
+    boolean wouldFail(String queue, Job job) {
+        return queue.equals(WorkQueue.STANDARD) && (serviceIsDownFor.test(job) || crashing.test(job));
     }
 
     /** Lets an attempt fail because of the current incident, if that affects it. Returns whether it does. */

@@ -49,6 +49,7 @@ final class WorkLedger {
     private final Map<String, QueuePause> pausedQueues = new HashMap<>();
 
     private final Map<String, Boolean> qualifyingKeys = new HashMap<>();
+    private final Map<String, WaitingJobs> waiting = new HashMap<>();
     private Consumer<Job> watcher = job -> {};
 
     /** Whether a leader may have been lost, and with it messages that it delivered before they were confirmed. */
@@ -109,10 +110,36 @@ final class WorkLedger {
         qualifyingKeys.put(queue, declared.arguments().containsKey("x-tenant-header"));
         paused.keySet().removeIf(place -> place.get(0).equals(queue));
         pausedQueues.remove(queue);
+        waiting.remove(queue);
         deduplicated.remove(queue);
         if (declared.deduplicates()) {
             deduplicated.put(queue, new HashSet<>());
         }
+    }
+
+    WaitingJobs waiting(String queue) {
+        return waiting.computeIfAbsent(queue, name -> new WaitingJobs());
+    }
+
+    /** Records that a confirmed job is in a queue of the ring, unless it has left already or may be there twice. */
+    void enqueued(String queue, Job job) {
+        if (job.publishes == 1 && !job.isCopy() && !job.isMoved && !ring.hasLeft(job)) {
+            waiting(queue).add(job, clock.getAsLong());
+        }
+    }
+
+    /** Records a request to deliver a job's key later. */
+    void delaying(String queue, Job job, long millis) {
+        waiting(queue).key(job.key).delayedUntilMillis = clock.getAsLong() + millis;
+    }
+
+    /** Records that a postponement is confirmed, so that the job waits like any other once its time has come. */
+    void postponed(String queue, Job job) {
+        waiting(queue).returned(job, clock.getAsLong());
+    }
+
+    private void left(Job job) {
+        waiting.values().forEach(queue -> queue.remove(job));
     }
 
     /** Whether a queue knows its keys as {@code TENANT/KEY}. */
@@ -127,6 +154,7 @@ final class WorkLedger {
 
     /** Records that an operator has dropped a job. */
     void purged(Job job) {
+        left(job);
         ring.died(job);
     }
 
@@ -175,7 +203,9 @@ final class WorkLedger {
 
     void moved(String body) {
         counts.add("moved messages");
-        jobs.get(body.stripTrailing()).isMoved = true;
+        Job job = jobs.get(body.stripTrailing());
+        job.isMoved = true;
+        left(job);
     }
 
     void paused(String queue, String key) {
@@ -204,7 +234,9 @@ final class WorkLedger {
 
     Job delivered(String queue, int consumer, SimulatedClient.Content content, boolean redelivered) {
         Job job = jobs.get(content.body().stripTrailing());
+        assertThat(job).as("the job in %s, which %s delivers", content, queue).isNotNull();
         trace.accept(queue + (redelivered ? " redelivers " : " delivers ") + job + " to client " + consumer);
+        left(job);
         if (queue.equals(DEAD_LETTERS)) {
             died(job, content.properties().headers());
             return job;
@@ -217,6 +249,7 @@ final class WorkLedger {
         assertThat(isPaused(queue) && pausedQueues.get(queue).later.contains(job))
                 .as("the paused queue %s delivers %s", queue, job)
                 .isFalse();
+        waiting(queue).delivered(job, clock.getAsLong());
         boolean isFirst = arrivalsAt(queue).delivered(consumer, job);
         if (!redelivered && !job.isMoved && (job.isConfirmed || !mayLoseUnconfirmed)) {
             checkNoDuplicate(queue, job, isFirst);
@@ -264,6 +297,7 @@ final class WorkLedger {
     }
 
     void processed(String queue, Job job) {
+        left(job);
         int times = arrivalsAt(queue).processed(job);
         if (outlets.containsKey(queue) && !mayLoseUnconfirmed && job.number >= interruptedBelow) {
             counts.add("shovelled messages checked for repeats");

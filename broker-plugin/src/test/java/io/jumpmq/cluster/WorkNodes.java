@@ -18,11 +18,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The nodes of a {@link KeyedWorkStory}: which of them serve, what their catalogs say, and what they report and drop. */
 final class WorkNodes {
-    /** A real node reviews its queues less often, which would make each wait for a problem longer. */
-    static final int REVIEW_MILLIS = 1_000;
+    /** As often as a real node reviews its queues. */
+    static final int REVIEW_MILLIS = 2_000;
 
     private final ReplicatedCluster cluster;
     private final WorkLedger jobs;
@@ -46,6 +47,18 @@ final class WorkNodes {
 
     static List<Retirement> retirements(ClusteredNode node) {
         return node.broker().vhost().retirements().of(RingClient.RING);
+    }
+
+    /** Null unless the node runs the leader of this queue. */
+    static @Nullable QueueLeader leaderOn(ClusteredNode node, QueueRecord queue) {
+        if (queue.replicas() == null) {
+            return broker(node).queues().localQueue(queue.id());
+        }
+        return queue.replicas().replicas().stream()
+                .filter(replica -> replica.node().equals(node.id()))
+                .findAny()
+                .map(replica -> broker(node).queues().localQueue(replica.storeId()))
+                .orElse(null);
     }
 
     Stream<ClusteredNode> running() {

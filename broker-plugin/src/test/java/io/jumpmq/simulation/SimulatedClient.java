@@ -150,7 +150,9 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
             switch (reader.type()) {
                 case FrameReader.METHOD -> {
                     Method read = Method.read(payload);
-                    if (read instanceof Method.BasicDeliver || read instanceof Method.BasicGetOk) {
+                    if (read instanceof Method.BasicDeliver
+                            || read instanceof Method.BasicGetOk
+                            || read instanceof Method.BasicReturn) {
                         method = read;
                     } else {
                         listener.received(reader.channel(), read, null);

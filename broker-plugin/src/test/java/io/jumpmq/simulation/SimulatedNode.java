@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.security.Authenticator;
@@ -46,9 +47,19 @@ public final class SimulatedNode {
      * @param memoryBytes how much memory messages may take
      * @param connectionBytes how much of it connections may hold
      * @param placement creates the queue placement for a node with these loops
+     * @param capacities the internal limits of its elastic queues
      */
     public record Shape(
-            int loops, long memoryBytes, long connectionBytes, Function<List<Loop>, QueuePlacement> placement) {
+            int loops,
+            long memoryBytes,
+            long connectionBytes,
+            Function<List<Loop>, QueuePlacement> placement,
+            Capacities capacities) {
+        public Shape(
+                int loops, long memoryBytes, long connectionBytes, Function<List<Loop>, QueuePlacement> placement) {
+            this(loops, memoryBytes, connectionBytes, placement, Capacities.DEFAULT);
+        }
+
         public Shape(int loops, long memoryBytes, long connectionBytes) {
             this(loops, memoryBytes, connectionBytes, unused -> QueuePlacement.HERE);
         }
@@ -84,6 +95,7 @@ public final class SimulatedNode {
                 storage.catalogLog(catalogLoop),
                 storage.messages(),
                 shape.placement.apply(loops));
+        broker.queues().setCapacities(shape.capacities);
         authenticator = new Authenticator(
                 broker.catalog()::user, Set.of(), Mechanisms.DEFAULT, new LoginGuard(simulation::nowMillis));
         List<Change> catalog = new ArrayList<>();

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.UnusedReason;
@@ -161,6 +162,11 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     @Override
     public boolean reserve(long bytes, long outstandingBytes) {
         return memory.reserve(bytes, outstandingBytes);
+    }
+
+    @Override
+    public Capacities capacities() {
+        return context.queues().capacities();
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.WriteBehind;
 import io.jumpmq.broker.queue.port.ConsumerExit;
@@ -57,6 +58,7 @@ public final class QueueRegistry {
     private volatile boolean isExpirySuspended;
     private volatile boolean isForwarding = true;
     private volatile int defaultDeliveryLimit = Integer.MAX_VALUE;
+    private volatile Capacities capacities = Capacities.DEFAULT;
     private volatile ConsumerExit consumerExit = ConsumerExit.LEFT;
     private volatile BiConsumer<QueueRecord, QueueEvent> events = (queue, event) -> {};
 
@@ -373,6 +375,16 @@ public final class QueueRegistry {
     /** The default delivery limit of quorum queues; {@link Integer#MAX_VALUE} if there is none. */
     public int defaultDeliveryLimit() {
         return defaultDeliveryLimit;
+    }
+
+    /** Lets a simulation choose the queues' internal limits, before any queue starts. A real node keeps the defaults. */
+    public void setCapacities(Capacities limits) {
+        capacities = limits;
+    }
+
+    /** The limits on the internal structures of elastic queues. */
+    public Capacities capacities() {
+        return capacities;
     }
 
     /**

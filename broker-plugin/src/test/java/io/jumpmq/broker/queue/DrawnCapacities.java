@@ -4,10 +4,10 @@ import io.jumpmq.broker.queue.backlog.Capacities;
 import java.util.SplittableRandom;
 
 /** Draws an elastic queue's internal limits for a story, so that the code beyond each limit runs in some of its seeds. */
-final class DrawnCapacities {
+public final class DrawnCapacities {
     private DrawnCapacities() {}
 
-    static Capacities from(SplittableRandom random) {
+    public static Capacities from(SplittableRandom random) {
         return from(random, oneOf(random, 2, 4, Capacities.DEFAULT.dueKeys()));
     }
 
