@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.TenantOverride.Rule;
+import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.port.KeyPage;
 import io.jumpmq.simulation.EventCounts;
 import java.io.IOException;
@@ -39,6 +40,7 @@ final class TenantIncidents {
     /** A rate allows one delivery at once under each leader, of which an incident has at most this many. */
     private static final int MAX_LEADERS = 3;
 
+    private final WorkPlan plan;
     private final Dice dice;
     private final EventCounts counts;
     private final ReplicatedCluster cluster;
@@ -52,6 +54,7 @@ final class TenantIncidents {
     private String tenant = "";
 
     TenantIncidents(WorkContext context, WorkClients clients, QueueOperator queues, StandardQueue standard) {
+        this.plan = context.plan();
         this.dice = context.dice();
         this.counts = context.counts();
         this.cluster = context.cluster();
@@ -187,6 +190,10 @@ final class TenantIncidents {
         forbid(this::isOwn, "its tenant is paused");
         List<Job> accepted = publish(node, 2 * MAX_LENGTH);
         standard.awaitProblem("tenant_paused", tenant);
+        if (plan.capacities().tenantNumbers() < Capacities.DEFAULT.tenantNumbers()) {
+            // The messages of a tenant without a number count towards its limit only once the new leader has read them.
+            jobs.cancelResends(this::isOwn);
+        }
         standard.replaceLeader(Kind.TENANT_PAUSE);
         ClusteredNode next = standard.recover();
         standard.awaitProblem("tenant_paused", tenant);

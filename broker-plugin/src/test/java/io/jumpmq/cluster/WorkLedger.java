@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /** Records the fate of each message of a {@link KeyedWorkStory}, and checks the guarantees that clients can observe. */
 final class WorkLedger {
@@ -194,6 +195,11 @@ final class WorkLedger {
         if (!job.isCopy()) {
             toResend.add(job);
         }
+    }
+
+    /** Gives up the scheduled resends of some jobs. */
+    void cancelResends(Predicate<Job> which) {
+        toResend.removeIf(which);
     }
 
     /** Removes and returns the next job to resend; null if there is none. */

@@ -56,6 +56,7 @@ record KeyChange(QueueParts before, QueueParts after) {
         long seen = -1;
         if (before.ready() instanceof BucketBacklog elastic) {
             ready.inheritSeen(elastic.seenPositions()); // It has not delivered in the order of positions.
+            ready.inheritWaits(elastic);
         } else {
             seen = before.ready().noteSeen(false, storage.nextPosition());
         }

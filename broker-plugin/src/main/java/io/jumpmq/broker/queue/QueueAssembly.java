@@ -89,7 +89,7 @@ final class QueueAssembly {
             feed = new HeadFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage, output);
             ready = backlog;
         } else {
-            BucketBacklog backlog = new BucketBacklog(name, elastic, storage, output, control, interruptions(control));
+            BucketBacklog backlog = newBuckets(elastic);
             this.consumers = new Consumers(false, backlog.members(), control);
             this.gate = new Gate(settings, backlog, storage);
             feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
@@ -113,8 +113,7 @@ final class QueueAssembly {
 
     /** Creates an empty elastic backlog and the parts that depend on it, around the queue's other parts. */
     QueueParts withNewKeys(QueueSettings settings) {
-        BucketBacklog backlog = new BucketBacklog(
-                name, Objects.requireNonNull(settings.elastic()), storage, output, control, interruptions(control));
+        BucketBacklog backlog = newBuckets(Objects.requireNonNull(settings.elastic()));
         return connect(settings, backlog, new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters));
     }
 
@@ -122,8 +121,9 @@ final class QueueAssembly {
         parts = successors;
     }
 
-    private Interruptions interruptions(DeliveryControl limits) {
-        return new Interruptions(this::pausePeriod, this::failures, limits);
+    private BucketBacklog newBuckets(ElasticSettings settings) {
+        Interruptions interruptions = new Interruptions(this::pausePeriod, this::failures, control);
+        return new BucketBacklog(name, settings, storage, output, control, interruptions, this::hasStuckKeys);
     }
 
     private QueueParts connect(QueueSettings settings, Backlog ready, Feed feed) {
@@ -187,6 +187,10 @@ final class QueueAssembly {
 
     private Backlog backlog() {
         return parts.ready();
+    }
+
+    private boolean hasStuckKeys() {
+        return parts.retries().figures().stuckKeys() > 0;
     }
 
     private Failures failures() {

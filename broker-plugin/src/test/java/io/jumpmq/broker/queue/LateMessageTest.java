@@ -60,6 +60,38 @@ class LateMessageTest {
     }
 
     @Test
+    void aChangeOfTheKeyDoesNotMakeMessagesYounger() {
+        test.handler = job -> job.request(0, Verb.EXTEND, 600_000);
+        test.join(2, 1);
+        test.publish("t/k#1");
+        test.publish("t/k#2");
+        test.pass(40_000);
+
+        test.change(ScriptedQueue.elastic().elastic(TimedWorkers.settings(Balance.AUTO, Map.of(), 1)));
+
+        assertThat(test.verdict().kind()).isEqualTo(Kind.BEHIND);
+        test.pass(4_000);
+        assertThat(test.verdict().kind()).isNotEqualTo(Kind.KEEPS_UP);
+        assertThat(late().age().millis()).isGreaterThan(40_000);
+    }
+
+    @Test
+    void theBacklogOfAKeyThatHasJustRecoveredDoesNotKeepUp() {
+        test.handler = job -> job.request(0, Verb.EXTEND, 600_000);
+        test.join(1, 1);
+        test.queue.keys().pause(ScriptedQueue.key("t/k"), test.now);
+        test.publish("t/k#1");
+        test.publish("t/k#2");
+        test.pass(40_500);
+
+        test.queue.keys().resume(ScriptedQueue.key("t/k"), test.now);
+
+        assertThat(test.await(() -> test.verdict().kind() == Kind.KEEPS_UP, 4_000))
+                .isGreaterThan(4_000);
+        assertBehind("t/k", Obstacle.ORDER);
+    }
+
+    @Test
     void theBacklogShrinksOnlyWhileMoreMessagesLeaveThanArrive() {
         pauseTenant(Balance.AUTO);
         test.handler = job -> job.ack(1_000);

@@ -53,7 +53,7 @@ public final class ElasticStatistics {
                 parts.spread().crowdedBucket(),
                 stuck.heldBuckets(),
                 parts.review().warnings(),
-                withKeys(status.verdict(), stuck, backlog.count()),
+                withKeys(status, stuck, backlog.count()),
                 parts.lag().troubleSinceMillis(),
                 parts.lag().oldestMillis(),
                 parts.lag().interruptions().failures(),
@@ -64,8 +64,9 @@ public final class ElasticStatistics {
     }
 
     /** Adds what the keys' states say to a verdict. A queue whose messages are all postponed needs no consumer yet. */
-    private static Verdict withKeys(Verdict verdict, StuckFigures stuck, int ready) {
-        if (stuck.stuckKeys() > 0 || stuck.heldBuckets() > 0) {
+    private static Verdict withKeys(LagControl.Status status, StuckFigures stuck, int ready) {
+        Verdict verdict = status.verdict();
+        if (stuck.stuckKeys() > 0 || stuck.heldBuckets() > 0 || status.mayHideLateMessages()) {
             return verdict.withStuckKeys(stuck.overdueKeys() > 0);
         }
         return verdict.kind() == Verdict.Kind.NO_CONSUMERS && stuck.parkedMessages() == ready ? Verdict.IDLE : verdict;

@@ -28,6 +28,7 @@ import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -40,11 +41,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LagControl {
 
-    /** A verdict, with the pause and the outage that it was reached on. Other threads must see them together. */
+    /**
+     * A verdict, with the pause and the outage that it was reached on. Other threads must see them together.
+     *
+     * @param mayHideLateMessages whether old messages may have waited behind stuck keys, where no late message is looked for.
+     *     They do not become younger if those keys recover before the next verdict
+     */
     record Status(
             Verdict verdict,
             @Nullable PausePeriod pause,
-            @Nullable OutageFigures outage) {}
+            @Nullable OutageFigures outage,
+            boolean mayHideLateMessages) {}
 
     private final LagMeter meter;
     private final Interruptions interruptions;
@@ -55,6 +62,7 @@ public final class LagControl {
     private final UsefulConsumers useful;
     private final MissingKeys missingKeys;
     private final LateMessages lateMessages;
+    private final BooleanSupplier hasStuckKeys;
 
     /** The verdict of the last round. */
     private Verdict measured = Verdict.IDLE;
@@ -68,7 +76,7 @@ public final class LagControl {
      */
     private int neededInInterruption;
 
-    private volatile Status status = new Status(Verdict.IDLE, null, null);
+    private volatile Status status = new Status(Verdict.IDLE, null, null, false);
 
     private volatile long oldestMillis;
     private volatile long troubleSinceMillis;
@@ -84,8 +92,10 @@ public final class LagControl {
             UsefulConsumers useful,
             MissingKeys missingKeys,
             LateMessages lateMessages,
+            BooleanSupplier hasStuckKeys,
             Consumer<QueueEvent> events) {
         this.lateMessages = lateMessages;
+        this.hasStuckKeys = hasStuckKeys;
         this.useful = useful;
         this.missingKeys = missingKeys;
         this.meter = new LagMeter(buckets, members, arrivals, interruptions);
@@ -98,6 +108,13 @@ public final class LagControl {
 
     void adopt(DeliveryLimits limits) {
         useful.adopt(limits);
+    }
+
+    /** Keeps the verdict on a replaced backlog until the next one is reached. */
+    void takeOver(LagControl replaced) {
+        status = replaced.status;
+        oldestMillis = replaced.oldestMillis;
+        troubleSinceMillis = replaced.troubleSinceMillis;
     }
 
     LagMeter meter() {
@@ -164,7 +181,12 @@ public final class LagControl {
         Verdict verdict =
                 kind == null ? measured.withNeededConsumers(needed) : Verdict.forWholeQueue(kind, needed, oldest);
         LateMessage late = lateMessages.find(unacked, nowMillis);
-        status = new Status(late == null ? verdict : verdict.with(late), interruptions.pause(), interruptions.outage());
+        boolean hasOldMessages = arrivals.ageMillis(oldestReady, nowMillis) >= LateMessage.LATE_MILLIS;
+        status = new Status(
+                late == null ? verdict : verdict.with(late),
+                interruptions.pause(),
+                interruptions.outage(),
+                hasOldMessages && hasStuckKeys.getAsBoolean());
     }
 
     /** Also sets the number of needed consumers for an interruption. */

@@ -25,6 +25,12 @@ public final class ArrivalTimes {
         }
     }
 
+    /** Continues the samples of another instance for the same log. */
+    public void takeOver(ArrivalTimes earlier) {
+        samples.clear();
+        samples.addAll(earlier.samples);
+    }
+
     /** Records a message's arrival. Positions must ascend. */
     public void note(long position, long nowMillis) {
         if (nowMillis >= nextMillis) {
