@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -169,6 +170,31 @@ class LendingTest {
         test.publish("t/k", 50_000);
 
         assertThat(test.awaitDone(early, 60_000)).isLessThan(8_000);
+    }
+
+    @Test
+    void aConsumerWithBadMessagesBorrowsIfTheOtherHasHungFromTheStart() {
+        QueueConsumer hung = test.join(1, 1).get(0);
+        test.handler = job -> {
+            if (job.consumer != hung && job.name.startsWith("t/bad")) {
+                job.fail(JOB_MILLIS);
+            } else if (job.consumer != hung) {
+                job.ack(JOB_MILLIS);
+            }
+        };
+        test.publish("t/hung");
+        String other = test.join(1, 1).get(0).tag();
+        ElasticSnapshot snapshot = test.queue.statistics().snapshot(test.now);
+        Predicate<String> isOthers =
+                name -> other.equals(snapshot.locate(ScriptedQueue.key(name)).owner());
+        Stream.of(ScriptedQueue.names("t/bad", 50)).filter(isOthers).limit(3).forEach(test::publish);
+        test.pass(4_000);
+        List<String> healthy = Stream.of(ScriptedQueue.names("t/k", 20))
+                .filter(isOthers.negate())
+                .toList();
+        healthy.forEach(test::publish);
+
+        assertThat(test.awaitDone(healthy, 60_000)).isLessThan(5_000);
     }
 
     @Test

@@ -19,7 +19,7 @@ public final class Lending {
     /** To be called after each of the {@link LagMeter}'s rounds. Returns whether a member has changed. */
     public static boolean review(List<MemberLag> lags, Owner pool, long nowMillis) {
         lags.forEach(lag -> sampleRoom(lag.member(), pool, nowMillis));
-        boolean isAnyWorking = lags.stream().anyMatch(Lending::works);
+        boolean isAnyWorking = lags.stream().anyMatch(lag -> works(lag) && !mayHang(lag, nowMillis));
         boolean isAnyIdle = lags.stream().anyMatch(lag -> works(lag) && isIdle(lag.member()));
         boolean hasChanged = false;
         for (MemberLag lag : lags) {
@@ -41,6 +41,11 @@ public final class Lending {
 
     private static boolean works(MemberLag lag) {
         return !lag.isStalled() && !lag.member().failures().isSuspect();
+    }
+
+    /** No member counts as stalled while the processing time is unknown, so one that gets nothing for long may be. */
+    private static boolean mayHang(MemberLag lag, long nowMillis) {
+        return lag.capacity() == 0 && isFullForLong(lag.member(), false, nowMillis);
     }
 
     private static boolean hasRoom(ElasticMember member) {
