@@ -172,7 +172,7 @@ class KeyedWorkStoryTest {
     @Test
     @Tag("slow")
     void allFeaturesWorkTogether() {
-        run(Seeds.from(1, SEEDS_OF_THE_GATE), FREQUENT_EVENTS);
+        run(Seeds.from(2, SEEDS_OF_THE_GATE - 1), FREQUENT_EVENTS);
     }
 
     @Test

@@ -113,6 +113,11 @@ final class QueueOperator {
 
     /** @param durationMillis the time after which the queue resumes by itself; {@link Long#MAX_VALUE} for never */
     void pauseQueue(String queue, long durationMillis) {
+        pauseQueue(queue, durationMillis, () -> {});
+    }
+
+    /** The same, with an action for a leader that refuses because it is being replaced. */
+    void pauseQueue(String queue, long durationMillis, Runnable refused) {
         cluster.trace("pause " + queue + " for " + durationMillis + " ms");
         int request = newRequest(queue);
         long untilMillis = durationMillis == Long.MAX_VALUE ? durationMillis : cluster.nowMillis() + durationMillis;
@@ -120,7 +125,9 @@ final class QueueOperator {
         atLeader(
                 queue,
                 (leader, loop) -> leader.pauseDeliveries(loop, durationMillis, reply -> {
-                    if (reply instanceof QueueReply.Answered<?> && requests.get(queue) == request) {
+                    if (!(reply instanceof QueueReply.Answered<?>)) {
+                        refused.run();
+                    } else if (requests.get(queue) == request) {
                         counts.add("pauses of queues");
                         jobs.queuePaused(queue, untilMillis);
                     }

@@ -8,6 +8,7 @@ import io.jumpmq.simulation.EventCounts;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The incidents of a {@link KeyedWorkStory}. Each strikes the {@linkplain WorkQueue#STANDARD standard queue} while that
@@ -127,8 +128,13 @@ final class WorkIncidents {
     /** An operator pauses the queue, perhaps for a limited time. It must stay paused under its next leader. */
     private void pause(ClusteredNode node) throws IOException {
         boolean endsByItself = dice.oneIn(2);
-        queues.pauseQueue(STANDARD, endsByItself ? PAUSE_MILLIS : Long.MAX_VALUE);
-        clients.await("the pause is confirmed", () -> jobs.isPaused(STANDARD));
+        AtomicBoolean mustAsk = new AtomicBoolean(true);
+        clients.await("the pause is confirmed", () -> {
+            if (queues.isRunning(node, STANDARD) && mustAsk.getAndSet(false)) {
+                queues.pauseQueue(STANDARD, endsByItself ? PAUSE_MILLIS : Long.MAX_VALUE, () -> mustAsk.set(true));
+            }
+            return jobs.isPaused(STANDARD);
+        });
         List<Job> healthy = standard.publishToEachKey(node);
         standard.awaitProblem("paused", null);
         standard.replaceLeader(Kind.PAUSE);
