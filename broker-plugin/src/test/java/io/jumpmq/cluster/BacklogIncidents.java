@@ -63,6 +63,7 @@ final class BacklogIncidents {
 
     private List<Job> publishToOneKey(ClusteredNode node, String key, String problem, String wrongProblem)
             throws IOException {
+        standard.await("the verdict on an earlier backlog has ended", () -> !standard.reports(wrongProblem, null));
         List<Job> backlog = standard.publish(node, Collections.nCopies(MESSAGES_OF_ONE_KEY, key));
         if (dice.oneIn(2)) {
             standard.replaceLeader("the backlog of one key");
