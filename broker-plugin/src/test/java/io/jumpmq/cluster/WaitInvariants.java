@@ -16,7 +16,6 @@ import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
-import io.jumpmq.cluster.WaitingJobs.Key;
 import io.jumpmq.ring.hash.ElasticHash;
 import io.jumpmq.simulation.EventCounts;
 import java.util.Collections;
@@ -169,7 +168,7 @@ final class WaitInvariants {
             Set<Integer> heldBuckets = holding.stream().map(this::bucketOf).collect(Collectors.toSet());
             Predicate<Job> isHeld = job -> heldBuckets.contains(bucketOf(job.key)) || isTenantHeld(job);
             Predicate<Job> isExcused = isHeld.or(lackOfLines(holding, isHeld));
-            for (Key key : waiting.waitingKeys) {
+            for (WaitingJobs.Key key : waiting.waitingKeys) {
                 Job job = key.oldest();
                 if (!isHealthy(key) || isExcused.test(job)) {
                     key.neglectedMillis = 0;
@@ -197,7 +196,7 @@ final class WaitInvariants {
                     && cluster.nodes().stream().allMatch(each -> each.hasBegun() || down.contains(each.id()));
         }
 
-        private boolean isHealthy(Key key) {
+        private boolean isHealthy(WaitingJobs.Key key) {
             return key.unfinished == null
                     && !key.pause.mayLast(nowMillis)
                     && key.delayedUntilMillis <= nowMillis
@@ -240,8 +239,10 @@ final class WaitInvariants {
             if (settings.tenants() == null || limits.lines() == Capacities.DEFAULT.lines()) {
                 return job -> false;
             }
-            Stream<String> held =
-                    waiting.waitingKeys.stream().map(Key::oldest).filter(isHeld).map(job -> job.key);
+            Stream<String> held = waiting.waitingKeys.stream()
+                    .map(WaitingJobs.Key::oldest)
+                    .filter(isHeld)
+                    .map(job -> job.key);
             Map<String, Long> byTenant = Stream.concat(holding.stream(), held)
                     .distinct()
                     .collect(Collectors.groupingBy(Job::tenantOf, Collectors.counting()));
@@ -262,7 +263,8 @@ final class WaitInvariants {
             Term term = terms.compute(
                     queue.name(),
                     (name, last) -> last != null && last.leader == leader ? last : new Term(leader, nowMillis));
-            Key oldest = Collections.min(waiting.waitingKeys, Comparator.comparingLong(Key::sinceMillis));
+            WaitingJobs.Key oldest =
+                    Collections.min(waiting.waitingKeys, Comparator.comparingLong(WaitingJobs.Key::sinceMillis));
             long waitedMillis = nowMillis - Math.max(oldest.sinceMillis(), term.sinceMillis);
             if (waitedMillis >= LATE_MILLIS && nowMillis >= stalledMillis.getOrDefault(node, 0L) + REPORT_MILLIS) {
                 ElasticFigures figures = Objects.requireNonNull(leader.elasticFigures());

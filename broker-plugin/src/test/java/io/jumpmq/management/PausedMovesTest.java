@@ -1,9 +1,11 @@
 package io.jumpmq.management;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.Channel;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -68,6 +70,17 @@ class PausedMovesTest extends KeyScenario {
         assertThat(channel.messageCount("work")).isEqualTo(ready);
         assertThat(api.get(QUEUE).json().path("state").asText()).isEqualTo("paused");
         assertThat(consumed).isEmpty();
+    }
+
+    @Test
+    void aClientCannotPassThePauseWithAShovelsTag() throws Exception {
+        fill("quorum", 3);
+        Channel other = channel.getConnection().createChannel();
+
+        assertThatThrownBy(() -> other.basicConsume("work", false, "amq.shovel-once-1", (tag, got) -> {}, tag -> {}))
+                .rootCause()
+                .hasMessageContaining("ACCESS_REFUSED");
+        assertStillPausedWith(3);
     }
 
     @ParameterizedTest

@@ -3,7 +3,7 @@ package io.jumpmq.broker.flow;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The part of a {@link MemoryBudget} that the parked and failing keys of elastic queues take. They cannot be paged out, and
+ * The part of a {@link MemoryBudget} that the parked and failing keys of elastic queues take, with their tenants' lines. They cannot be paged out, and
  * may stay for hours, so they must not raise the memory alarm, which would block the publishers of all queues. Any thread
  * may use this class.
  */

@@ -115,8 +115,8 @@ public final class KeyControl {
 
     /**
      * Removes the time to which a key's first message is postponed from the log, so that a restart cannot undo an operator's
-     * retry. A leader that has not offered the message yet knows of the postponement in no other way. Returns whether
-     * there was one.
+     * retry. A leader that has not offered the message yet knows of the postponement in no other way. It also ends a
+     * retry delay that such a leader would begin anew. Returns whether there was either.
      */
     public boolean endPostponement(Found found, long nowMillis) {
         LogListener.Stored stored = found.message;
@@ -125,7 +125,7 @@ public final class KeyControl {
             storage.annotate(entry, ChosenTimes.without(entry.message().header()));
             ready.restore(entry);
         }
-        return entry != null;
+        return entry != null || (stored != null && retries.endLostDelay(stored));
     }
 
     public Outcome pause(byte[] key, long nowMillis) {
@@ -150,6 +150,9 @@ public final class KeyControl {
 
     /** See {@link KeyOperations#actOnAll}. */
     public int actOnAll(Action action, long nowMillis) {
+        if (action == Action.RETRY) {
+            retries.endLostDelays(); // Their keys are not known, so the selection cannot apply.
+        }
         long[] ids = affected(action).mapToLong(KeyState::id).toArray();
         for (long id : ids) {
             switch (action) {

@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.LateMessage;
+import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.Verdict;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -36,6 +37,10 @@ final class LateMessageDocument {
         map.put("tenant", showsNames || late.tenant() == null ? late.tenant() : KeyFields.HIDDEN);
         map.put("waited_milliseconds", late.age().millis());
         map.put("waits_for", late.waitsFor().text());
+        byte[] awaitedKey = late.awaitedKey();
+        map.put(
+                "waits_for_key",
+                awaitedKey == null ? null : showsNames ? KeyFields.text(awaitedKey) : KeyFields.HIDDEN);
         return map;
     }
 
@@ -44,7 +49,7 @@ final class LateMessageDocument {
         String tenant = showsNames ? late.tenant() : null;
         return "The oldest waiting message" + (key == null ? "" : ", of the key " + quoted(key))
                 + (tenant == null ? "" : " and the tenant '" + TenantDocuments.printable(tenant) + "'")
-                + (key == null ? "" : ",") + " waits for " + awaited(late) + "."
+                + (key == null ? "" : ",") + " waits for " + awaited(late, showsNames) + "."
                 + (late.isStandstill() ? " Consumers have had room for a minute, and got nothing." : "");
     }
 
@@ -56,14 +61,17 @@ final class LateMessageDocument {
                 + (isLong ? shown.substring(0, shown.offsetByCodePoints(0, MAX_QUOTED)) + "…" : shown) + "'";
     }
 
-    private static String awaited(LateMessage late) {
+    private static String awaited(LateMessage late, boolean showsNames) {
+        byte[] awaitedKey = showsNames ? late.awaitedKey() : null;
         return switch (late.waitsFor()) {
             case SORTING -> "the queue to sort its backlog";
             case TENANT ->
                 "the end of its tenant's " + (late.isRequested() ? "pause, limit or back-off" : "outage or trial");
             case GATE -> "the end of a ring change";
             case MEMORY -> "a parked key of its bucket, because the node has no memory to let it pass";
-            case ORDER -> "an unacknowledged delivery of its key or bucket";
+            case ORDER ->
+                "an unacknowledged delivery of "
+                        + (awaitedKey == null ? "its key or bucket" : "the key " + quoted(awaitedKey));
             case QUEUE ->
                 late.isRequested()
                         ? "the end of the queue's pause, limit or back-off"
@@ -74,7 +82,18 @@ final class LateMessageDocument {
         };
     }
 
-    /** What the operator should do about the verdict {@code behind}. */
+    /** Whether the verdict's own cause, if it has one, is not what keeps its late message. */
+    static boolean decidesAdvice(Verdict verdict) {
+        LateMessage late = verdict.late();
+        return late != null
+                && switch (verdict.kind()) {
+                    case BEHIND -> true;
+                    case LIMITED, RECOVERING -> late.waitsFor() == Obstacle.ORDER;
+                    default -> false;
+                };
+    }
+
+    /** What the operator should do about a late message. */
     static String remedy(LateMessage late, Balance balance) {
         return switch (late.waitsFor()) {
             case SORTING, DISK -> "Check the node's disk, and whether unacknowledged messages take its memory.";

@@ -115,8 +115,14 @@ final class TenantDocuments {
         }
     }
 
+    /** A tenant does not flood the queue if its backlog grows because another one has most handlers. */
     static @Nullable Backlog floodingTenant(Verdict verdict, TenantFigures tenants) {
-        return OVERLOADS.contains(verdict.kind()) ? tenants.flooding() : null;
+        Backlog flooding = OVERLOADS.contains(verdict.kind()) ? tenants.flooding() : null;
+        Occupation occupation = tenants.occupation();
+        boolean isStarved = flooding != null
+                && occupation != null
+                && !occupation.tenant().tenant().equals(flooding.tenant());
+        return isStarved ? null : flooding;
     }
 
     /** Null unless the other tenants wait for consumers, and not for a pause or an outage. */

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.StuckFigures;
@@ -227,10 +228,25 @@ final class VerdictDocument {
     /** What the operator should do, without naming a command. */
     static String remedy(ElasticFigures figures, Balance balance) {
         Verdict verdict = figures.verdict();
+        return sentences(
+                LateMessageDocument.decidesAdvice(verdict)
+                        ? LateMessageDocument.remedy(Objects.requireNonNull(verdict.late()), balance)
+                        : "",
+                remedyForKind(figures, balance));
+    }
+
+    /** Whether a busy member's messages have waited for long. They are in its buffer, or the verdict would be {@code behind}. */
+    static boolean hasLateBuffer(Verdict verdict) {
+        return verdict.kind() == Verdict.Kind.BUSY_MEMBER
+                && !verdict.missesTurns()
+                && verdict.lagMillis() >= LateMessage.LATE_MILLIS;
+    }
+
+    private static String remedyForKind(ElasticFigures figures, Balance balance) {
+        Verdict verdict = figures.verdict();
         String useAuto = balance == Balance.AUTO ? "" : ", or set the policy key balance to auto";
         return switch (verdict.kind()) {
-            case KEEPS_UP -> "";
-            case BEHIND -> LateMessageDocument.remedy(Objects.requireNonNull(verdict.late()), balance);
+            case KEEPS_UP, BEHIND -> "";
             case HOT_KEY ->
                 "A key is never split: use a finer key or a faster consumer" + useAuto + ". " + UNORDERED_ADVICE;
             case NO_KEY ->
@@ -242,7 +258,10 @@ final class VerdictDocument {
             case SLOW_MEMBER ->
                 "Check its consumer" + useAuto + "." + (verdict.isStall() ? " " + HANG_ADVICE : "")
                         + (verdict.prefetched() == 0 ? "" : " " + prefetchAdvice(verdict));
-            case BUSY_MEMBER -> (verdict.missesTurns() ? "Raise the limit" : "Wait for it to catch up") + useAuto + ".";
+            case BUSY_MEMBER ->
+                hasLateBuffer(verdict)
+                        ? "Check its running deliveries for a job that hangs. If it prefetches more messages than it has handlers, lower its prefetch limit (basic.qos)."
+                        : (verdict.missesTurns() ? "Raise the limit" : "Wait for it to catch up") + useAuto + ".";
             case STUCK_KEYS ->
                 figures.heldBuckets() > 0
                         ? QueueProblems.KEY_MEMORY_ADVICE

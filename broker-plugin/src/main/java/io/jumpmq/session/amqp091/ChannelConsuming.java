@@ -155,6 +155,7 @@ final class ChannelConsuming {
     }
 
     private void requireNewTag(String tag) {
+        Subscription.requireUnreserved(tag);
         if (consumers.containsKey(tag) || replies.hasTag(tag)) {
             throw new AmqpException(ReplyCode.NOT_ALLOWED, "attempt to reuse consumer tag '" + tag + "'");
         }

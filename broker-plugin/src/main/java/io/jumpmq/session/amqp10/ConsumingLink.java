@@ -149,6 +149,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 .vhost()
                 .requireQueue(name)
                 .requireAccess(session.connection().context().id());
+        Subscription.requireUnreserved(link.getName());
         this.queue = record.port();
         this.maxMessageSize = MaxMessageSize.of(link);
         this.ownTimeoutMillis = ConsumerProperties.timeoutMillis(link, record);

@@ -109,6 +109,50 @@ class LateMessageTest {
     }
 
     @Test
+    void aBacklogOfLongJobsKeepsShrinking() {
+        test.handler = job -> job.ack(14_000);
+        test.join(1, 1);
+        test.publish("t/k", 30);
+        test.pass(45_000);
+
+        assertThat(test.await(() -> !late().isShrinking(), 60_000)).isGreaterThan(60_000);
+    }
+
+    @Test
+    void messagesThatExpireBeforeTheyAreLateDoNotHideAStall() {
+        test = new TimedWorkers(rules(Balance.AUTO, true).messageTtl(2_000));
+        test.handler = job -> job.request(0, Verb.EXTEND, 600_000);
+        test.join(2, 1);
+        for (int i = 0; i < 80; i++) {
+            test.publish("t/k" + i);
+            test.pass(500);
+        }
+
+        assertThat(test.verdict().kind()).isEqualTo(Kind.BEHIND);
+        assertThat(late().isShrinking()).isFalse();
+    }
+
+    @Test
+    void aTenantThatAlwaysBacksOffStaysBehind() {
+        test.handler = job -> {
+            if (job.name.startsWith("big/")) {
+                job.request(0, Verb.BACK_OFF, 2_000);
+            } else {
+                job.ack(10);
+            }
+        };
+        test.publish("big/k", 20);
+        test.join(2, 1);
+        for (int step = 0; step < 400; step++) {
+            test.publish("small/k" + step);
+            test.pass(500);
+            assertThat(step < 70 || test.verdict().kind() != Kind.KEEPS_UP)
+                    .as("step %d", step)
+                    .isTrue();
+        }
+    }
+
+    @Test
     void aPausedTenantIsBehindButNoStandstill() {
         pauseTenant(Balance.AUTO);
         test.join(2, 1);
@@ -146,6 +190,7 @@ class LateMessageTest {
         test.pass(120_000);
 
         assertBehind("t/k", Obstacle.ORDER);
+        assertThat(late().awaitedKey()).asString(UTF_8).isEqualTo("t/k");
         assertThat(late().isStandstill()).isFalse();
     }
 

@@ -88,6 +88,44 @@ class PackedKeysTest {
     }
 
     @Test
+    void aRetryOfAllKeysEndsTheDelaysThatANewLeaderHasNotRestoredYet() {
+        List<String> names = park(true, "t/k");
+        test.failOver();
+
+        test.queue.keys().actOnAll(Action.RETRY, test.now);
+        test.join(2, 10);
+
+        assertThat(test.awaitDone(names, 10_000)).isLessThan(10_000);
+    }
+
+    @Test
+    void aNewLeaderCountsTheLostDelaysFromItsStartAndNotFromTheFirstOffer() {
+        park(true, "t/k");
+        test.failOver();
+        test.pass(HOUR + 5_000);
+
+        for (int i = 0; i < KEYS; i++) {
+            test.pass(5);
+            test.queue.awaitsLoad(false, test.now);
+            test.pass(5);
+            Delivery delivery = test.queue.get(false, test.now);
+            assertThat(delivery).as("get %d", i).isNotNull();
+            test.queue.acknowledge(delivery, test.now);
+        }
+    }
+
+    @Test
+    void aBacklogOfManyTenantsOpensFewLinesWhileTheMemoryForKeysIsUsedUp() {
+        test.output.keyMemory = () -> false;
+        for (int i = 0; i < 30_000; i++) {
+            test.publish("t" + i % 30 + "/k" + i);
+        }
+        test.pass(2_500);
+
+        assertThat(test.output.keyBytes).as("a line takes about 400 bytes").isBetween(400L * 3_000, 400L * 8_000);
+    }
+
+    @Test
     void aFailingKeyKeepsItsCountsAndItsGrowingDelay() {
         park(true, "t/k");
         List<Delivery> retries = new ArrayList<>();

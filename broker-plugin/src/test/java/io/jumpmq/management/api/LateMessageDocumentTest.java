@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
+import io.jumpmq.broker.queue.stats.TenantFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.api.ProblemKind.Severity;
 import java.nio.file.Files;
@@ -17,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LateMessageDocumentTest {
     private static LateMessage late(byte[] key, Obstacle obstacle, boolean isShrinking, boolean isStandstill) {
         return new LateMessage(
-                new Verdict.Age(45_000, false), key, "a\u202eb", obstacle, false, isShrinking, isStandstill);
+                new Verdict.Age(45_000, false), key, "a\u202eb", obstacle, null, false, isShrinking, isStandstill);
     }
 
     @ParameterizedTest
@@ -37,6 +38,26 @@ class LateMessageDocumentTest {
         assertThat(hot.with(late).kind()).isEqualTo(Verdict.Kind.HOT_KEY);
         assertThat(hot.with(late(null, Obstacle.QUEUE, false, true)).kind()).isEqualTo(Verdict.Kind.BEHIND);
         assertThat(hot.withKind(Verdict.Kind.BUSY_MEMBER).with(late).kind()).isEqualTo(Verdict.Kind.BEHIND);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LIMITED, ORDER, true", "LIMITED, QUEUE, false", "HOT_KEY, ORDER, false"})
+    void theAdviceFollowsAWaitThatALimitDoesNotExplain(Verdict.Kind kind, Obstacle obstacle, boolean decides) {
+        Verdict verdict = Verdict.IDLE.withKind(kind).with(late(null, obstacle, false, false));
+
+        assertThat(LateMessageDocument.decidesAdvice(verdict)).isEqualTo(decides);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"small, true", "big, false"})
+    void aTenantThatWaitsForAnothersHandlersIsNoFlood(String occupying, boolean floods) {
+        TenantFigures.Backlog small = new TenantFigures.Backlog("small", 150, 0, 0, 0, 0, 0, null);
+        TenantFigures.Occupation occupation =
+                new TenantFigures.Occupation(new TenantFigures.Backlog(occupying, 0, 4, 0, 0, 0, 0, null), 4);
+        Verdict behind = Verdict.IDLE.with(late(null, Obstacle.CONSUMER, false, false));
+
+        assertThat(TenantDocuments.floodingTenant(behind, new TenantFigures(2, 0, null, null, small, occupation)))
+                .isEqualTo(floods ? small : null);
     }
 
     @Test

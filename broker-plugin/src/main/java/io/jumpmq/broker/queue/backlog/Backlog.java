@@ -150,7 +150,7 @@ public interface Backlog {
      */
     default void delayEnded(long keyId, long dueMillis, boolean wasPostponed) {}
 
-    /** The part of {@link #indexBytes} that single keys take. */
+    /** The part of {@link #indexBytes} that single keys and the tenants' lines take. */
     default long keyBytes() {
         return 0;
     }

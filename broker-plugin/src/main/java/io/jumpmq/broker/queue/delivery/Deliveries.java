@@ -112,11 +112,11 @@ public final class Deliveries implements Claimable {
         consumer.endpoint().deliver(consumer, delivery);
     }
 
-    /** @param asking a client's get or an operator's move */
+    /** Takes the next message for a client's get or an operator's move. Null if none may leave. */
     public @Nullable Delivery get(Recipient asking, boolean noAck, long nowMillis) {
         Recipient recipient = consumers.control().recipientOf(asking);
         QueueEntry entry = feed.fetch(recipient, nowMillis);
-        while (entry != null && retries.keepsWaiting(entry, nowMillis)) {
+        while (entry != null && retries.keepsWaiting(entry, recipient, nowMillis)) {
             ready.restoreParked(entry);
             entry = feed.fetch(recipient, nowMillis);
         }

@@ -33,13 +33,18 @@ final class DeliveryRule {
         SharedLine shared = line.shared();
         Obstacle obstacle =
                 obstacle(shared.tenant(), shared.bucket(), line.headPosition(), line.head(), taker, nowMillis);
-        return shared.isBlocked() && obstacle.compareTo(Obstacle.MEMORY) > 0 ? Obstacle.MEMORY : obstacle;
+        return shared.isBlocked() ? orMemory(obstacle) : obstacle;
     }
 
     /** For a new or relayed message, which is in no line and is meant for its bucket's owner. */
     Obstacle obstacleTo(BucketEntry entry, long nowMillis) {
         Bucket bucket = buckets.get(entry.bucket());
-        return obstacle(entry.tenant(), bucket, entry.position(), entry, ownerOf(bucket), nowMillis);
+        Obstacle obstacle = obstacle(entry.tenant(), bucket, entry.position(), entry, ownerOf(bucket), nowMillis);
+        return bucket.isBlocked() && !entry.relayed() ? orMemory(obstacle) : obstacle;
+    }
+
+    private static Obstacle orMemory(Obstacle obstacle) {
+        return obstacle.compareTo(Obstacle.MEMORY) > 0 ? Obstacle.MEMORY : obstacle;
     }
 
     private Obstacle obstacle(

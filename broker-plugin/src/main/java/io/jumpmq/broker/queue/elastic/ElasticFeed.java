@@ -462,9 +462,9 @@ public final class ElasticFeed implements Feed {
             earlier.held(claim.position());
             return claimed.holdAll(claim.position());
         }
-        Bucket line = buckets.get(claim.bucket());
-        noteReceiver(line.number(), consumer);
-        return claimed.hold(line, claim.position(), consumer);
+        Bucket bucket = buckets.get(claim.bucket());
+        noteReceiver(bucket.number(), consumer);
+        return claimed.hold(bucket, claim.position(), consumer);
     }
 
     @Override

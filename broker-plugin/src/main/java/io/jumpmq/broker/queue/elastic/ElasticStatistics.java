@@ -26,7 +26,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Collects an elastic queue's statistics and snapshots for operators. Each call costs O(lines + members + tenants). */
+/** Collects an elastic queue's statistics and snapshots for operators. Each call costs O(buckets + members + tenants). */
 public final class ElasticStatistics {
     private ElasticStatistics() {}
 
@@ -35,8 +35,8 @@ public final class ElasticStatistics {
         ElasticParts parts = backlog.parts();
         TenantSurvey survey = parts.survey();
         LongSummaryStatistics waiting = new LongSummaryStatistics();
-        parts.buckets().forEach(line -> {
-            long since = line.waitingSinceMillis();
+        parts.buckets().forEach(bucket -> {
+            long since = bucket.waitingSinceMillis();
             if (since != QueueEntry.NEVER) {
                 waiting.accept(since);
             }
@@ -87,23 +87,24 @@ public final class ElasticStatistics {
         Map<String, Integer> backlogs = new HashMap<>();
         Map<String, Long> oldest = new HashMap<>();
 
-        parts.buckets().forEach(line -> {
-            String owner = ownerOf.apply(line.number());
-            QueueConsumer consumer = line.holder();
+        parts.buckets().forEach(bucket -> {
+            String owner = ownerOf.apply(bucket.number());
+            QueueConsumer consumer = bucket.holder();
             ElasticMember holding = ElasticMember.of(consumer);
             String holder = holding == null ? null : holding.id();
-            long waited = line.waitingSinceMillis() == QueueEntry.NEVER ? -1 : nowMillis - line.waitingSinceMillis();
+            long waited =
+                    bucket.waitingSinceMillis() == QueueEntry.NEVER ? -1 : nowMillis - bucket.waitingSinceMillis();
             buckets.set(
-                    line.number(),
+                    bucket.number(),
                     new ElasticSnapshot.Bucket(
-                            line.number(), owner, holder, line.readyCount(), line.unsettled(), waited));
+                            bucket.number(), owner, holder, bucket.readyCount(), bucket.unsettled(), waited));
             if (holder != null) {
-                unsettled.merge(holder, line.unsettled(), Integer::sum);
+                unsettled.merge(holder, bucket.unsettled(), Integer::sum);
             }
-            if (line.responsible() instanceof ElasticMember awaited) {
-                backlogs.merge(awaited.id(), line.readyCount(), Integer::sum);
-                line.lines().stream()
-                        .filter(part -> part.count() > 0)
+            if (bucket.responsible() instanceof ElasticMember awaited) {
+                backlogs.merge(awaited.id(), bucket.readyCount(), Integer::sum);
+                bucket.lines().stream()
+                        .filter(line -> line.count() > 0)
                         .forEach(part -> oldest.merge(awaited.id(), part.headPosition(), Math::min));
             }
         });

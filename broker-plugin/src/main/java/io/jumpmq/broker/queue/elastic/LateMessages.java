@@ -18,9 +18,11 @@ import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.TenantFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 import java.util.function.IntSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +77,12 @@ final class LateMessages {
     private int backlogInPeriod;
     private int backlogBefore;
 
+    /** When the backlog was last found smaller than before, unless it has grown since. */
+    private long shrunkAtMillis = Long.MIN_VALUE;
+
+    /** Since when the queue has had a backlog and delivered nothing. */
+    private long unservedSinceMillis = QueueEntry.NEVER;
+
     /** @param backlog supplies the number of ready messages whose keys are not parked */
     LateMessages(
             Buckets buckets,
@@ -100,23 +108,42 @@ final class LateMessages {
     @Nullable LateMessage find(UnackedMessages unacked, long nowMillis) {
         sample(nowMillis);
         boolean mayBeLate = arrivals.ageMillis(buckets.firstUnparkedPosition(), nowMillis) >= LateMessage.LATE_MILLIS;
-        Candidate late = mayBeLate ? search(unacked.extendedConsumers(), nowMillis) : null;
+        Candidate late = mayBeLate ? new Search(unacked, LateMessage.LATE_MILLIS, nowMillis).run() : null;
+        // Messages that expire or are dropped never grow old, so the time without any delivery counts as their wait.
+        long unservedMillis = nowMillis - Math.min(unservedSinceMillis, nowMillis);
+        if (late == null && unservedMillis >= LateMessage.LATE_MILLIS) {
+            late = new Search(unacked, 0, nowMillis).run();
+        }
         if (late == null) {
             name = new Name(-1, null, null);
             return null;
         }
         learnName(late.line);
         boolean isStandstill = !late.isRequested
-                && late.age.millis() >= STANDSTILL_MILLIS
+                && Math.max(late.age.millis(), unservedMillis) >= STANDSTILL_MILLIS
                 && idleSinceMillis <= nowMillis - STANDSTILL_MILLIS;
         return new LateMessage(
                 late.age,
                 name.key,
                 name.tenant,
                 late.obstacle,
+                late.obstacle == Obstacle.ORDER ? awaitedKey(late.line, unacked) : null,
                 late.isRequested,
-                backlog.getAsInt() < backlogBefore,
+                shrunkAtMillis > nowMillis - LateMessage.LATE_MILLIS && unservedMillis < LateMessage.LATE_MILLIS,
                 isStandstill);
+    }
+
+    /** The key of the oldest unsettled delivery in the line's bucket. A delivery of the message's own key goes first. */
+    private byte @Nullable [] awaitedKey(MessageLine line, UnackedMessages unacked) {
+        List<byte[]> running = unacked.entries()
+                .filter(entry -> entry instanceof BucketEntry held
+                        && held.bucket() == line.shared().bucket().number())
+                .sorted(Comparator.comparingLong(QueueEntry::position))
+                .map(entry -> KeyState.shortened(keys.bytesOf(entry.message())))
+                .toList();
+        return running.stream().anyMatch(key -> Arrays.equals(key, name.key))
+                ? name.key
+                : running.stream().findFirst().orElse(null);
     }
 
     private void sample(long nowMillis) {
@@ -125,47 +152,71 @@ final class LateMessages {
             idleSinceMillis = QueueEntry.NEVER;
         }
         idleSinceMillis = hasRoom ? Math.min(idleSinceMillis, nowMillis) : idleSinceMillis;
+        int size = backlog.getAsInt();
+        if (size == 0 || deliveries != buckets.turns().deliveries()) {
+            unservedSinceMillis = QueueEntry.NEVER;
+        }
+        unservedSinceMillis = size > 0 ? Math.min(unservedSinceMillis, nowMillis) : unservedSinceMillis;
         deliveries = buckets.turns().deliveries();
         if (nowMillis >= periodMillis + TREND_MILLIS) {
             periodMillis = nowMillis;
             backlogBefore = backlogInPeriod;
-            backlogInPeriod = backlog.getAsInt();
+            backlogInPeriod = size;
+        }
+        if (size != backlogBefore) {
+            shrunkAtMillis = size < backlogBefore ? nowMillis : Long.MIN_VALUE;
         }
     }
 
-    private @Nullable Candidate search(Set<QueueConsumer> extended, long nowMillis) {
-        @Nullable Candidate[] best = {null};
-        // Returns whether the tenant's lines with newer messages can still have a better candidate.
-        Predicate<MessageLine> compare = line -> {
-            Candidate first = best[0];
-            if ((first != null && !first.isKnown() && first.line.headPosition() < line.headPosition())
-                    || arrivals.ageMillis(line.headPosition(), nowMillis) < LateMessage.LATE_MILLIS) {
+    /** One search for the late message. */
+    private final class Search {
+        private final Set<QueueConsumer> extended;
+        private final long minAgeMillis;
+        private final long nowMillis;
+        private @Nullable Candidate best;
+
+        Search(UnackedMessages unacked, long minAgeMillis, long nowMillis) {
+            this.extended = unacked.extendedConsumers();
+            this.minAgeMillis = minAgeMillis;
+            this.nowMillis = nowMillis;
+        }
+
+        @Nullable Candidate run() {
+            buckets.unsorted().awaitingLoads().forEach(this::consider);
+            buckets.table().visitByAge(line -> {
+                boolean goesOn = consider(line.front());
+                if (goesOn) {
+                    line.unparkedParts().stream()
+                            .filter(part -> part != line.front())
+                            .forEach(this::consider);
+                }
+                return goesOn;
+            });
+            return best;
+        }
+
+        /** Returns whether the tenant's lines with newer messages can still have a better candidate. */
+        private boolean consider(MessageLine line) {
+            if ((best != null && !best.isKnown() && best.line.headPosition() < line.headPosition())
+                    || arrivals.ageMillis(line.headPosition(), nowMillis) < minAgeMillis) {
                 return false;
             }
-            Candidate candidate = candidateOf(line, extended, nowMillis);
-            best[0] = candidate != null && candidate.goesBefore(first) ? candidate : first;
-            return candidate == null || !candidate.obstacle.stopsLaterMessages();
-        };
-        buckets.unsorted().awaitingLoads().forEach(compare::test);
-        buckets.table().visitByAge(line -> {
-            boolean goesOn = compare.test(line.front());
-            if (goesOn) {
-                line.unparkedParts().stream()
-                        .filter(part -> part != line.front())
-                        .forEach(compare::test);
+            Candidate candidate = candidateOf(line, minAgeMillis, extended, nowMillis);
+            if (candidate != null && candidate.goesBefore(best)) {
+                best = candidate;
             }
-            return goesOn;
-        });
-        return best[0];
+            return candidate == null || !candidate.obstacle.stopsLaterMessages();
+        }
     }
 
-    /** Null unless the line's first message is late. */
-    private @Nullable Candidate candidateOf(MessageLine line, Set<QueueConsumer> extended, long nowMillis) {
+    /** Null unless the line's first message has waited this long. */
+    private @Nullable Candidate candidateOf(
+            MessageLine line, long minAgeMillis, Set<QueueConsumer> extended, long nowMillis) {
         Verdict.Age age = arrivals.age(line.headPosition(), nowMillis);
         if (line.delayedUntilMillis() > nowMillis - age.millis()) {
             age = new Verdict.Age(nowMillis - line.delayedUntilMillis(), false);
         }
-        if (age.millis() < LateMessage.LATE_MILLIS) {
+        if (age.millis() < minAgeMillis) {
             return null;
         }
         Obstacle obstacle = rule.waitOf(line, nowMillis);

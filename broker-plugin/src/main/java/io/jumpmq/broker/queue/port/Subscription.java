@@ -1,6 +1,8 @@
 package io.jumpmq.broker.queue.port;
 
 import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
 
 /**
  * The options of a consumer.
@@ -28,6 +30,15 @@ public record Subscription(
 
     /** The tag of a shovel that deletes itself begins with this. Such a shovel also gets messages from a paused queue. */
     public static final String ONE_TIME_SHOVEL_TAG_PREFIX = SHOVEL_TAG_PREFIX + "once-";
+
+    /** Refuses a tag that a client has chosen, if it would give the consumer a shovel's right to pass a pause. */
+    public static void requireUnreserved(String tag) {
+        if (tag.startsWith(ONE_TIME_SHOVEL_TAG_PREFIX)) {
+            throw new AmqpException(
+                    ReplyCode.ACCESS_REFUSED,
+                    "names that begin with '" + ONE_TIME_SHOVEL_TAG_PREFIX + "' are reserved for the broker's shovels");
+        }
+    }
 
     /** A subscription without the options for elastic queues. */
     public Subscription(String tag, boolean noAck, boolean exclusive, int prefetch, boolean needsCredit, int priority) {

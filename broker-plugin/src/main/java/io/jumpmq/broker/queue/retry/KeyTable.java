@@ -190,7 +190,9 @@ final class KeyTable implements Suspects.Turns {
             state.outage.retryWhenServed(state);
         }
         states.packed().setDue(state, !state.isPausedByOperator && state.position != KeyState.NO_MESSAGE);
-        ready.delayEnded(state.id, dueMillis, state.isPostponed && state.backOffs == 0);
+        // A back-off is not the key's own delay, and does not list it as stuck, so its message keeps its age.
+        boolean keepsAge = state.isPostponed && state.backOffs > 0;
+        ready.delayEnded(state.id, keepsAge ? Long.MIN_VALUE : dueMillis, state.isPostponed);
     }
 
     /** Notes that a key's failing or postponed message is delivered. */

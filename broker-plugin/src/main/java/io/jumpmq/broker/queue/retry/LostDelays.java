@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -22,6 +23,9 @@ final class LostDelays {
     /** The delays of the messages before this position are lost. */
     private long endPosition;
 
+    /** The delays begin anew at this time, which is when the queue first runs. */
+    private long beginMillis = QueueEntry.NEVER;
+
     private final Set<Long> early = new HashSet<>(0);
 
     LostDelays(QueueStorage storage) {
@@ -39,6 +43,24 @@ final class LostDelays {
         if (stuckKeys > EARLY_RETRIES && !hasFailed(entry)) {
             storage.annotate(entry, entry.message().header().with(HEADER, 1));
         }
+    }
+
+    /** When the delays have begun anew. The first call sets that time. */
+    long beginMillis(long nowMillis) {
+        beginMillis = Math.min(beginMillis, nowMillis);
+        return beginMillis;
+    }
+
+    /** Ends all delays that have not been restored yet. */
+    void endAll() {
+        beginMillis = 0;
+    }
+
+    /** Lets a message leave without its delay. Returns whether it may have had one. */
+    boolean end(LogListener.Stored stored) {
+        boolean hasFailed =
+                stored.deliveryCount() > 0 || stored.message().header().brokerHeader(HEADER) != null;
+        return stored.position() < endPosition && hasFailed && early.add(stored.position());
     }
 
     /** Whether a message may have lost its delay. */

@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param key null until the queue has read the message; only users who may read the queue may see it and the tenant
  * @param tenant null if the queue has no tenants, or has not read the message yet
+ * @param awaitedKey the key of the unsettled delivery that it waits for, which may only share its bucket; else null
  * @param isRequested whether a pause, a limit or a delay that someone has asked for explains the wait
- * @param isShrinking whether the queue's backlog is smaller than it was some seconds ago
+ * @param isShrinking whether the queue's backlog has last changed by getting smaller, and that was not long ago
  * @param isStandstill whether consumers have had room for a minute and got nothing, and no request explains that
  */
 @SuppressWarnings("ArrayRecordComponent") // The key is never changed, and these records are not compared.
@@ -18,6 +19,7 @@ public record LateMessage(
         byte @Nullable [] key,
         @Nullable String tenant,
         Obstacle waitsFor,
+        byte @Nullable [] awaitedKey,
         boolean isRequested,
         boolean isShrinking,
         boolean isStandstill) {

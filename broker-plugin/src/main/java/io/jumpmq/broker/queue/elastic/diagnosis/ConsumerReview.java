@@ -113,8 +113,8 @@ public final class ConsumerReview {
         if (!batching.isEmpty() && (interruptions.phase() == Phase.NONE || interruptions.phase() == Phase.RECOVERY)) {
             batching.keySet().removeAll(unacked.extendedConsumers());
             unacked.entries().filter(this::rulesOutBatches).forEach(entry -> batching.remove(entry.consumer()));
-            buckets.forEach(line -> {
-                String member = line.count() > 0 ? batching.remove(line.holder()) : null;
+            buckets.forEach(bucket -> {
+                String member = bucket.count() > 0 ? batching.remove(bucket.holder()) : null;
                 if (member != null) {
                     found.add(new ConsumerWarning(Kind.BATCH_ACKNOWLEDGEMENT, member));
                 }

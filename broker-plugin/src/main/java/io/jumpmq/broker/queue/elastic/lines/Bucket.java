@@ -136,6 +136,11 @@ public final class Bucket {
         return blockingKeys > 0;
     }
 
+    /** Whether such keys stop the lines of all its tenants. Each tenant could otherwise add one, and use more memory. */
+    public boolean isBlocked() {
+        return blockingKeys > 1;
+    }
+
     /** The number of its {@link PackedMessages}. */
     int packed() {
         return packed;

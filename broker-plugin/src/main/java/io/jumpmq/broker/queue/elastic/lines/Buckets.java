@@ -58,7 +58,7 @@ public final class Buckets {
             BiConsumer<KeyLine, BucketEntry> mover) {
         this.size = settings.buckets();
         this.pages = new Bucket[BucketInts.pageCount(size)][];
-        this.unsorted = new Sorting(table, capacities.lines());
+        this.unsorted = new Sorting(table, capacities.lines(), hasKeyMemory);
         this.parked = new ParkedKeys(new PackedMessages(this), hasKeyMemory, mover);
         this.order = new OrderRule(turns.pool(), gets, parked, capacities.keysInFlight());
         adopt(settings);
@@ -266,10 +266,10 @@ public final class Buckets {
         Bucket bucket = ofKey(hash);
         KeyLine own = parked.lineOf(hash);
         parked.park(bucket, hash);
-        if (own != null) {
-            place(own.shared());
-        } else if (searches) {
+        if (bucket.isBlocked() || (own == null && searches)) {
             place(bucket);
+        } else if (own != null) {
+            place(own.shared());
         }
     }
 
@@ -458,7 +458,7 @@ public final class Buckets {
 
     private boolean assign(Bucket bucket, long nowMillis) {
         Owner member = assigned.apply(bucket.number());
-        return member != null && member.lends()
+        return (member != null && member.lends())
                 ? bucket.assign(turns.pool(), member, nowMillis)
                 : bucket.assign(member, null, nowMillis);
     }

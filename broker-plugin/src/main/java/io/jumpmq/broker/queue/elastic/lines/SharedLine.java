@@ -194,12 +194,12 @@ public final class SharedLine extends MessageLine {
 
     /** Whether a parked key stops it. */
     public boolean isBlocked() {
-        return blockedBy != null;
+        return blockedBy != null || bucket.isBlocked();
     }
 
     /** Whether its oldest message cannot be read, or a key blocks it. */
     public boolean isStopped() {
-        return blockedBy != null || front().isAtUnreadable();
+        return isBlocked() || front().isAtUnreadable();
     }
 
     // The remaining methods apply where each key has one delivery at a time.

@@ -5,6 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,8 +27,12 @@ public final class Sorting {
     /** A tenant's share of the lines is at least this many. */
     private static final int MIN_SHARE = 4;
 
+    /** The capacity is divided by this while the memory for keys is used up. */
+    private static final int SHORTAGE_DIVISOR = 16;
+
     private final LineTable table;
-    private final int maxLines;
+    private final int capacity;
+    private final BooleanSupplier hasKeyMemory;
 
     /** The messages whose tenants are not known yet. */
     private final UnsortedLine common = new UnsortedLine();
@@ -41,10 +46,11 @@ public final class Sorting {
     /** Those that have. They continue when one of their shared lines is empty, or the queue has fewer than its limit. */
     private final Set<UnsortedLine> overShare = new LinkedHashSet<>(0);
 
-    /** @param maxLines once the queue has this many shared lines, only a tenant with less than an equal share gets more */
-    Sorting(LineTable table, int maxLines) {
+    /** @param capacity once the queue has this many shared lines, only a tenant with less than an equal share gets more */
+    Sorting(LineTable table, int capacity, BooleanSupplier hasKeyMemory) {
         this.table = table;
-        this.maxLines = maxLines;
+        this.capacity = capacity;
+        this.hasKeyMemory = hasKeyMemory;
     }
 
     public UnsortedLine common() {
@@ -75,8 +81,13 @@ public final class Sorting {
         return isNewcomer && ownLines(common) <= 0 ? common : ownLines(own) <= 0 ? own : null;
     }
 
+    /** The lines share the memory of the parked keys, behind which they would otherwise pile up until the memory alarm. */
+    private int maxLines() {
+        return hasKeyMemory.getAsBoolean() ? capacity : Math.max(2, capacity / SHORTAGE_DIVISOR);
+    }
+
     private int freeLines() {
-        return maxLines - table.lineCount();
+        return maxLines() - table.lineCount();
     }
 
     /**
@@ -84,6 +95,7 @@ public final class Sorting {
      * may leave it, each of which takes memory.
      */
     private int ownLines(UnsortedLine of) {
+        int maxLines = maxLines();
         int share = Math.max(Math.min(MIN_SHARE, maxLines), maxLines / Math.max(1, table.tenantCount()));
         return (of == common ? maxLines : share) - of.busyLines();
     }

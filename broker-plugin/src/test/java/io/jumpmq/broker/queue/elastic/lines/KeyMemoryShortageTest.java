@@ -107,6 +107,19 @@ class KeyMemoryShortageTest {
     }
 
     @Test
+    void aSecondSuchKeyStopsTheLinesOfAllTenantsInItsBucket() {
+        publish(healthy);
+        buckets.park(failing, false);
+        assertThat(next()).isEqualTo(healthy);
+
+        buckets.park(alsoFailing, false);
+        assertThat(next()).isNull();
+
+        buckets.unpark(failing);
+        assertThat(next()).isEqualTo(healthy);
+    }
+
+    @Test
     void olderMessagesOfOtherKeysStillLeave() {
         publish(healthy);
         publish(failing);
