@@ -8,6 +8,7 @@ import io.jumpmq.plugin.PublishedMessage;
 import io.jumpmq.plugin.Router;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -85,36 +86,60 @@ public final class TopicExchange implements ExchangeType {
 
         @Override
         public void route(PublishedMessage message, byte[] routingKey, Consumer<Destination> found) {
-            match(root, words(routingKey), 0, found);
+            match(root, words(routingKey), 0, null, found);
         }
 
-        private static void match(@Nullable Node node, List<KeyBytes> words, int depth, Consumer<Destination> found) {
+        /**
+         * Visits each node at most once for each depth, so a match costs at most words times nodes.
+         *
+         * @param tried for each {@code #} that follows another, the lowest depth from which the rest of the key has been
+         *     tried. Null before the first {@code #}, where only one depth can reach a node
+         */
+        private static void match(
+                @Nullable Node node,
+                List<KeyBytes> words,
+                int depth,
+                @Nullable Map<Node, Integer> tried,
+                Consumer<Destination> found) {
             if (node == null) {
                 return;
             }
             Node any = node.children.get(ANY_WORDS);
             if (any != null) {
-                matchAny(any, words, depth, found);
+                matchAny(any, words, depth, tried, found);
             }
             if (depth == words.size()) {
                 node.destinations.addTo(found);
                 return;
             }
-            match(node.children.get(ONE_WORD), words, depth + 1, found);
+            match(node.children.get(ONE_WORD), words, depth + 1, tried, found);
             KeyBytes word = words.get(depth);
             if (!word.equals(ONE_WORD) && !word.equals(ANY_WORDS)) {
-                match(node.children.get(word), words, depth + 1, found);
+                match(node.children.get(word), words, depth + 1, tried, found);
             }
         }
 
         /** Continues after a {@code #}, which may match any number of the remaining words. */
-        private static void matchAny(Node any, List<KeyBytes> words, int depth, Consumer<Destination> found) {
+        private static void matchAny(
+                Node any,
+                List<KeyBytes> words,
+                int depth,
+                @Nullable Map<Node, Integer> tried,
+                Consumer<Destination> found) {
+            int beyondKey = words.size() + 1;
+            int end = tried == null ? beyondKey : tried.getOrDefault(any, beyondKey);
+            if (tried != null && depth < end) {
+                tried.put(any, depth);
+            }
             if (any.children.isEmpty()) {
-                any.destinations.addTo(found); // The pattern ends here, so the # matches all remaining words.
+                if (end == beyondKey) {
+                    any.destinations.addTo(found); // The pattern ends here, so the # matches all remaining words.
+                }
                 return;
             }
-            for (int rest = depth; rest <= words.size(); rest++) {
-                match(any, words, rest, found);
+            Map<Node, Integer> triedBelow = tried == null ? new HashMap<>() : tried;
+            for (int rest = depth; rest < end; rest++) {
+                match(any, words, rest, triedBelow, found);
             }
         }
 

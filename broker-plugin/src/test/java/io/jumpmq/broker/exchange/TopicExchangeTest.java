@@ -11,11 +11,14 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Compares topic routing with a naive model that matches every pattern. */
@@ -64,9 +67,32 @@ class TopicExchangeTest {
         }
     }
 
+    /** A search that backtracks reaches a pattern's end once for each way to match it, which is astronomically often here. */
+    @Test
+    void aPatternWithManyWildcardsIsMatchedOnlyOnce() {
+        for (long seed = 0; seed < 200; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            String pattern = random.ints(random.nextInt(2, 100), 0, 4)
+                    .mapToObj(List.of("#", "#", "a", "*")::get)
+                    .collect(Collectors.joining("."));
+            byte[] key = String.join(".", Collections.nCopies(128, "a")).getBytes(UTF_8);
+            Router router = new TopicExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
+            router.bind(new BindingRecord(new Queue(0), pattern, FieldTable.EMPTY));
+            String label = "seed " + seed + ", pattern " + pattern;
+            AtomicInteger matches = new AtomicInteger();
+
+            router.route(
+                    new Message("x", key, BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]),
+                    key,
+                    found -> assertThat(matches.incrementAndGet()).as(label).isOne());
+
+            assertThat(matches).as(label).hasValue(pattern.contains("#") ? 1 : 0);
+        }
+    }
+
     private static String words(SplittableRandom random, int kinds) {
         List<String> words = new ArrayList<>();
-        int count = random.nextInt(5);
+        int count = random.nextInt(7);
         for (int i = 0; i < count; i++) {
             words.add(WORDS.get(random.nextInt(kinds)));
         }
