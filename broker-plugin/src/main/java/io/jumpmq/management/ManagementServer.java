@@ -37,6 +37,7 @@ import io.undertow.server.handlers.resource.ResourceHandler;
 import io.undertow.util.AttachmentKey;
 import io.undertow.util.Headers;
 import io.undertow.util.HttpString;
+import io.undertow.util.Methods;
 import io.undertow.util.PathTemplateMatch;
 import io.undertow.util.SameThreadExecutor;
 import io.undertow.util.StatusCodes;
@@ -167,7 +168,21 @@ public final class ManagementServer implements AutoCloseable {
 
     private HttpHandler handler(Site its) {
         HttpHandler all = root(its);
-        return prefix.isEmpty() ? all : new PathHandler().addPrefixPath(prefix, all);
+        HttpHandler prefixed = prefix.isEmpty() ? all : new PathHandler().addPrefixPath(prefix, all);
+        return exchange -> {
+            restoreSemicolons(exchange);
+            prefixed.handleRequest(exchange);
+        };
+    }
+
+    /** Undertow cuts each segment of the path at a semicolon. The rest of a name would address another object. */
+    private static void restoreSemicolons(HttpServerExchange exchange) {
+        String uri = exchange.getRequestURI();
+        if (uri.indexOf(';') >= 0) {
+            String path = exchange.isHostIncludedInRequestURI() ? uri.replaceFirst("^[^/]*//[^/]*", "") : uri;
+            exchange.setRequestPath(path);
+            exchange.setRelativePath(path);
+        }
     }
 
     /** Manages this node from now on. */
@@ -311,6 +326,10 @@ public final class ManagementServer implements AutoCloseable {
                     exchange.setRelativePath(path.substring(0, path.length() - 1));
                 }
                 api.handleRequest(exchange);
+            } else if (path.equals("/") && exchange.getRequestMethod().equals(Methods.OPTIONS)) {
+                // HAProxy's default health check.
+                exchange.getResponseHeaders().put(Headers.ALLOW, "GET, HEAD, OPTIONS");
+                HttpTransfer.of(exchange).send();
             } else {
                 exchange.getResponseHeaders().put(Headers.CACHE_CONTROL, "no-cache");
                 pages.handleRequest(exchange);

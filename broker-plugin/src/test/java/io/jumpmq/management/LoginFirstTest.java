@@ -48,6 +48,11 @@ class LoginFirstTest {
     }
 
     @Test
+    void aLoadBalancersCheckOfTheRootNeedsNoLogin() throws IOException {
+        assertThat(status("OPTIONS / HTTP/1.0\r\n\r\n")).isEqualTo(200);
+    }
+
+    @Test
     void everyRequestWithoutAValidLoginGets401() throws IOException {
         for (String line : List.of(
                 "GET /api/overview",
