@@ -8,6 +8,7 @@ import com.nimbusds.jose.JWSObject;
 import com.nimbusds.jose.crypto.factories.DefaultJWSVerifierFactory;
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.KeyConverter;
+import com.nimbusds.jose.jwk.KeyOperation;
 import com.nimbusds.jose.jwk.KeyType;
 import com.nimbusds.jose.jwk.KeyUse;
 import io.jumpmq.text.TextFile;
@@ -126,7 +127,8 @@ public final class Provider {
     private static boolean fits(JWK key, JWSAlgorithm algorithm) {
         return key.getKeyType().equals(KeyType.forAlgorithm(algorithm))
                 && (key.getAlgorithm() == null || key.getAlgorithm().equals(algorithm))
-                && (key.getKeyUse() == null || key.getKeyUse().equals(KeyUse.SIGNATURE));
+                && (key.getKeyUse() == null || key.getKeyUse().equals(KeyUse.SIGNATURE))
+                && (key.getKeyOperations() == null || key.getKeyOperations().contains(KeyOperation.VERIFY));
     }
 
     private static boolean hasSigned(JWK key, JWSObject jwt) {

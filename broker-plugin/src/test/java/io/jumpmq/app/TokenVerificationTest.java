@@ -15,7 +15,9 @@ import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.jwk.Curve;
 import com.nimbusds.jose.jwk.ECKey;
 import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.KeyOperation;
 import com.nimbusds.jose.jwk.OctetSequenceKey;
+import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import io.jumpmq.security.Authenticator.Outcome;
 import io.jumpmq.security.Backend;
@@ -29,6 +31,7 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -148,6 +151,20 @@ class TokenVerificationTest {
         granted(fresh);
         advance(300);
         await().until(() -> backend.verify(fresh).join().user() == null);
+    }
+
+    @Test
+    void aKeyThatListsItsOperationsMustListVerify() throws Exception {
+        issuer.publish(new RSAKey.Builder(KEY)
+                .keyOperations(Set.of(KeyOperation.ENCRYPT))
+                .build());
+        assertRefused(issuer.token(), "does not match");
+
+        issuer.publish(new RSAKey.Builder(KEY)
+                .keyOperations(Set.of(KeyOperation.VERIFY))
+                .build());
+        configure();
+        granted(issuer.token());
     }
 
     @Test
