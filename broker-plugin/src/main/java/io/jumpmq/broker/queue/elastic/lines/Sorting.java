@@ -83,7 +83,7 @@ public final class Sorting {
 
     /** The lines share the memory of the parked keys, behind which they would otherwise pile up until the memory alarm. */
     private int maxLines() {
-        return hasKeyMemory.getAsBoolean() ? capacity : Math.max(2, capacity / SHORTAGE_DIVISOR);
+        return hasKeyMemory.getAsBoolean() ? capacity : capacity / SHORTAGE_DIVISOR;
     }
 
     private int freeLines() {
@@ -95,9 +95,8 @@ public final class Sorting {
      * may leave it, each of which takes memory.
      */
     private int ownLines(UnsortedLine of) {
-        int maxLines = maxLines();
-        int share = Math.max(Math.min(MIN_SHARE, maxLines), maxLines / Math.max(1, table.tenantCount()));
-        return (of == common ? maxLines : share) - of.busyLines();
+        int share = Math.max(Math.min(MIN_SHARE, capacity), maxLines() / Math.max(1, table.tenantCount()));
+        return (of == common ? capacity : share) - of.busyLines();
     }
 
     /** Reindexes a line that has gained or lost messages. */
