@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An operator moves messages from the paused queue {@code work} to {@code target}, while nobody else gets any. */
+/** An operator moves messages from the paused queue {@code work} to {@code target}, while clients get none. */
 class PausedMovesTest extends KeyScenario {
     private static final String QUEUE = "queues/%2F/work";
     private static final String SHOVELS = "parameters/shovel/%2F/";

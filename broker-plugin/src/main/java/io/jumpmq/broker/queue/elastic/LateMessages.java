@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds an elastic queue's {@link LateMessage}. It measures only waits, and knows no cause but those that the
- * {@link DeliveryRule} names, so it also sees a stall that nobody has foreseen. It costs O(tenants) while a message is late.
+ * {@link DeliveryRule} names, so it also sees a stall that no other verdict covers. It costs O(tenants) while a message is late.
  */
 final class LateMessages {
     private static final long STANDSTILL_MILLIS = 60_000;

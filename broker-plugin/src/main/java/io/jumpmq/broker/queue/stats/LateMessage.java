@@ -3,13 +3,13 @@ package io.jumpmq.broker.queue.stats;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The oldest message of an elastic queue that has waited for {@link #LATE_MILLIS} or longer. A wait that nobody has asked for
+ * The oldest message of an elastic queue that has waited for {@link #LATE_MILLIS} or longer. A wait that no operator or worker has asked for
  * goes first, so that a paused tenant hides no stall.
  *
  * @param key null until the queue has read the message; only users who may read the queue may see it and the tenant
  * @param tenant null if the queue has no tenants, or has not read the message yet
  * @param awaitedKey the key of the unsettled delivery that it waits for, which may only share its bucket; else null
- * @param isRequested whether a pause, a limit or a delay that someone has asked for explains the wait
+ * @param isRequested whether a pause, a limit or a delay that an operator or a worker has asked for explains the wait
  * @param isShrinking whether the queue's backlog has last changed by getting smaller, and that was not long ago
  * @param isStandstill whether consumers have had room for a minute and got nothing, and no request explains that
  */
