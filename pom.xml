@@ -50,7 +50,7 @@
     <!-- When -Pquick builds the two jars, and compares their API with the last release. -->
     <quick.api.phase>process-classes</quick.api.phase>
 
-    <amqp-client.version>5.38.0</amqp-client.version>
+    <amqp-client.version>5.39.0</amqp-client.version>
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -62,6 +62,8 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.1</jackson.version>
     <jcstress.version>0.16</jcstress.version>
+    <jboss-logging.version>3.6.3.Final</jboss-logging.version>
+    <jboss-threads.version>3.12.0</jboss-threads.version>
     <jctools.version>4.0.7</jctools.version>
     <jib.version>0.28.1</jib.version>
     <jmh.version>1.37</jmh.version>
@@ -71,7 +73,8 @@
     <micrometer.version>1.18.1</micrometer.version>
     <microraft.version>0.9</microraft.version>
     <netty.version>4.2.22.Final</netty.version>
-    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
+    <netty-tcnative.version>2.0.87.Final</netty-tcnative.version>
+    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
@@ -79,12 +82,11 @@
     <proton-j.version>0.35.0</proton-j.version>
     <qpid-jms-client.version>2.7.0</qpid-jms-client.version>
     <rabbitmq-amqp10-client.version>1.1.0</rabbitmq-amqp10-client.version>
-    <!-- In 1.6.30, Roaring64NavigableMap.last() can throw after andNot(), which ends a leader. DifferenceTest shows it. -->
-    <roaringbitmap.version>1.3.0</roaringbitmap.version>
+    <roaringbitmap.version>1.8.0</roaringbitmap.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <smallrye-common.version>2.14.0</smallrye-common.version>
+    <smallrye-common.version>2.21.1</smallrye-common.version>
     <undertow.version>2.4.4.Final</undertow.version>
-    <wildfly-common.version>1.5.4.Final</wildfly-common.version>
+    <wildfly-common.version>2.0.1</wildfly-common.version>
     <xnio.version>3.8.17.Final</xnio.version>
 
     <assembly-plugin.version>3.7.1</assembly-plugin.version>
@@ -140,6 +142,13 @@
         <scope>import</scope>
       </dependency>
       <dependency>
+        <groupId>io.smallrye.common</groupId>
+        <artifactId>smallrye-common-bom</artifactId>
+        <version>${smallrye-common.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
         <groupId>io.jumpmq</groupId>
         <artifactId>exchange-core</artifactId>
         <version>${project.version}</version>
@@ -190,6 +199,23 @@
         <version>${spring-amqp.version}</version>
       </dependency>
       <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-tcnative-classes</artifactId>
+        <version>${netty-tcnative.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-tcnative-boringssl-static</artifactId>
+        <version>${netty-tcnative.version}</version>
+        <classifier>linux-x86_64</classifier>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-tcnative-boringssl-static</artifactId>
+        <version>${netty-tcnative.version}</version>
+        <classifier>linux-aarch_64</classifier>
+      </dependency>
+      <dependency>
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus-jose-jwt.version}</version>
@@ -234,16 +260,21 @@
         <artifactId>undertow-core</artifactId>
         <version>${undertow.version}</version>
       </dependency>
-      <!-- Undertow and XNIO ask for different versions of these two, and Maven 4 would choose others than Maven 3. -->
+      <!-- Undertow and XNIO ask for different, older versions of these three, and Maven 4 would choose others than Maven 3. -->
       <dependency>
         <groupId>org.wildfly.common</groupId>
         <artifactId>wildfly-common</artifactId>
         <version>${wildfly-common.version}</version>
       </dependency>
       <dependency>
-        <groupId>io.smallrye.common</groupId>
-        <artifactId>smallrye-common-constraint</artifactId>
-        <version>${smallrye-common.version}</version>
+        <groupId>org.jboss.logging</groupId>
+        <artifactId>jboss-logging</artifactId>
+        <version>${jboss-logging.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jboss.threads</groupId>
+        <artifactId>jboss-threads</artifactId>
+        <version>${jboss-threads.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jboss.xnio</groupId>

@@ -277,7 +277,6 @@
                     <exclude>%regex[io/netty/channel/(group|local|oio|pool|socket/oio)/.*]</exclude>
                     <exclude>%regex[io/netty/handler/(ipfilter|pcap|stream|traffic|codec/(compression|marshalling|protobuf|serialization))/.*]</exclude>
                     <exclude>%regex[io/prometheus/metrics/core/metrics/.*]</exclude>
-                    <exclude>%regex[io/smallrye/common/function/.*]</exclude>
                     <exclude>%regex[io/undertow/(.+/(accesslog|ajp|mod_cluster)|client/http|security/(handlers|impl)|websockets/client)/.*]</exclude>
                     <exclude>%regex[org/jctools/(maps/|.+/(unpadded/|Mpmc|Sp[ms]c)|queues/(Base|Mpsc)).*]</exclude>
                     <exclude>%regex[org/(roaringbitmap/art|wildfly/common/iteration|xnio/streams)/.*]</exclude>
