@@ -153,6 +153,32 @@ final class IndexBlock {
         live--;
     }
 
+    /** The number of its messages. */
+    int live() {
+        return live;
+    }
+
+    /** Reports the space of all its messages, with one call for each run of them in the same segment. */
+    void free(QueueIndex.Freed freed) {
+        long runPlace = QueueIndex.NOWHERE;
+        int runBytes = 0;
+        for (int slot = 0; slot < slots; slot++) {
+            long place = places[slot];
+            if (place == QueueIndex.NOWHERE) {
+                continue;
+            }
+            if (runBytes > 0 && place >>> Integer.SIZE != runPlace >>> Integer.SIZE) {
+                freed.freed(runPlace, runBytes);
+                runBytes = 0;
+            }
+            runPlace = place;
+            runBytes += size(slot);
+        }
+        if (runBytes > 0) {
+            freed.freed(runPlace, runBytes);
+        }
+    }
+
     boolean isWasteful() {
         return capacity() > MIN_SLOTS && capacity() - live > capacity() / TOLERATED_WASTE;
     }

@@ -25,14 +25,12 @@ public final class MessageIndex {
     /** How many bytes {@link #readPriorities} reads at a time. */
     private static final int READ_BYTES = 1 << 20;
 
-    private static final int REMOVED_AT_ONCE = 32;
-
     private final SegmentTable segments;
     private final Map<Long, QueueIndex> queues = new ConcurrentHashMap<>();
     private final Quarantine quarantine = new Quarantine();
     private final AssignmentTables tables = new AssignmentTables();
     private final ReplicaProgress progress = new ReplicaProgress();
-    private final QueueIndex.Replaced free = this::free;
+    private final QueueIndex.Freed free = this::free;
     private long liveBytes;
     private boolean stoppedInOrder;
 
@@ -228,29 +226,9 @@ public final class MessageIndex {
 
     /** Removes a queue's messages in a range of positions, and returns whether there were any. */
     boolean removeRange(long queue, long first, long last) {
+        quarantine.removeRange(queue, first, last);
         QueueIndex index = queues.get(queue);
-        if (index == null) {
-            return false;
-        }
-        int before = index.count();
-        long[] some = new long[REMOVED_AT_ONCE];
-        int[] count = {REMOVED_AT_ONCE};
-        while (count[0] == REMOVED_AT_ONCE) {
-            count[0] = 0;
-            index.visit(first, (position, place, size, body) -> {
-                if (position > last) {
-                    return false;
-                }
-                free(place, size);
-                some[count[0]++] = position;
-                return count[0] < REMOVED_AT_ONCE;
-            });
-            for (int i = 0; i < count[0]; i++) {
-                index.remove(some[i]);
-                quarantine.remove(queue, some[i]);
-            }
-        }
-        return index.count() < before;
+        return index != null && index.removeRange(first, last, free);
     }
 
     /** Removes a queue with all its messages. */
@@ -260,10 +238,7 @@ public final class MessageIndex {
         progress.remove(queue);
         QueueIndex index = queues.remove(queue);
         if (index != null) {
-            index.visit(0, (position, place, size, body) -> {
-                free(place, size);
-                return true;
-            });
+            index.free(free);
         }
     }
 

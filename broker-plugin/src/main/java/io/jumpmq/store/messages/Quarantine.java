@@ -57,10 +57,16 @@ public final class Quarantine {
     }
 
     void remove(long queue, long position) {
-        TreeMap<Long, DamagedMessage> ofQueue = count == 0 ? null : byQueue.get(queue);
-        if (ofQueue != null && ofQueue.remove(position) != null) {
+        removeRange(queue, position, position);
+    }
+
+    void removeRange(long queue, long first, long last) {
+        TreeMap<Long, DamagedMessage> ofQueue = count == 0 || last < first ? null : byQueue.get(queue);
+        Map<Long, DamagedMessage> removed = ofQueue == null ? Map.of() : ofQueue.subMap(first, true, last, true);
+        if (!removed.isEmpty()) {
+            news.removeIf(message -> message.queue() == queue && removed.containsKey(message.position()));
+            removed.clear();
             byQueue.values().removeIf(Map::isEmpty);
-            news.removeIf(message -> message.queue() == queue && message.position() == position);
             changed();
         }
     }

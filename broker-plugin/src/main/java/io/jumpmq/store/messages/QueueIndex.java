@@ -3,13 +3,13 @@ package io.jumpmq.store.messages;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Priorities;
 import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Map;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +39,7 @@ public final class QueueIndex {
      * The {@link DeliveryState} of messages that were requeued, await dead-lettering or were annotated. Most queues
      * have none.
      */
-    private @Nullable Map<Long, Integer> deliveryCounts;
+    private @Nullable NavigableMap<Long, Integer> deliveryCounts;
 
     private int count;
     private long changes;
@@ -63,10 +63,10 @@ public final class QueueIndex {
         boolean visit(long position, long place, int size, int bodyBytes);
     }
 
-    /** Receives the previous location and record size of a message that is moved. */
+    /** Receives the space that moved or removed messages have left in the segment of a location. */
     @FunctionalInterface
-    interface Replaced {
-        void replaced(long place, int size);
+    interface Freed {
+        void freed(long place, int bytes);
     }
 
     public int count() {
@@ -102,14 +102,14 @@ public final class QueueIndex {
     }
 
     /** Adds or moves a message. Returns true if the position was free. */
-    boolean put(long position, long place, int size, int body, Replaced replaced) {
+    boolean put(long position, long place, int size, int body, Freed freed) {
         IndexBlock block = block(position);
         if (block == null) {
             block = addBlock(IndexBlock.baseOf(position));
         }
         int slot = block.find(position);
         if (slot != IndexBlock.NO_SLOT) {
-            replaced.replaced(block.place(slot), block.size(slot));
+            freed.freed(block.place(slot), block.size(slot));
             block.locate(slot, place, size, body);
             return false;
         }
@@ -149,6 +149,53 @@ public final class QueueIndex {
             deliveryCounts.remove(position);
         }
         changed();
+    }
+
+    /**
+     * Removes the messages in a range of positions, and returns whether there were any. It drops whole blocks without a
+     * search for each message, so that a purge of millions takes only milliseconds.
+     */
+    boolean removeRange(long first, long last, Freed freed) {
+        int before = count;
+        long firstBase = IndexBlock.baseOf(Math.max(0, first));
+        boolean dropsBlocks = false;
+        for (IndexBlock block : last < firstBase
+                ? List.<IndexBlock>of()
+                : List.copyOf(blocks.subMap(firstBase, true, last, true).values())) {
+            if (first <= block.base && last - block.base >= IndexBlock.POSITIONS - 1) {
+                block.free(freed);
+                count -= block.live();
+                blocks.remove(block.base);
+                recent = null;
+                dropsBlocks = true;
+            } else {
+                removeEach(block, first, last, freed);
+            }
+        }
+        if (dropsBlocks) {
+            thinned.removeIf(block -> !blocks.containsKey(block.base));
+            if (deliveryCounts != null) {
+                deliveryCounts.subMap(first, true, last, true).clear();
+            }
+        }
+        return count < before;
+    }
+
+    private void removeEach(IndexBlock partly, long first, long last, Freed freed) {
+        LongStream.Builder positions = LongStream.builder();
+        partly.visit(first, (block, slot, position) -> {
+            if (position <= last) {
+                freed.freed(block.place(slot), block.size(slot));
+                positions.add(position);
+            }
+            return position < last;
+        });
+        positions.build().forEach(this::remove);
+    }
+
+    /** Reports the space of all messages, because the queue is deleted. */
+    void free(Freed freed) {
+        blocks.values().forEach(block -> block.free(freed));
     }
 
     private void packLater(IndexBlock block) {
@@ -268,7 +315,7 @@ public final class QueueIndex {
         int unmarked = DeliveryState.withMark(fate, DeliveryState.UNMARKED);
         if (unmarked != 0) {
             if (deliveryCounts == null) {
-                deliveryCounts = new HashMap<>();
+                deliveryCounts = new TreeMap<>();
             }
             deliveryCounts.put(position, unmarked);
         } else if (deliveryCounts != null) {

@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.stored.LogListener.Recovered;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -43,12 +44,42 @@ class QueueIndexTest {
                         model.remove(position);
                     }
                 }
+
                 long from = BASE + random.nextInt(6000) - 1000;
+
                 assertThat(entries(subject, from))
                         .as("seed %d", seed)
                         .isEqualTo(List.copyOf(model.tailMap(from).values()));
                 assertThat(subject.count()).as("seed %d", seed).isEqualTo(model.size());
             }
+        }
+    }
+
+    @Test
+    void removingARangeFreesExactlyItsRecordsInEachSegment() {
+        for (long seed = 0; seed < 20; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            QueueIndex subject = new QueueIndex();
+            NavigableMap<Long, Entry> model = new TreeMap<>();
+            for (long position = BASE; position < BASE + 6000; position += random.nextInt(1, 3)) {
+                long place = ((position - BASE) / 700 << Integer.SIZE) + 8;
+                Entry entry = new Entry(position, place, 8 * random.nextInt(1, 99), 1, 0, Stored.NO_BUCKET);
+                model.put(position, entry);
+                subject.put(position, place, entry.size, 1, (old, size) -> {});
+            }
+            long first = BASE + random.nextInt(-500, 6000);
+            long last = first + random.nextInt(4000);
+            Map<Long, Integer> expected = new TreeMap<>();
+            Map<Long, Entry> range = model.subMap(first, true, last, true);
+            range.values().forEach(entry -> expected.merge(entry.place, entry.size, Integer::sum));
+            range.clear();
+
+            Map<Long, Integer> freed = new TreeMap<>();
+            subject.removeRange(first, last, (place, bytes) -> freed.merge(place, bytes, Integer::sum));
+
+            assertThat(freed).as("seed %d", seed).isEqualTo(expected);
+            assertThat(entries(subject, 0)).as("seed %d", seed).isEqualTo(List.copyOf(model.values()));
+            assertThat(subject.count()).isEqualTo(model.size());
         }
     }
 
