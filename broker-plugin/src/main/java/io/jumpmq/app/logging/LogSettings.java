@@ -100,11 +100,11 @@ public record LogSettings(Settings settings) {
         int count = settings.get(Options.LOG_ROTATION_COUNT);
         String compressed = settings.get(Options.LOG_ROTATION_COMPRESS) ? ".gz" : "";
         if (period.isEmpty() && size == 0) {
-            FileAppender<ILoggingEvent> plain = new FileAppender<>();
+            FileAppender<ILoggingEvent> plain = new LogFiles.Plain();
             plain.setFile(file.toString());
             return plain;
         }
-        RollingFileAppender<ILoggingEvent> rolling = new RollingFileAppender<>();
+        RollingFileAppender<ILoggingEvent> rolling = new LogFiles.Rolling();
         rolling.setFile(file.toString());
         rolling.setContext(context);
         if (period.isEmpty()) {

@@ -75,6 +75,23 @@ class LogSettingsTest {
                 .doesNotContain("quiet");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"log.file.level = info", "log.file.rotation.size = 1000000"})
+    void aFileThatWasRenamedOrDeletedIsOpenedAgain(String setting) throws IOException {
+        Logger logger = logger("log.console = false", "log.file = a.log", setting);
+        Path file = directory.resolve("a.log");
+        logger.info("first");
+
+        Path renamed = Files.move(file, directory.resolve("old"));
+        logger.info("second");
+        assertThat(renamed).content().contains("first").doesNotContain("second");
+        assertThat(file).content().contains("second");
+
+        Files.delete(file);
+        logger.info("third");
+        assertThat(file).content().contains("third");
+    }
+
     @Test
     void controlCharactersInAMessageCannotForgeALine() throws IOException {
         logger("log.console = false", "log.file = a.log")
