@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp10;
 
+import io.jumpmq.session.amqp10.types.Values;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
@@ -90,6 +91,8 @@ public final class FrameCodec {
         ReadableBuffer buffer = ReadableBuffer.ByteBufferReader.wrap(in.nioBuffer(index, length));
         decoder.setBuffer(buffer);
         try {
+            // Proton has no limit on nesting, and allocates arrays whose elements take no bytes in the frame.
+            Values.check(in.slice(index, length), Values.MAX_DEPTH);
             Object body = decoder.readObject();
             return new Frame(
                     channel,
@@ -97,7 +100,11 @@ public final class FrameCodec {
                     buffer.hasRemaining()
                             ? in.slice(index + length - buffer.remaining(), buffer.remaining())
                             : Unpooled.EMPTY_BUFFER);
-        } catch (DecodeException | IllegalArgumentException | IndexOutOfBoundsException | ClassCastException e) {
+        } catch (AmqpException
+                | DecodeException
+                | IllegalArgumentException
+                | IndexOutOfBoundsException
+                | ClassCastException e) {
             throw new AmqpException(ReplyCode.SYNTAX_ERROR, "cannot decode the frame body: " + e.getMessage());
         } catch (RuntimeException e) { // Proton's decoder can throw any runtime exception on bad input.
             throw new AmqpException(ReplyCode.SYNTAX_ERROR, "cannot decode the frame body: " + e);

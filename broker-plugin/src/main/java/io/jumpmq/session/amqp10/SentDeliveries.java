@@ -1,5 +1,7 @@
 package io.jumpmq.session.amqp10;
 
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
 import java.util.function.Consumer;
 import org.apache.qpid.proton.amqp.Binary;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
@@ -13,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class SentDeliveries {
     private static final long TOP_ID = 0xffff_ffffL;
+
+    /** The most sent ids that one range may cover. Proton takes some tens of milliseconds for them. */
+    private static final long MAX_RANGE = 10_000_000;
 
     private long highestId = -1;
     private @Nullable Top top;
@@ -49,7 +54,10 @@ final class SentDeliveries {
 
     private void pass(Disposition range, long first, long last, Consumer<Disposition> proton) {
         long end = Math.min(last, Math.min(highestId, TOP_ID - 1));
-        if (first <= end) {
+        if (end - first >= MAX_RANGE) {
+            throw new AmqpException(
+                    ReplyCode.NOT_ALLOWED, "a disposition may cover at most " + MAX_RANGE + " deliveries");
+        } else if (first <= end) {
             range.setFirst(UnsignedInteger.valueOf(first));
             range.setLast(UnsignedInteger.valueOf(end));
             proton.accept(range);

@@ -21,6 +21,12 @@ public final class Values {
      */
     public static final int MAX_DEPTH = 30;
 
+    /**
+     * The most values in one map or list, at all levels together. An AMQP 0-9-1 frame of the default size cannot hold more.
+     * Each reading of a message's headers takes time in proportion to it.
+     */
+    public static final int MAX_VALUES = 1 << 17;
+
     private Values() {}
 
     /** The error for a malformed value. */
@@ -69,10 +75,15 @@ public final class Values {
      * @param depth the remaining levels of nesting allowed
      */
     public static void check(ByteBuf in, int depth) {
-        check(in, type(in), depth);
+        check(in, type(in), depth, MAX_VALUES);
     }
 
-    private static void check(ByteBuf in, int type, int depth) {
+    /** Returns how many of the allowed values are left. */
+    private static int check(ByteBuf in, int type, int depth, int allowed) {
+        if (allowed == 0) {
+            throw malformed("more than " + MAX_VALUES + " values in one section");
+        }
+        int rest = allowed - 1;
         if (depth == 0) {
             throw malformed("values nested deeper than " + MAX_DEPTH);
         }
@@ -80,14 +91,14 @@ public final class Values {
         switch (type) {
             case TypeCode.LIST8, TypeCode.LIST32, TypeCode.MAP8, TypeCode.MAP32 -> {
                 for (int left = count(in, type); left > 0; left--) {
-                    check(in, depth - 1);
+                    rest = check(in, type(in), depth - 1, rest);
                 }
                 requireEnd(in, end);
             }
             case TypeCode.ARRAY8, TypeCode.ARRAY32 -> {
                 int left = count(in, type);
                 for (int items = type(in); left > 0; left--) {
-                    check(in, items, depth - 1);
+                    rest = check(in, items, depth - 1, rest);
                 }
                 requireEnd(in, end);
             }
@@ -133,6 +144,7 @@ public final class Values {
                     TypeCode.BINARY32 -> in.readerIndex(end);
             default -> throw unexpected("a value", type);
         }
+        return rest;
     }
 
     private static void requireEnd(ByteBuf in, int end) {

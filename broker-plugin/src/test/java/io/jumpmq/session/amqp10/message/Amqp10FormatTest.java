@@ -228,6 +228,15 @@ class Amqp10FormatTest {
     }
 
     @Test
+    void aSectionWithTooManyValuesIsRefused() {
+        // Message annotations whose one entry is a list of 200,000 nulls.
+        String annotations = "005372d1%08x00000002a30178d0%08x%08x".formatted(200_016, 200_004, 200_000);
+        byte[] message = HexFormat.of().parseHex(annotations + "40".repeat(200_000) + "005375a000");
+
+        assertThatThrownBy(() -> published(message)).hasMessageContaining("more than 131072 values");
+    }
+
+    @Test
     void nestingWithinTheLimitIsRead() {
         Object nested = "deep";
         for (int i = 1; i < Values.MAX_DEPTH - 1; i++) {
