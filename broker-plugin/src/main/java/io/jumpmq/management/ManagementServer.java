@@ -1,7 +1,5 @@
 package io.jumpmq.management;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.Broker;
 import io.jumpmq.management.api.ApiRoutes;
 import io.jumpmq.management.definitions.DefinitionResources;
@@ -43,8 +41,6 @@ import io.undertow.util.SameThreadExecutor;
 import io.undertow.util.StatusCodes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -170,19 +166,9 @@ public final class ManagementServer implements AutoCloseable {
         HttpHandler all = root(its);
         HttpHandler prefixed = prefix.isEmpty() ? all : new PathHandler().addPrefixPath(prefix, all);
         return exchange -> {
-            restoreSemicolons(exchange);
+            RawUrl.restoreSemicolons(exchange);
             prefixed.handleRequest(exchange);
         };
-    }
-
-    /** Undertow cuts each segment of the path at a semicolon. The rest of a name would address another object. */
-    private static void restoreSemicolons(HttpServerExchange exchange) {
-        String uri = exchange.getRequestURI();
-        if (uri.indexOf(';') >= 0) {
-            String path = exchange.isHostIncludedInRequestURI() ? uri.replaceFirst("^[^/]*//[^/]*", "") : uri;
-            exchange.setRequestPath(path);
-            exchange.setRelativePath(path);
-        }
     }
 
     /** Manages this node from now on. */
@@ -506,13 +492,13 @@ public final class ManagementServer implements AutoCloseable {
     private Call call(HttpServerExchange exchange) {
         PathTemplateMatch match = exchange.getAttachment(PathTemplateMatch.ATTACHMENT_KEY);
         Map<String, String> path = new LinkedHashMap<>();
-        match.getParameters().forEach((name, value) -> path.put(name, decoded(value, false)));
+        match.getParameters().forEach((name, value) -> path.put(name, RawUrl.decoded(value, false)));
         ObjectNames.resolveAll(site.node.broker().catalog(), match.getMatchedTemplate(), path);
         Map<String, Deque<String>> query = new LinkedHashMap<>();
         exchange.getQueryParameters().forEach((name, values) -> {
             Deque<String> all = new ArrayDeque<>();
-            values.forEach(value -> all.add(decoded(value, true)));
-            query.put(decoded(name, true), all);
+            values.forEach(value -> all.add(RawUrl.decoded(value, true)));
+            query.put(RawUrl.decoded(name, true), all);
         });
         Principal user = Objects.requireNonNull(exchange.getAttachment(USER));
         return new Call(
@@ -524,38 +510,6 @@ public final class ManagementServer implements AutoCloseable {
                 exchange.getRequestHeaders()::getFirst,
                 new byte[0],
                 workMemory.reservation(user));
-    }
-
-    /** Decodes percent-encoding, and refuses a result that is not valid UTF-8. */
-    private static String decoded(String text, boolean plusIsSpace) {
-        if (text.indexOf('%') < 0 && text.chars().allMatch(c -> c < 128 && c != '+')) {
-            return text;
-        }
-        byte[] raw = text.getBytes(UTF_8);
-        ByteBuffer bytes = ByteBuffer.allocate(raw.length);
-        for (int i = 0; i < raw.length; i++) {
-            if (raw[i] == '%') {
-                bytes.put((byte) hex(raw, i + 1));
-                i += 2;
-            } else {
-                bytes.put(raw[i] == '+' && plusIsSpace ? (byte) ' ' : raw[i]);
-            }
-        }
-        try {
-            return UTF_8.newDecoder().decode(bytes.flip()).toString();
-        } catch (CharacterCodingException e) {
-            throw HttpError.badRequest("the URL is not valid UTF-8");
-        }
-    }
-
-    private static int hex(byte[] raw, int at) {
-        int high = at + 1 < raw.length ? Character.digit(raw[at], 16) : -1;
-        int low = at + 1 < raw.length ? Character.digit(raw[at + 1], 16) : -1;
-        if (high < 0 || low < 0) {
-            throw HttpError.badRequest(
-                    "invalid percent-encoding in the URL: % must be followed by two hexadecimal digits");
-        }
-        return high << 4 | low;
     }
 
     /**
