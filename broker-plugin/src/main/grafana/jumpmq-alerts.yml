@@ -32,7 +32,16 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} serves no clients"
           description: "'jumpmq problems' and the node's log give the cause."
-          problems: out_of_service
+                    problems: out_of_service
+      - alert: JumpMqConnectionLimit
+        expr: jumpmq_problems{kind="connection_limit"} > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Node {{ $labels.instance }} refuses new connections"
+          description: "It has reached connection_max, or the limit on open files. 'jumpmq problems' says which. Look for an application that leaks connections."
+          problems: connection_limit
   - name: jumpmq-cluster
     rules:
       - alert: JumpMqTargetDown

@@ -338,6 +338,18 @@ tests:
       - expr: *firing
         eval_time: 25m
         exp_samples: [{labels: '{alertname="JumpMqNodeOutOfService"}', value: 1}]
+    - name: a node that keeps refusing connections is reported
+    interval: 1m
+    input_series:
+      - series: jumpmq_problems{job="mq", instance="n1", kind="connection_limit", severity="critical"}
+        values: 0 1 0 1x5
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="JumpMqConnectionLimit"}', value: 1}]
   - name: a queue that is behind is reported unless its backlog shrinks
     interval: 1m
     input_series:

@@ -896,6 +896,36 @@ const scenarios = {
     await window.close();
   },
 
+    async reservedCharacters(browser) {
+    const window = await Window.open(browser);
+    const {page} = window;
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    const name = 'plain;:/?#[]@!$&\'()*+,=%2F \\/../plain';
+    const objects = [['vhosts', 'plain'], ['users', 'plain'], ['queues', name, 'plain'], ['exchanges', name, 'plain']];
+    const bodies = {users: {password: 'x', tags: ''}, exchanges: {type: 'x-consistent-hash'}};
+    const twin = route => [...route.slice(0, -1), name];
+    for (const route of objects) {
+      await api('PUT', twin(route), bodies[route[0]] ?? {});
+      await api('PUT', route, bodies[route[0]] ?? {});
+    }
+    for (const [list, ...rest] of [['users', name], ['rings', name, name], ['exchanges', name, name], ['queues', name, name]]) {
+      await window.visit(list);
+      await page.locator(`#content a[href="#/${[list, ...rest].map(encodeURIComponent).join('/')}"]`).first().click();
+      await page.locator('#content h1', {hasText: name}).waitFor();
+    }
+    await choose(page, 'Purge or delete this queue');
+    await page.getByRole('button', {name: 'Delete…'}).click();
+    await confirmByName(page, name, 'Delete the queue');
+    await page.getByText(`Queue ${name} deleted.`).waitFor();
+    assert.deepStrictEqual((await api('GET', ['queues', name])).map(queue => queue.name), ['plain']);
+    for (const route of objects.slice(0, 2)) {
+      await api('DELETE', route);
+      await api('DELETE', twin(route));
+    }
+    await window.close();
+  },
+
   async administration(browser) {
     await declareRing('exported', {exported1: 2, exported2: 5});
     const window = await Window.open(browser);

@@ -27,6 +27,7 @@ import io.jumpmq.management.node.KeptObjects;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.NodeSettings;
 import io.jumpmq.security.LoginGuard;
+import io.jumpmq.session.ConnectionLimit;
 import io.jumpmq.session.Connections;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.DiskStore;
@@ -144,6 +145,7 @@ final class BrokerRecovery {
                 broker,
                 cluster == null ? Cluster.alone(self, broker.incarnation()) : cluster.cluster(),
                 memory,
+                new Connections(new ConnectionLimit(settings.maxConnections, loops.socketBudget(), clock::nowMillis)),
                 plugins.described(),
                 listening);
         return new RunningBroker(settings, loops, store, cluster, plugins, node, guard);
@@ -257,6 +259,7 @@ final class BrokerRecovery {
             Broker broker,
             Cluster cluster,
             MemoryBudget memory,
+            Connections connections,
             List<Node.Plugin> plugins,
             Supplier<List<Listener>> listening) {
         return new Node(
@@ -265,14 +268,13 @@ final class BrokerRecovery {
                 cluster,
                 clock,
                 broker,
-                new Connections(),
+                connections,
                 new Availability(),
                 new KeptObjects(),
                 memory,
                 settings.dataDirectory,
                 new NodeSettings(
                         settings.defaultQueueType,
-                        settings.maxConnections,
                         settings.cluster == null
                                 ? 1
                                 : settings.cluster.expectedSize().orElse(1),

@@ -7,6 +7,8 @@ import io.jumpmq.management.metrics.PrometheusServer;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Authenticator;
+import io.jumpmq.session.SocketBudget;
+import io.jumpmq.transport.ProcessDescriptors;
 import io.jumpmq.transport.Tls;
 import java.io.IOException;
 import java.util.List;
@@ -25,7 +27,7 @@ final class HttpServers implements AutoCloseable {
 
     private HttpServers(Node first, Authenticator authenticator, Control control, JumpMq.Builder settings)
             throws IOException {
-        this.threads = new HttpThreads();
+        this.threads = new HttpThreads(SocketBudget.httpShare(new ProcessDescriptors().limit()));
         this.first = first;
         this.authenticator = authenticator;
         this.control = control;

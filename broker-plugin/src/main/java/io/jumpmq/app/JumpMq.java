@@ -5,6 +5,7 @@ import io.jumpmq.app.cluster.ContactProbe;
 import io.jumpmq.app.cluster.Holdings;
 import io.jumpmq.app.logging.LogSettings;
 import io.jumpmq.app.startup.NodeName;
+import io.jumpmq.app.watchdog.BackgroundLog;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
@@ -174,6 +175,7 @@ public final class JumpMq implements AutoCloseable {
         String rabbitMqVersion = Options.DEFAULT_RABBITMQ_VERSION;
         boolean writesBehind = true;
         boolean proxyProtocol;
+        boolean keepsAlive = true;
         boolean shovelsConnect = true;
         final List<byte[]> definitions = new ArrayList<>();
 
@@ -192,6 +194,7 @@ public final class JumpMq implements AutoCloseable {
         Consumer<Throwable> onStoreFailure = failure -> {};
         Consumer<Throwable> onDefect = defect -> {};
         Consumer<Throwable> onFatal = failure -> {};
+        Consumer<String> onHang = reason -> BackgroundLog.write(() -> LOG.error("The broker hangs: {}", reason));
         CompletableFuture<?> givenUp = new CompletableFuture<>();
         long connectionMemoryBytes = Runtime.getRuntime().maxMemory() / 8;
         final Map<String, Command.PutUser> users = new LinkedHashMap<>();
@@ -231,6 +234,12 @@ public final class JumpMq implements AutoCloseable {
         /** Whether AMQP connections must begin with a PROXY protocol header, version 1 or 2; false by default. */
         public Builder proxyProtocol(boolean required) {
             proxyProtocol = required;
+            return this;
+        }
+
+        /** Whether AMQP connections use TCP keepalive; true by default. */
+        Builder keepAlive(boolean enabled) {
+            keepsAlive = enabled;
             return this;
         }
 
@@ -496,6 +505,12 @@ public final class JumpMq implements AutoCloseable {
          */
         Builder giveUpUpon(CompletableFuture<?> stop) {
             givenUp = stop;
+            return this;
+        }
+
+        /** Sets a listener that receives the reason when the broker hangs. By default the broker only logs it. */
+        Builder onHang(Consumer<String> listener) {
+            onHang = listener;
             return this;
         }
 
@@ -806,7 +821,8 @@ public final class JumpMq implements AutoCloseable {
 
     /**
      * Closes all client connections cleanly, and stops the broker. A call during the stop waits for it, and a later
-     * call does nothing.
+     * call does nothing. If one of the broker's threads is stuck, or the stop takes over a minute, the call returns
+     * although the data directory is still in use.
      */
     @Override
     public synchronized void close() {

@@ -134,6 +134,17 @@ record ListenerSettings(Settings settings, @Nullable String host) {
         return TlsLoader.load(settings, options.files(), options.tuning(), clients);
     }
 
+    /**
+     * Refuses clients' renegotiations if any listener's settings ask for that. Java has only one switch for the whole process,
+     * and reads it at the first TLS handshake.
+     */
+    static void limitRenegotiation(Settings settings) {
+        if (Stream.of(Options.TLS_OPTIONS, Options.MANAGEMENT.tls(), Options.PROMETHEUS.tls())
+                .anyMatch(tls -> !settings.get(tls.renegotiation()))) {
+            System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
+        }
+    }
+
     private void checkVerification(TlsOptions options) {
         if (!settings.isSet(options.authorities())) {
             throw new IllegalArgumentException(options.verify().key() + " = verify_peer needs "

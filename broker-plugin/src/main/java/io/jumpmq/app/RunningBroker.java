@@ -4,6 +4,8 @@ import io.jumpmq.app.cluster.Membership;
 import io.jumpmq.app.plugins.MissingPlugins;
 import io.jumpmq.app.plugins.Plugins;
 import io.jumpmq.app.startup.StartReport;
+import io.jumpmq.app.watchdog.BackgroundLog;
+import io.jumpmq.app.watchdog.Watchdog;
 import io.jumpmq.broker.shovel.Shovels;
 import io.jumpmq.management.api.IgnoredSettingsLog;
 import io.jumpmq.management.api.QueueEventLog;
@@ -16,6 +18,7 @@ import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.store.DiskStore;
+import io.jumpmq.store.disk.DiskStalls;
 import io.jumpmq.transport.AmqpServer;
 import io.jumpmq.transport.EventLoops;
 import java.io.IOException;
@@ -32,6 +35,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,8 +77,17 @@ final class RunningBroker implements AutoCloseable {
         this.plugins = plugins;
         this.node = node;
         this.alarms = new AlarmLog(node);
-        this.watchdog =
-                new Watchdog(node, store, cluster, settings.cluster != null && settings.cluster.pausesInMinority());
+        this.watchdog = new Watchdog(
+                node,
+                Stream.concat(
+                                loops.watched().stream(),
+                                Stream.ofNullable(store)
+                                        .map(its -> its.messages().watched()))
+                        .toList(),
+                store == null ? new DiskStalls() : store.stalls(),
+                cluster,
+                settings.cluster != null && settings.cluster.pausesInMinority(),
+                new StuckNode(settings.onHang));
         node.broker().listen(new ReplicationLog(node));
         node.broker().listen(new RingLog(node.broker().catalog()));
         IgnoredSettingsLog.follow(node.broker());
@@ -86,7 +99,6 @@ final class RunningBroker implements AutoCloseable {
                 node.broker(),
                 authenticator,
                 settings.connections,
-                settings.maxConnections,
                 new ServerProperties(node)::current,
                 node.connections());
         this.shovels = ShovelWiring.attach(settings, node, authenticator);
@@ -164,7 +176,8 @@ final class RunningBroker implements AutoCloseable {
         watchdog.start();
         report.at("starting the listeners");
         for (Listener listener : wanted) {
-            listeners.add(listener.at(server.listen(listener.address(), listener.tls(), settings.proxyProtocol)));
+            listeners.add(listener.at(
+                    server.listen(listener.address(), listener.tls(), settings.proxyProtocol, settings.keepsAlive)));
         }
         node.broker().queues().resumeExpiry();
         if (settings.routerRegion == null) {
@@ -178,13 +191,12 @@ final class RunningBroker implements AutoCloseable {
             node.broker().queues().interruptClients(true);
             shovels.setPaused(true);
             server.pause(reason + "; connect to another node");
-            // Log last, because writing the log may hang on a stalled disk.
-            LOG.info("Closing and refusing client connections: {}", reason);
+            BackgroundLog.write(() -> LOG.info("Closing and refusing client connections: {}", reason));
         }
 
         @Override
         public void resume() {
-            LOG.info("Accepting client connections");
+            BackgroundLog.write(() -> LOG.info("Accepting client connections"));
             node.broker().queues().interruptClients(false);
             server.resume();
             shovels.setPaused(false);
@@ -195,6 +207,24 @@ final class RunningBroker implements AutoCloseable {
             if (cluster != null) {
                 cluster.handOver();
             }
+        }
+    }
+
+    private final class StuckNode implements Watchdog.Actions {
+        private final Consumer<String> onHang;
+
+        StuckNode(Consumer<String> onHang) {
+            this.onHang = onHang;
+        }
+
+        @Override
+        public void disconnectClientsOf(Thread stuck) {
+            server.disconnectClientsOf(stuck);
+        }
+
+        @Override
+        public void hangs(String reason) {
+            onHang.accept(reason);
         }
     }
 
@@ -216,10 +246,14 @@ final class RunningBroker implements AutoCloseable {
         return List.copyOf(listeners);
     }
 
-    /** Closes the client connections, then the cluster links, the loops and the store. */
+    /** Stops the broker, or gives up if it is stuck; see {@link Watchdog#stop}. */
     @Override
     public void close() {
-        watchdog.close();
+        watchdog.stop(this::stopInOrder);
+    }
+
+    /** Closes the client connections, then the cluster links, the loops and the store. */
+    private void stopInOrder() {
         node.broker().queues().suspendExpiry();
         node.broker().queues().interruptClients(true);
         await(shovels.close(), "some shovels; their messages may arrive twice");

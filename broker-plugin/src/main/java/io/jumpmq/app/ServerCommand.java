@@ -54,6 +54,7 @@ import picocli.CommandLine.Option;
             "2:startup failed, or the node was removed from its cluster",
             "3:the disk failed, or the data directory was removed at runtime",
             "4:the JVM ran out of memory",
+            "5:a thread was stuck for 60 s, or the shutdown could not finish",
             "70:internal error"
         },
         footer = {
@@ -116,10 +117,12 @@ final class ServerCommand implements Callable<Integer> {
             RecentLog recent = new LogSettings(settings).apply();
             ContainerLimit.warnIfMissed();
             MessageSizes.warnIfLowered(settings);
+            ListenerSettings.limitRenegotiation(settings);
             broker = role.apply(builder(settings, host, System.getenv(), Resolver.SYSTEM))
                     .recentLog(recent::lines)
                     .localLogin(LocalLoginFiles.of(System.getenv()))
                     .giveUpUpon(process.stopped())
+                    .onHang(ServerProcess::haltHung)
                     .onDefect(defect -> process.end(defect instanceof ExcludedException ? REFUSED : DEFECT))
                     .start();
         } catch (UncheckedIOException e) {
@@ -242,7 +245,9 @@ final class ServerCommand implements Callable<Integer> {
                         settings.get(Options.HANDSHAKE_TIMEOUT),
                         settings.get(Options.SEND_TIMEOUT),
                         settings.get(Options.CONSUMER_TIMEOUT),
-                        settings.get(Options.OLD_ADDRESSES)));
+                        settings.get(Options.OLD_ADDRESSES),
+                        settings.find(Options.CONSUMER_MAX).orElse(0)))
+                .keepAlive(settings.get(Options.KEEPALIVE));
         boolean interval = settings.get(Options.STORE_SYNC).equals("interval");
         builder.dataDirectory(Path.of(settings.get(Options.DATA_DIRECTORY)))
                 .store(new StoreSettings(

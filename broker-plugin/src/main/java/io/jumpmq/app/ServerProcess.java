@@ -1,5 +1,7 @@
 package io.jumpmq.app;
 
+import io.jumpmq.app.watchdog.BackgroundLog;
+import io.jumpmq.app.watchdog.Watchdog;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -17,6 +19,9 @@ final class ServerProcess {
      * survive, as after a crash.
      */
     private static final long START_SECONDS = 5;
+
+    /** The exit code of a node that hangs. */
+    private static final int HUNG = 5;
 
     private final CompletableFuture<JumpMq> start = new CompletableFuture<>();
     private final CompletableFuture<Void> stop = new CompletableFuture<>();
@@ -61,7 +66,17 @@ final class ServerProcess {
         }
     }
 
+    /** Ends the process at once, so that a supervisor can restart it. */
+    static void haltHung(String reason) {
+        BackgroundLog.writeLast(() -> LOG.error(
+                "Exiting with code {}: {}. Confirmed messages are on disk, so start the node again", HUNG, reason));
+        Runtime.getRuntime().halt(HUNG);
+    }
+
     private void stop() {
+        // The watchdog limits only the broker's own steps, and not the waits for a lock or for the log before them.
+        CompletableFuture.delayedExecutor(Watchdog.STOP_LIMIT.toSeconds(), TimeUnit.SECONDS, Runnable::run)
+                .execute(() -> haltHung("the shutdown has taken " + Watchdog.STOP_LIMIT.toSeconds() + " s"));
         stop.complete(null);
         try {
             start.get(START_SECONDS, TimeUnit.SECONDS).close();

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.security.Permission.Operation;
@@ -13,6 +14,7 @@ import io.jumpmq.security.User;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -146,18 +148,28 @@ public record Authorization(
     /** Checks the user's topic permissions for a routing key. */
     public void requireTopic(ExchangeRecord exchange, Operation operation, String key) {
         if (user != null && exchange.isTopic() && !user.allowsTopic(vhost.name(), exchange.name(), operation, key)) {
-            throw new AmqpException(
-                    ReplyCode.ACCESS_REFUSED,
-                    operation.name().toLowerCase(Locale.ROOT) + " access to topic '" + key + "' in " + exchange
-                            + " refused for user '" + name + "'");
+            throw topicRefusal(exchange, operation, key);
         }
+    }
+
+    private AmqpException topicRefusal(ExchangeRecord exchange, Operation operation, String key) {
+        return new AmqpException(
+                ReplyCode.ACCESS_REFUSED,
+                operation.name().toLowerCase(Locale.ROOT) + " access to topic '" + key + "' in " + exchange
+                        + " refused for user '" + name + "'");
     }
 
     /** Checks the user's topic permissions for all routing keys of a message. */
     public void requireTopics(ExchangeRecord exchange, Message message) {
         requireTopic(exchange, Operation.WRITE, message.routingKeyText());
-        for (byte[] copy : VirtualHost.copies(message)) {
-            requireTopic(exchange, Operation.WRITE, new String(copy, UTF_8));
+        List<byte[]> copies = Routing.copies(message);
+        if (user != null && exchange.isTopic() && !copies.isEmpty()) {
+            List<String> keys =
+                    copies.stream().map(copy -> new String(copy, UTF_8)).toList();
+            String refused = user.refusedTopic(vhost.name(), exchange.name(), keys);
+            if (refused != null) {
+                throw topicRefusal(exchange, Operation.WRITE, refused);
+            }
         }
     }
 

@@ -3,6 +3,7 @@ package io.jumpmq.broker;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.fence.Route;
@@ -38,8 +39,8 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
     private final boolean isCopy;
     private final Function<Delivery, Message> prepare;
     private final QueueTarget queues;
-    private final VirtualHost.Routing routing = new VirtualHost.Routing();
-    private final VirtualHost.Routing rerouting = VirtualHost.Routing.uncounted();
+    private final Routing routing = new Routing();
+    private final Routing rerouting = Routing.uncounted();
 
     /**
      * Creates a target.
@@ -80,8 +81,9 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
     @Override
     public QueueTarget.Routed route(Delivery delivery, boolean isFirst) {
         Message message = RemainingTtl.detach(prepare.apply(delivery));
-        VirtualHost.Routing found = isFirst ? routing : rerouting;
+        Routing found = isFirst ? routing : rerouting;
         vhost.route(vhost.requireExchange(message.exchange()), message, found);
+        firehose.from().countWork(found.steps());
         Route route = Route.of(broker.catalog().routingVersion(), found);
         Message keyed = withOwnKey(message, delivery.message(), found.queues());
         return new QueueTarget.Routed(isCopy ? exempt(keyed, route, found.queues()) : keyed, route.targets());

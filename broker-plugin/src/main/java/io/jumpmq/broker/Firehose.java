@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
@@ -52,7 +53,7 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
 
     private Map<String, @Nullable Object> headers(Message message) {
         List<Object> keys = new ArrayList<>(List.of(message.routingKeyText()));
-        VirtualHost.copies(message).forEach(key -> keys.add(new String(key, UTF_8)));
+        Routing.copies(message).forEach(key -> keys.add(new String(key, UTF_8)));
         Map<String, @Nullable Object> headers = new LinkedHashMap<>();
         headers.put("exchange_name", message.exchange());
         headers.put("routing_keys", keys);

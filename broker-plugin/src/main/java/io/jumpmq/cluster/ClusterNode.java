@@ -351,11 +351,13 @@ public final class ClusterNode {
     }
 
     /**
-     * Sets whether this node's disk is stalled. While it is, the node's heartbeats make the cluster declare it down.
-     * Any thread may call it.
+     * Sets what has stalled on this node, such as its disk or an event loop. Meanwhile the node's heartbeats make the
+     * cluster declare it down. Any thread may call it.
+     *
+     * @param description the alarm that other nodes show for this one; empty if nothing has stalled
      */
-    public void setDiskStalled(boolean isStalled) {
-        liveness.setDiskStalled(isStalled);
+    public void setStall(String description) {
+        liveness.setStall(description);
     }
 
     private final class Incoming implements Peers.Listener {

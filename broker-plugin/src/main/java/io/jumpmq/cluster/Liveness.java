@@ -23,7 +23,7 @@ final class Liveness {
     private final Peers peers;
     private final FailureDetector detector;
     private @Nullable ClusterQueues queues;
-    private volatile boolean isDiskStalled;
+    private volatile String stall = "";
     private boolean hasDiskAlarm;
     private Set<NodeId> unresponsive = Set.of();
 
@@ -41,13 +41,13 @@ final class Liveness {
         queues = attached;
     }
 
-    /** Sets whether this node's disk is stalled. Any thread may call it. */
-    void setDiskStalled(boolean isStalled) {
-        isDiskStalled = isStalled;
+    /** See {@link ClusterNode#setStall}. Any thread may call it. */
+    void setStall(String description) {
+        stall = description;
     }
 
-    boolean isDiskStalled() {
-        return isDiskStalled;
+    String stall() {
+        return stall;
     }
 
     /**
@@ -89,7 +89,7 @@ final class Liveness {
     /** Whether this node can apply the leader's entries and act on them. */
     private boolean followsLog() {
         Engine engine = log.engine();
-        return engine != null && engine.isRunning() && !engine.lacksEntries() && !isDiskStalled;
+        return engine != null && engine.isRunning() && !engine.lacksEntries() && stall.isEmpty();
     }
 
     void sendHeartbeats(long spareDiskBytes, long extensionMillis) {

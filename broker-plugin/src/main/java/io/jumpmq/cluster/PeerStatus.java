@@ -101,8 +101,8 @@ final class PeerStatus implements AppliedWaits.Members {
         List<NodeId> awaited = restore.awaited();
         if (!log.alarm().isEmpty()) {
             return log.alarm();
-        } else if (liveness.isDiskStalled()) {
-            return "its disk does not respond";
+        } else if (!liveness.stall().isEmpty()) {
+            return liveness.stall();
         } else if (!awaited.isEmpty()) {
             return "it was restored from a backup, and does not vote before it has heard from "
                     + awaited.stream().map(log::nameOf).sorted().collect(Collectors.joining(", "))

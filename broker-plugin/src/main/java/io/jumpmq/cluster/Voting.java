@@ -40,8 +40,7 @@ final class Voting {
     }
 
     /**
-     * Makes the next membership change, if this node leads. A leader that was removed, or whose disk is full or
-     * stalled, transfers leadership instead. So does a leader with a disk alarm and a lasting broken link; see {@link
+     * Makes the next membership change, if this node leads. A leader that was removed, has a full disk or has stalled transfers leadership instead. So does a leader with a disk alarm and a lasting broken link; see {@link
      * Liveness#shouldYieldTo}.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The next tick retries.
@@ -53,9 +52,10 @@ final class Voting {
             return;
         }
         boolean isRemoved = !members.contains(self);
-        Optional<NodeId> successor = isRemoved || log.isDiskFull() || liveness.isDiskStalled()
-                ? successor()
-                : successor(liveness::shouldYieldTo);
+        Optional<NodeId> successor =
+                isRemoved || log.isDiskFull() || !liveness.stall().isEmpty()
+                        ? successor()
+                        : successor(liveness::shouldYieldTo);
         if (successor.isPresent()) {
             engine.transferTo(successor.get());
         } else if (!isRemoved) {

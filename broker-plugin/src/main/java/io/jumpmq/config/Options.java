@@ -136,7 +136,20 @@ public final class Options {
             "connection_max",
             Kind.boundOrInfinity(1, 1_000_000),
             100_000,
-            "The maximum number of concurrent client connections to this node.");
+            "The maximum number of concurrent client connections to this node. The process's limit on open files may allow fewer.");
+
+    public static final Option<Integer> CONSUMER_MAX = new Option<>(
+            "consumer_max_per_channel",
+            Kind.boundOrInfinity(1, Integer.MAX_VALUE),
+            null,
+            "The maximum number of consumers on one channel. Default: no limit.");
+
+    public static final Option<Boolean> KEEPALIVE = new Option<>(
+            "tcp_listen_options.keepalive",
+            Kind.truth(),
+            true,
+            "Whether AMQP connections use TCP keepalive, with the operating system's intervals. It finds dead clients that"
+                    + " have no heartbeats.");
 
     public static final Option<Integer> HANDSHAKE_TIMEOUT = new Option<>(
             "handshake_timeout",
@@ -394,14 +407,13 @@ public final class Options {
                             LOOPBACK_USERS),
                     LoginOptions.all(),
                     OAuthOptions.all(),
+                    List.of(HEARTBEAT, FRAME_MAX, CHANNEL_MAX, CONNECTION_MAX, CONSUMER_MAX),
+                    LimitAliases.all(),
                     List.of(
-                            HEARTBEAT,
-                            FRAME_MAX,
-                            CHANNEL_MAX,
-                            CONNECTION_MAX,
                             RABBITMQ_VERSION,
                             HANDSHAKE_TIMEOUT,
                             SEND_TIMEOUT,
+                            KEEPALIVE,
                             CONSUMER_TIMEOUT,
                             MAX_MESSAGE_SIZE,
                             OLD_ADDRESSES,

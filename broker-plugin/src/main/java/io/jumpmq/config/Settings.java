@@ -182,8 +182,9 @@ public final class Settings {
         public Settings buildLeniently() {
             companions.read("");
             Settings settings = new Settings(values, problems);
-            ListenerAliases.resolve(settings)
-                    .forEach((option, members) -> values.putIfAbsent(option, new LinkedHashMap<>(members)));
+            for (var implied : List.of(ListenerAliases.resolve(settings), LimitAliases.resolve(settings))) {
+                implied.forEach((option, members) -> values.putIfAbsent(option, new LinkedHashMap<>(members)));
+            }
             new AccessRestrictions(settings, entries, problems).check();
             warnAboutPasswords();
             return settings;

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
  * @param authorities the file with the CAs that client certificates are verified against
  * @param verify whether client certificates are verified
  * @param require whether clients must present a certificate
+ * @param renegotiation whether clients may renegotiate
  */
 public record TlsOptions(
         Option<String> certificates,
@@ -18,6 +19,7 @@ public record TlsOptions(
         Option<String> authorities,
         Option<String> verify,
         Option<Boolean> require,
+        Option<Boolean> renegotiation,
         TlsTuning tuning) {
     private static final String VERIFY = "verify_peer";
 
@@ -40,6 +42,11 @@ public record TlsOptions(
                         Kind.truth(),
                         true,
                         "Whether clients without a certificate are rejected. Applies only with verify_peer."),
+                new Option<>(
+                        prefix + ".client_renegotiation",
+                        Kind.truth(),
+                        true,
+                        "Whether TLS 1.2 clients may renegotiate. With false, all listeners of the node refuse that."),
                 TlsTuning.under(prefix, false));
     }
 
@@ -48,7 +55,9 @@ public record TlsOptions(
     }
 
     List<Option<?>> all() {
-        return Stream.concat(Stream.of(certificates, key, authorities, verify, require), tuning.all().stream())
+        return Stream.concat(
+                        Stream.of(certificates, key, authorities, verify, require, renegotiation),
+                        tuning.all().stream())
                 .toList();
     }
 

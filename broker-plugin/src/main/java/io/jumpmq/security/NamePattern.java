@@ -1,6 +1,7 @@
 package io.jumpmq.security;
 
 import io.jumpmq.value.PublicApi;
+import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
@@ -17,17 +18,20 @@ public final class NamePattern {
     static final int MAX_CHARACTERS = 4_096;
 
     /**
-     * The most character reads for one name, including backtracking. It limits patterns such as {@code (a+)+b} to a few
+     * The most steps for one name, including backtracking: character reads, and checkpoints of {@link PcreSyntax}. It limits patterns such as {@code (a+)+b} to a few
      * milliseconds.
      */
-    private static final int MAX_STEPS = 1_000_000;
+    static final int MAX_STEPS = 1_000_000;
 
+    private static final int REPEATS_PER_STEP = 16;
     private static final int SHOWN = 40;
 
     private final String text;
     private final Pattern pattern;
+    private final int checkpointSteps;
 
-    private NamePattern(String text, Pattern pattern) {
+    private NamePattern(String text, Pattern pattern, int checkpointSteps) {
+        this.checkpointSteps = checkpointSteps;
         this.text = text;
         this.pattern = pattern;
     }
@@ -55,9 +59,12 @@ public final class NamePattern {
             throw new PatternSyntaxException(
                     "the pattern is longer than " + MAX_CHARACTERS + " characters", shortened(text), MAX_CHARACTERS);
         }
-        String java = PcreSyntax.toJava(text);
+        PcreSyntax.Translation translation = PcreSyntax.toJava(text);
         try {
-            return new NamePattern(text, Pattern.compile(java, flags | Pattern.UNIX_LINES));
+            return new NamePattern(
+                    text,
+                    Pattern.compile(translation.java(), flags | Pattern.UNIX_LINES),
+                    1 + translation.mostRepeats() / REPEATS_PER_STEP);
         } catch (PatternSyntaxException e) {
             throw new PatternSyntaxException(e.getDescription(), text, Math.min(e.getIndex(), text.length()));
         }
@@ -88,8 +95,17 @@ public final class NamePattern {
      * @throws TooCostlyException if matching takes more than a million steps
      */
     public boolean search(String name) throws TooCostlyException {
+        return search(name, MAX_STEPS, steps -> {});
+    }
+
+    /** As {@link #search(String)} with another limit. It reports the steps that a finished search has taken. */
+    boolean search(String name, int maxSteps, IntConsumer taken) throws TooCostlyException {
+        Steps steps = new Steps(name, maxSteps, checkpointSteps);
         try {
-            return pattern.matcher(new Steps(name)).find();
+            // With transparent bounds, each lookahead asks the text for its length.
+            boolean isFound = pattern.matcher(steps).useTransparentBounds(true).find();
+            taken.accept(maxSteps - steps.left);
+            return isFound;
         } catch (NoMoreStepsException | StackOverflowError e) {
             throw new TooCostlyException(this);
         }
@@ -129,25 +145,34 @@ public final class NamePattern {
         }
     }
 
-    /** A character sequence that limits how many characters the matcher may read. */
+    /** A character sequence that limits how often the matcher may read a character or pass a checkpoint. */
     private static final class Steps implements CharSequence {
         private final String text;
-        private int left = MAX_STEPS;
+        private final int checkpointSteps;
+        private int left;
 
-        Steps(String text) {
+        Steps(String text, int maxSteps, int checkpointSteps) {
             this.text = text;
+            this.checkpointSteps = checkpointSteps;
+            this.left = maxSteps;
+        }
+
+        private void take(int steps) {
+            left -= steps;
+            if (left < 0) {
+                throw new NoMoreStepsException();
+            }
         }
 
         @Override
         public char charAt(int index) {
-            if (--left < 0) {
-                throw new NoMoreStepsException();
-            }
+            take(1);
             return text.charAt(index);
         }
 
         @Override
         public int length() {
+            take(checkpointSteps);
             return text.length();
         }
 

@@ -32,27 +32,59 @@ final class PcreSyntax {
             Map.entry("word", "w"),
             Map.entry("xdigit", "p{XDigit}"));
 
+    /**
+     * An empty lookahead, which changes no result. {@link NamePattern} counts its evaluations, so that its limit also ends a
+     * search that backtracks without reading a character, as {@code $(|)(|)(|)…x} does.
+     */
+    private static final String CHECKPOINT = "(?=)";
+
+    /** The translated elements that may match without reading a character. A checkpoint follows each. */
+    private static final Pattern UNCOUNTED = Pattern.compile("[(|)*+?{^$]|\\\\[AGZz]");
+
+    /**
+     * A pattern in Java's syntax, to be compiled with {@link Pattern#UNIX_LINES}.
+     *
+     * @param mostRepeats the highest minimum of a quantifier, which is the most work between two checkpoints
+     */
+    record Translation(String java, int mostRepeats) {}
+
     private final String text;
     private final StringBuilder out = new StringBuilder();
     private final Map<String, Integer> names = new HashMap<>();
     private int at;
     private int groups;
+    private int mostRepeats;
+    private boolean needsCheckpoint;
 
     private PcreSyntax(String text) {
         this.text = text;
     }
 
     /**
-     * The pattern in Java's syntax, to be compiled with {@link Pattern#UNIX_LINES}.
+     * Translates a pattern.
      *
      * @throws PatternSyntaxException if the pattern is invalid in PCRE, or Java cannot express it
      */
-    static String toJava(String text) {
+    static Translation toJava(String text) {
         PcreSyntax reader = new PcreSyntax(text);
         while (reader.at < text.length()) {
-            reader.readOne();
+            reader.readWithCheckpoint();
         }
-        return reader.out.toString();
+        return new Translation(reader.out.toString(), reader.mostRepeats);
+    }
+
+    /** A checkpoint must not come between an element and its quantifier. */
+    private void readWithCheckpoint() {
+        int from = out.length();
+        readOne();
+        if (out.length() > from) {
+            boolean isUncounted =
+                    UNCOUNTED.matcher(out).region(from, out.length()).lookingAt();
+            if (needsCheckpoint && "*+?{".indexOf(out.charAt(from)) < 0) {
+                out.insert(from, CHECKPOINT);
+            }
+            needsCheckpoint = isUncounted;
+        }
     }
 
     private void readOne() {
@@ -79,6 +111,7 @@ final class PcreSyntax {
                 throw wrong("repeat count above " + MAX_REPEATS, start);
             }
             out.append(count.group());
+            mostRepeats = Math.max(mostRepeats, Integer.parseInt(count.group(1)));
             at = count.end();
         } else if (text.startsWith("{,", start)) {
             throw wrong(

@@ -1,7 +1,9 @@
 package io.jumpmq.security;
 
 import io.jumpmq.security.Permission.Operation;
+import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** A client that has logged in: a {@link User} of the catalog, or the holder of a {@link Token}. */
 public sealed interface Principal permits User, Token {
@@ -21,4 +23,12 @@ public sealed interface Principal permits User, Token {
 
     /** Whether it may publish or bind with this routing key on a topic exchange. */
     boolean allowsTopic(String vhost, String exchange, Operation operation, String key);
+
+    /** The first of a message's keys with which it may not publish to a topic exchange; null if it may use all. */
+    default @Nullable String refusedTopic(String vhost, String exchange, List<String> keys) {
+        return keys.stream()
+                .filter(key -> !allowsTopic(vhost, exchange, Operation.WRITE, key))
+                .findFirst()
+                .orElse(null);
+    }
 }

@@ -1,5 +1,8 @@
 package io.jumpmq.security;
 
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Two patterns for the routing keys with which a user may publish to a topic exchange and bind to it. As in RabbitMQ,
  * the empty pattern matches only the empty key. <code>{username}</code> and <code>{vhost}</code> in a pattern are
@@ -28,6 +31,21 @@ public record TopicPermission(String write, String read, NamePattern writing, Na
     /** Escapes a name so that a pattern matches it literally. */
     private static String literal(String name) {
         return name.replaceAll("[^\\p{L}\\p{N}_ /]", "\\\\$0");
+    }
+
+    /** The first of a message's keys with which the user may not publish, or at which matching has taken too long; null if none. */
+    @Nullable String refusedAmong(List<String> keys) {
+        NameSearch search = new NameSearch(writing);
+        for (String key : keys) {
+            try {
+                if (!search.matches(key)) {
+                    return key;
+                }
+            } catch (NamePattern.TooCostlyException e) {
+                return key;
+            }
+        }
+        return null;
     }
 
     /** Whether the operation is allowed with this routing key. */

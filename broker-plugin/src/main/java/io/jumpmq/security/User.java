@@ -1,5 +1,6 @@
 package io.jumpmq.security;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,12 @@ public record User(
     public boolean allowsTopic(String vhost, String exchange, Permission.Operation operation, String key) {
         TopicPermission topics = topicPermission(vhost, exchange);
         return topics == null || topics.allows(operation, key);
+    }
+
+    @Override
+    public @Nullable String refusedTopic(String vhost, String exchange, List<String> keys) {
+        TopicPermission topics = topicPermission(vhost, exchange);
+        return topics == null ? null : topics.refusedAmong(keys);
     }
 
     /** The user's permission for a topic exchange; null if every routing key is allowed. */

@@ -23,6 +23,15 @@ public interface Connection {
     boolean isSuspended();
 
     /**
+     * Whether the last {@link #onBytes} has left input only because the loop's turn was used up. A call of {@link
+     * ConnectionOutput#resume} is then pending, and the transport must offer that input again before it reports the end of the
+     * socket.
+     */
+    default boolean hasYielded() {
+        return false;
+    }
+
+    /**
      * Whether the socket must not be read, for lack of flow-control credit or memory, or during an alarm. The transport
      * asks after each read, and again after {@link ConnectionOutput#resume}.
      */

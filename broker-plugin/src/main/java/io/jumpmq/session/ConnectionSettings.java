@@ -14,6 +14,7 @@ import io.jumpmq.value.PublicApi;
  * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery, unless its queue sets its own
  *     timeout; 0 for no limit
  * @param oldAddresses whether AMQP 1.0 clients may use the address format of RabbitMQ 3
+ * @param consumerMax the maximum number of consumers on a channel; 0 for no limit
  */
 @PublicApi
 public record ConnectionSettings(
@@ -24,7 +25,8 @@ public record ConnectionSettings(
         long handshakeMillis,
         long sendTimeoutMillis,
         long consumerTimeoutMillis,
-        boolean oldAddresses) {
+        boolean oldAddresses,
+        int consumerMax) {
     /** The smallest frame_max that the protocol allows. */
     public static final int FRAME_MIN_BYTES = 4096;
 
@@ -56,6 +58,31 @@ public record ConnectionSettings(
         if (consumerTimeoutMillis < 0) {
             throw new IllegalArgumentException("consumer_timeout must not be negative: " + consumerTimeoutMillis);
         }
+        if (consumerMax < 0) {
+            throw new IllegalArgumentException("consumer_max_per_channel must not be negative: " + consumerMax);
+        }
+    }
+
+    /** Creates settings without a limit on consumers. */
+    public ConnectionSettings(
+            int frameMaxBytes,
+            int channelMax,
+            int heartbeatSeconds,
+            long maxMessageBytes,
+            long handshakeMillis,
+            long sendTimeoutMillis,
+            long consumerTimeoutMillis,
+            boolean oldAddresses) {
+        this(
+                frameMaxBytes,
+                channelMax,
+                heartbeatSeconds,
+                maxMessageBytes,
+                handshakeMillis,
+                sendTimeoutMillis,
+                consumerTimeoutMillis,
+                oldAddresses,
+                0);
     }
 
     /**

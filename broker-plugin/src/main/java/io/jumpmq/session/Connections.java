@@ -11,6 +11,15 @@ import org.jspecify.annotations.Nullable;
 /** The open connections of a node. Thread-safe. */
 public final class Connections {
     private final Set<Live> all = ConcurrentHashMap.newKeySet();
+    private final ConnectionLimit limit;
+
+    public Connections(ConnectionLimit limit) {
+        this.limit = limit;
+    }
+
+    public ConnectionLimit limit() {
+        return limit;
+    }
 
     /** An open connection. */
     public interface Live {

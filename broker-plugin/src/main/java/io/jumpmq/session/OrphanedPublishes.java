@@ -86,13 +86,13 @@ final class OrphanedPublishes implements Publisher.Watcher {
 
     private void publishAll() {
         retry.cancel();
-        while (!orphans.isEmpty() && !credit.isBlocked() && tryPublish(orphans.element())) {
+        while (!orphans.isEmpty() && !credit.isBlocked() && !loop.isTurnFull() && tryPublish(orphans.element())) {
             broker.memory().connections().removeOrphan(orphans.remove().bytes);
         }
         if (orphans.isEmpty()) {
             alarmWatch.stop();
         } else {
-            retry = loop.schedule(this::publishAll, RETRY_MILLIS);
+            retry = loop.schedule(this::publishAll, loop.isTurnFull() ? 0 : RETRY_MILLIS);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.jumpmq.session;
 
 import io.jumpmq.broker.flow.Signal;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.value.AmqpException;
@@ -35,6 +36,12 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     /** A client that sends this many bytes in a second is sending more than heartbeats. */
     private static final int MIN_SENDING_BYTES = 1 << 10;
 
+    /** Decoding continues in another turn after this long, so that costly requests delay the loop's other work only briefly. */
+    private static final long SLICE_MILLIS = 10;
+
+    /** The clock is read only before one in this many frames. A small message has three. */
+    private static final int FRAMES_PER_CHECK = 4;
+
     private final ConnectionContext context;
     private final HeldMemory memory;
     private final Signal.Watch memoryWatch;
@@ -63,6 +70,8 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     private int refusedBytes = Integer.MAX_VALUE;
 
     private boolean isSentAway;
+    private boolean hasYielded;
+    private int uncheckedFrames;
 
     /** Creates a connection that has received only its protocol header. */
     @SuppressWarnings("this-escape") // The memory watch calls back only in a later turn of this loop.
@@ -77,7 +86,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     // Protocol-specific operations.
 
-    /** Decodes complete frames until the connection is suspended or closed. */
+    /** Decodes complete frames while it {@linkplain #mayDecode may}, and the connection is not closed. */
     protected abstract void decode(ByteBuf in);
 
     /** Closes the connection for an error, and sends the reason if the protocol allows that. */
@@ -133,12 +142,34 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
             open.gate().readAlarms();
         }
         int offeredBytes = in.readableBytes();
+        hasYielded = false;
         decode(in);
+        if (hasYielded) {
+            context.output().resume();
+        }
         int decodedBytes = offeredBytes - in.readableBytes();
         bytesSinceTick += decodedBytes;
         // Input that an alarm blocks is not counted as used memory, because it would prolong the alarm.
         memory.decoded(decodedBytes, awaitsAlarm() ? 0 : in.readableBytes());
         tellMemory();
+    }
+
+    /** Whether the next frame may be decoded in this turn. */
+    protected final boolean mayDecode(ByteBuf in) {
+        if (isSuspended()) {
+            return false;
+        } else if (++uncheckedFrames < FRAMES_PER_CHECK || !in.isReadable()) {
+            return true;
+        }
+        uncheckedFrames = 0;
+        Loop loop = context.loop();
+        hasYielded = loop.isTurnFull() || loop.clockMillis() - loop.nowMillis() >= SLICE_MILLIS;
+        return !hasYielded;
+    }
+
+    @Override
+    public final boolean hasYielded() {
+        return hasYielded;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.jumpmq.session;
 
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.flow.ConnectionMemory;
 import io.jumpmq.broker.flow.CreditAccount;
@@ -8,6 +9,7 @@ import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.runtime.Backpressure;
+import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.DropReason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -244,6 +246,14 @@ public final class PublishGate {
      */
     public boolean blocks(QueuePort[] queues) {
         return !parked.isEmpty() || ended != null || isAlarmFor(queues);
+    }
+
+    /**
+     * Routes a new message. After the connection has ended, all its remaining input is decoded in one turn. Once that turn is
+     * used up, this finds no queues, and leaves the routing to the {@link OrphanedPublishes}.
+     */
+    public QueuePort[] route(Publisher publisher, ExchangeRecord exchange, Message message) {
+        return ended != null && context.loop().isTurnFull() ? new QueuePort[0] : publisher.route(exchange, message);
     }
 
     /** Called when the first frame of a message arrives. Stops decoding if an alarm blocks every route. */

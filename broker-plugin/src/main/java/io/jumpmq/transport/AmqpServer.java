@@ -50,12 +50,15 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
     /** How long a shutdown waits for clients to read their pending data and to answer the close. */
     private static final long GOODBYE_MILLIS = 2_000;
 
+    /** A refusal at the connection limit is logged at most once in this time, because refused clients retry at once. */
+    private static final long QUIET_MILLIS = 10_000;
+
     private final List<Protocol> protocols;
     private final EventLoops loops;
     private final Broker broker;
     private final Authenticator authenticator;
     private final ConnectionSettings settings;
-    private final int maxConnections;
+
     private final Supplier<FieldTable> properties;
     private final Connections open;
     private final AtomicLong ids = new AtomicLong();
@@ -65,12 +68,12 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
     private final List<Channel> listeners = new ArrayList<>();
     private final List<TlsAcceptor> acceptors = new ArrayList<>();
     private volatile boolean isPaused;
+    private volatile long quietUntilMillis = Long.MIN_VALUE;
 
     /**
      * Creates a server that does not listen yet.
      *
      * @param protocols the accepted protocols; a client that speaks none of them receives the header of the first
-     * @param maxConnections the limit above which new connections are refused
      * @param properties supplies the server properties for each new connection
      * @param open the registry of open connections
      */
@@ -80,7 +83,6 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
             Broker broker,
             Authenticator authenticator,
             ConnectionSettings settings,
-            int maxConnections,
             Supplier<FieldTable> properties,
             Connections open) {
         this.protocols = List.copyOf(protocols);
@@ -88,7 +90,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
         this.broker = broker;
         this.authenticator = authenticator;
         this.settings = settings;
-        this.maxConnections = maxConnections;
+
         this.properties = properties;
         this.open = open;
         broker.listen(this);
@@ -100,10 +102,12 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
      * @param address port 0 selects a free port
      * @param tls null for plain TCP
      * @param proxied whether every connection begins with a PROXY protocol header
+     * @param keepsAlive whether the kernel probes idle connections with TCP keepalive
      * @return the bound port
      * @throws IOException if the address cannot be bound
      */
-    public int listen(InetSocketAddress address, @Nullable Tls tls, boolean proxied) throws IOException {
+    public int listen(InetSocketAddress address, @Nullable Tls tls, boolean proxied, boolean keepsAlive)
+            throws IOException {
         TlsAcceptor acceptor = tls == null ? null : new TlsAcceptor(tls);
         if (acceptor != null) {
             acceptors.add(acceptor);
@@ -112,6 +116,8 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
                 .group(loops.group())
                 .channel(EventLoops.serverChannel())
                 .option(ChannelOption.SO_REUSEADDR, true)
+                .handler(new SocketAdmission(this::fits, open.limit()::remove))
+                .childOption(ChannelOption.SO_KEEPALIVE, keepsAlive)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(
                         ChannelOption.RECVBUF_ALLOCATOR,
@@ -148,20 +154,32 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
         isPaused = false;
     }
 
-    private boolean admits(Channel channel) {
-        if (isPaused) {
-            channel.close();
-            return false;
+    /** Shuts down the sockets that a stuck thread serves, so that their clients turn to another node. Thread-safe. */
+    public void disconnectClientsOf(Thread stuck) {
+        connections.forEach(connection -> connection.disconnectIfOn(stuck));
+    }
+
+    private boolean fits(Channel channel) {
+        if (open.limit().tryAdd()) {
+            return true;
         }
-        if (connections.size() + awaitingHeader.size() >= maxConnections) {
+        long nowMillis = loops.catalogLoop().clockMillis();
+        if (nowMillis >= quietUntilMillis) {
+            quietUntilMillis = nowMillis + QUIET_MILLIS;
             LOG.warn(
-                    "Connection from {} refused: the limit of {} connections is reached (connection_max)",
+                    "Connection from {} refused: {}",
                     channel.remoteAddress(),
-                    maxConnections);
-            channel.close();
-            return false;
+                    open.limit().describe());
         }
-        return true;
+        return false;
+    }
+
+    private boolean admits(Channel channel) {
+        boolean refuses = isPaused;
+        if (refuses) {
+            channel.close();
+        }
+        return !refuses;
     }
 
     private void acceptProxied(Channel channel, @Nullable TlsAcceptor tls) {

@@ -29,6 +29,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,6 +71,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private final SocketCounters counters;
     private final Runnable flush = this::flush;
     private final Runnable tick = this::tick;
+    private final Supplier<String> description = this::description;
     private final UnreadBytes unread = new UnreadBytes();
 
     private @Nullable ChannelHandlerContext context;
@@ -97,6 +99,14 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private boolean flushDue;
     private boolean closing;
     private boolean busy;
+
+    /** Whether a task is waiting that decodes the unread bytes. */
+    private boolean isDecodingDue;
+
+    /** Whether the socket has closed. The connection ends later if it has {@linkplain Connection#hasYielded yielded}. */
+    private boolean isSocketClosed;
+
+    private volatile boolean isDisconnected;
 
     /** Only the first failure is logged; the writes that then fail on the same socket add no information. */
     private boolean isFailureLogged;
@@ -180,7 +190,13 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         loop.run(() -> runInTurn(action));
     }
 
+    private String description() {
+        return "connection " + id + " " + who
+                + (user == null ? "" : " of user '" + user + "' in vhost '" + vhost + "'");
+    }
+
     private void runInTurn(Runnable action) {
+        loop.serve(description);
         try {
             action.run();
         } catch (RuntimeException | Error e) {
@@ -201,7 +217,27 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             return;
         }
         unread.add(read);
+        if (!hasYielded()) {
+            decode();
+        }
+    }
+
+    /** A poll may find thousands of TLS handshakes, none of which takes a turn of the loop. */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        loop.countProgress();
+    }
+
+    private boolean hasYielded() {
+        return isDecodingDue && connection != null && connection.hasYielded();
+    }
+
+    private void continueDecoding() {
+        isDecodingDue = false;
         decode();
+        if (isSocketClosed && !hasYielded() && !end.isDone()) {
+            endConnection();
+        }
     }
 
     /** Passes the received bytes to the connection, and keeps those that it does not decode. */
@@ -233,7 +269,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
 
     /** Continues or suspends socket reads, depending on whether the connection wants more input. */
     private void readOn(@Nullable Connection reader) {
-        if (reader != null) {
+        if (reader != null && !isSocketClosed) {
             boolean[] wantsMore = {true};
             run(() -> wantsMore[0] = wantsMore(reader));
             read(wantsMore[0]);
@@ -243,7 +279,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private boolean wantsMore(Connection reader) {
         boolean tooMuch = reader.isSuspended() && unread.size() >= MAX_UNREAD_BYTES;
         boolean isPaused = reader.isPaused();
-        return reader.mayReadAhead(unread.size()) || !(tooMuch || isPaused);
+        return reader.mayReadAhead(unread.size()) || !(tooMuch || isPaused || hasYielded());
     }
 
     @Override
@@ -267,6 +303,13 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
+        isSocketClosed = true;
+        if (!hasYielded()) {
+            endConnection();
+        }
+    }
+
+    private void endConnection() {
         all.remove(this);
         if (open.remove(this)) {
             broker.counters().events().count(NodeCounters.Event.CONNECTION_CLOSED);
@@ -377,6 +420,15 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         }
     }
 
+    /** Ends the client's stream, if this thread runs the connection's loop. The thread must be stuck. Thread-safe. */
+    void disconnectIfOn(Thread stuck) {
+        ChannelHandlerContext ctx = context;
+        if (ctx != null && !isDisconnected && stuck.equals(socketLoop.runner())) {
+            isDisconnected = true;
+            SocketShutdown.endOutput(ctx.channel());
+        }
+    }
+
     // Output for the connection.
 
     @Override
@@ -407,8 +459,9 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         out = null;
         turnBytes += buffer.readableBytes();
         counters.sent(buffer.readableBytes());
-        if (context != null && lingering == null) {
-            context.write(buffer, context.voidPromise());
+        ChannelHandlerContext ctx = context;
+        if (ctx != null && lingering == null && !isSocketClosed) {
+            ctx.write(buffer, ctx.voidPromise());
         } else {
             buffer.release();
         }
@@ -423,7 +476,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         expectedBytes = Math.min(BUFFER_BYTES, Math.max(turnBytes, expectedBytes / 2));
         turnBytes = 0;
         ChannelHandlerContext ctx = context;
-        if (ctx != null) {
+        if (ctx != null && !isSocketClosed) {
             ctx.flush();
             if (closing && lingering == null) {
                 lingering = new LingeringClose(ctx);
@@ -449,8 +502,9 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
 
     @Override
     public void resume() {
-        if (context != null) {
-            context.executor().execute(this::decode);
+        if (context != null && !isDecodingDue) {
+            isDecodingDue = true;
+            socketLoop.execute(this::continueDecoding);
         }
     }
 

@@ -3,6 +3,8 @@ package io.jumpmq.transport;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.SteadyClock;
+import io.jumpmq.session.SocketBudget;
+import io.jumpmq.watch.WatchedThread;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -45,6 +47,7 @@ public final class EventLoops implements AutoCloseable {
     private final IdentityHashMap<EventExecutor, Loop> byExecutor = new IdentityHashMap<>();
     private final IdentityHashMap<Loop, EventLoop> threads = new IdentityHashMap<>();
     private final List<SocketLoop> socketLoops = new ArrayList<>();
+    private final SocketBudget socketBudget = new SocketBudget(new ProcessDescriptors());
 
     /**
      * Creates the loops. Each thread starts with its loop's first task.
@@ -115,6 +118,19 @@ public final class EventLoops implements AutoCloseable {
     /** An extra loop without client sockets, so that slow catalog work delays only the clients that wait for it. */
     public Loop catalogLoop() {
         return catalogLoop;
+    }
+
+    /** The budget of the listeners that run on these loops. */
+    public SocketBudget socketBudget() {
+        return socketBudget;
+    }
+
+    /** The client loops and the catalog's loop, for one watchdog. */
+    public List<WatchedThread> watched() {
+        List<WatchedThread> all = new ArrayList<>();
+        loops.forEach(loop -> all.add(new WatchedLoop("event loop " + loop.index(), loop, (FairLoop) thread(loop))));
+        all.add(new WatchedLoop("catalog loop", catalogLoop, (FairLoop) thread(catalogLoop)));
+        return all;
     }
 
     Loop of(EventLoop eventLoop) {

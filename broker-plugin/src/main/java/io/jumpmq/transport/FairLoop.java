@@ -18,8 +18,22 @@ class FairLoop extends SingleThreadIoEventLoop {
     private final ArrayDeque<Runnable> roundEnds = new ArrayDeque<>(1);
     private int tasksLeft;
 
+    /** Null until the loop's own thread has started. */
+    private volatile @Nullable Thread ownThread;
+
     FairLoop(IoEventLoopGroup group, Executor threads, IoHandlerFactory selectors) {
         super(group, threads, selectors);
+    }
+
+    @Override
+    protected void run() {
+        ownThread = Thread.currentThread();
+        super.run();
+    }
+
+    /** The thread that runs this loop now; null before the loop has started, and after it has ended. Thread-safe. */
+    @Nullable Thread runner() {
+        return isTerminated() ? null : ownThread;
     }
 
     /**

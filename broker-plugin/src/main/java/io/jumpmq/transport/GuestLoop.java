@@ -26,6 +26,16 @@ final class GuestLoop extends SocketLoop {
         return thread.equals(runner);
     }
 
+    /** A loop that is moving between threads waits for the host loop's thread, so that one counts. */
+    @Override
+    @Nullable Thread runner() {
+        Thread current = runner;
+        if (super.runner() == null) {
+            return null;
+        }
+        return current == null ? host.runner() : current;
+    }
+
     @Override
     protected void run() {
         moveIn(this);

@@ -3,6 +3,7 @@ package io.jumpmq.app;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.rabbitmq.client.AlreadyClosedException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.MessageProperties;
@@ -57,8 +58,8 @@ final class Ledger {
             outstanding.put(channel.getNextPublishSeqNo(), message);
             try {
                 channel.basicPublish(exchange, "key-" + i, MessageProperties.PERSISTENT_BASIC, message.getBytes(UTF_8));
-            } catch (IOException e) {
-                throw new AssertionError(e);
+            } catch (IOException | AlreadyClosedException e) {
+                return; // The message stays outstanding, which fails stop().
             }
             LockSupport.parkNanos(PAUSE_NANOS);
         }
@@ -70,6 +71,19 @@ final class Ledger {
         thread.join();
         NodeProcess.await("all that " + name + " was given is answered", outstanding::isEmpty);
         connection.close();
+    }
+
+    /** Waits until the broker has ended the connection. The messages without an answer may or may not have arrived. */
+    void awaitDisconnect() throws InterruptedException {
+        NodeProcess.await(name + " has disconnected its client", () -> !connection.isOpen());
+        thread.join();
+        refused.addAll(outstanding.values());
+    }
+
+    /** Waits until the broker has confirmed more messages. */
+    void awaitConfirms() {
+        int before = confirmed.size();
+        NodeProcess.await(name + " confirms", () -> confirmed.size() > before + 20);
     }
 
     /**

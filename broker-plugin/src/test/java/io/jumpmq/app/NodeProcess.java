@@ -46,6 +46,7 @@ final class NodeProcess {
     private final int httpPort = Ports.free();
     private @Nullable Process process;
     private @Nullable Path launcher;
+    private List<String> wrapper = List.of();
 
     NodeProcess(String name, Path folder) {
         this(name, folder, "127.0.0.1");
@@ -67,6 +68,12 @@ final class NodeProcess {
      */
     NodeProcess use(@Nullable Path release) {
         launcher = release;
+        return this;
+    }
+
+    /** Limits the open files of the process from its next start on. */
+    NodeProcess limitFiles(int files) {
+        wrapper = List.of("sh", "-c", "ulimit -n " + files + " && exec \"$@\"", "sh");
         return this;
     }
 
@@ -124,6 +131,8 @@ final class NodeProcess {
                 "--prometheus-port",
                 "none"));
         command.addAll(options);
+        command.addAll(0, wrapper);
+
         Path log = folder.resolve(name + ".log");
         NodeLogs.add(log);
         process = new ProcessBuilder(command)

@@ -488,6 +488,11 @@ class WebUiIT {
     }
 
     @Test
+    void aNameWithReservedCharactersLeadsToItsOwnObject() throws Exception {
+        play("reservedCharacters");
+    }
+
+    @Test
     void administersUsersPoliciesVirtualHostsAndDefinitions() throws Exception {
         play("administration");
     }

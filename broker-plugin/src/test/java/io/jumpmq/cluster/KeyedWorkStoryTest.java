@@ -85,6 +85,7 @@ class KeyedWorkStoryTest {
             "drains",
             "deployments",
             "crashes",
+            "hung loops",
             "nodes dead for good",
             "OUTAGE beside a dead node",
             "HANG beside a dead node",

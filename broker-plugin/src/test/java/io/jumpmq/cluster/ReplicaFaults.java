@@ -48,6 +48,7 @@ final class ReplicaFaults {
     private final Set<ClusteredNode> badDisks = new HashSet<>();
     private final Set<ClusteredNode> restored = new HashSet<>();
     private final Map<ClusteredNode, Long> stalledDisks = new HashMap<>();
+    private final Set<ClusteredNode> hung = new HashSet<>();
     private final List<Stall> stalls = new ArrayList<>();
     private final List<NodeId> wiped = new ArrayList<>();
     private long firstFaultMillis = NEVER;
@@ -77,9 +78,11 @@ final class ReplicaFaults {
      * nodes, and notes whether any fault still lasts.
      */
     void note() {
-        stalledDisks.forEach(
-                (node, since) -> node.clusterNode().setDiskStalled(cluster.nowMillis() - since >= WATCHDOG_MILLIS));
+        stalledDisks.forEach((node, since) -> node.clusterNode()
+                .setStall(cluster.nowMillis() - since >= WATCHDOG_MILLIS ? "its disk does not respond" : ""));
+        hung.forEach(node -> node.clusterNode().setStall("its event loop has made no progress"));
         restored.removeIf(ClusteredNode::hasBegun);
+
         endStalls(stall -> stall.endMillis <= cluster.nowMillis());
         boolean lasts = !cuts.isEmpty() || !stalls.isEmpty() || !badDisks.isEmpty();
         int down = wiped.size();
@@ -128,6 +131,7 @@ final class ReplicaFaults {
         cluster.queues().forEach(queue -> queue.crashed(node.id()));
         badDisks.remove(node);
         stalledDisks.remove(node);
+        hung.remove(node);
         node.crash();
     }
 
@@ -168,6 +172,20 @@ final class ReplicaFaults {
         node.broker().pause(loop, true);
         stalls.add(new Stall(
                 node, cluster.nowMillis() + millis, () -> node.broker().pause(loop, node.isPaused())));
+    }
+
+    /**
+     * Pauses one event loop for longer than a real node's watchdog allows. The node then reports the stall to its cluster,
+     * until the loop runs again.
+     */
+    void hang(ClusteredNode node, Loop loop, long millis) {
+        stall(node, loop, WATCHDOG_MILLIS + millis);
+        trouble("hung loops", "hang " + node.name());
+        stalls.add(new Stall(node, cluster.nowMillis() + WATCHDOG_MILLIS, () -> hung.add(node)));
+        stalls.add(new Stall(node, cluster.nowMillis() + WATCHDOG_MILLIS + millis, () -> {
+            hung.remove(node);
+            node.clusterNode().setStall("");
+        }));
     }
 
     private void endStalls(Predicate<Stall> which) {
@@ -242,7 +260,7 @@ final class ReplicaFaults {
         if (badDisks.remove(node)) {
             cluster.trace("heal the disk of " + node.name());
             stalledDisks.remove(node);
-            node.clusterNode().setDiskStalled(false);
+            node.clusterNode().setStall("");
             node.broker().stallDisk(0);
             node.broker().pause(node.broker().broker().commands().loop(), node.isPaused());
             node.broker().paceDisk(false);

@@ -4,6 +4,7 @@ import static io.jumpmq.cluster.WorkNodes.broker;
 import static io.jumpmq.cluster.WorkNodes.record;
 import static io.jumpmq.cluster.WorkNodes.retirements;
 
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.simulation.EventCounts;
 import java.io.IOException;
 import java.util.List;
@@ -57,8 +58,17 @@ final class WorkFaults {
             case 2 -> cluster.faults.isolate(node);
             case 3 -> cluster.faults.breakLanes(node, other);
             case 4 -> cluster.faults.stall(node, dice.below(8_000));
-            case 5 -> cluster.faults.stall(node, dice.pick(node.broker().loops()), dice.below(300));
+            case 5 -> stallLoop(node, dice.pick(node.broker().loops()), dice.below(300));
             default -> node.broker().stallDisk(dice.below(300));
+        }
+    }
+
+    /** Half of these stalls last until the node is out of service. */
+    private void stallLoop(ClusteredNode node, Loop loop, int millis) {
+        if (millis % 2 == 0) {
+            cluster.faults.hang(node, loop, 20L * millis);
+        } else {
+            cluster.faults.stall(node, loop, millis);
         }
     }
 

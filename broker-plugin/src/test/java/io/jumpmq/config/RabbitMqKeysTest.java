@@ -49,9 +49,11 @@ class RabbitMqKeysTest {
         for (String line : lines("rabbitmq-keys.txt")) {
             String key = line.split(" [=:] ", 2)[0].trim();
             Pattern pattern = Pattern.compile(("\\Q" + key + "\\E").replace("*", "\\E.+\\Q"));
+            String inSchema = key.replaceFirst("^(deprecated_features\\.permit)\\..*", "$1.name");
             assertThat(keys)
                     .as(line)
-                    .anyMatch(known -> pattern.matcher(known).matches() && Options.ofKey(known) == null);
+                    .anyMatch(known -> (pattern.matcher(known).matches() || known.equals(inSchema))
+                            && Options.ofKey(known) == null);
         }
     }
 

@@ -75,6 +75,16 @@ class SettingsTest {
     }
 
     @Test
+    void theNewerNamesOfLimitsApplyUnlessTheEarlierOnesAreSet() throws IOException {
+        Settings settings = read("max_connections = 7\nchannel_max = 8\nmax_channels_per_connection = 9");
+
+        assertThat(settings.find(Options.CONNECTION_MAX)).contains(7);
+        assertThat(settings.get(Options.CHANNEL_MAX)).isEqualTo(8);
+        assertThat(read("max_channels_per_connection = 9").get(Options.CHANNEL_MAX))
+                .isEqualTo(9);
+    }
+
+    @Test
     void anErrorNamesTheFileLineKeyAndAllowedValues() {
         refused("\nheartbeat = -4", "jumpmq.conf:2: heartbeat = -4: it must be a whole number from 0 to 65535");
         refused(

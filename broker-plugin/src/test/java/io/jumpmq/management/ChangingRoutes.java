@@ -9,6 +9,7 @@ import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.management.http.HttpThreads;
+import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.KeptObjects;
@@ -18,9 +19,12 @@ import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.security.Mechanisms;
+import io.jumpmq.session.ConnectionLimit;
 import io.jumpmq.session.Connections;
+import io.jumpmq.session.SocketBudget;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.transport.EventLoops;
+import io.jumpmq.transport.ProcessDescriptors;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
@@ -32,9 +36,15 @@ final class ChangingRoutes {
 
     /** Each route as its method, a space and its path template. */
     static List<String> all() throws Exception {
+        return table().changing();
+    }
+
+    /** The table of all routes. Its handlers must not be called. */
+    static Routes table() throws Exception {
+
         MemoryBudget memory = new MemoryBudget(1 << 20, 1 << 20, () -> {});
         EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), failure -> {});
-        try (HttpThreads threads = new HttpThreads()) {
+        try (HttpThreads threads = new HttpThreads(16)) {
             Broker broker = new Broker(
                     TestIds.NODE,
                     loops.loops(),
@@ -49,12 +59,12 @@ final class ChangingRoutes {
                     Cluster.alone(new Member(TestIds.NODE.node(), "n", "", -1, "v"), TestIds.NODE),
                     SteadyClock.ofMachine(),
                     broker,
-                    new Connections(),
+                    new Connections(new ConnectionLimit(1, new SocketBudget(new ProcessDescriptors()), () -> 0)),
                     new Availability(),
                     new KeptObjects(),
                     memory,
                     null,
-                    new NodeSettings("", 1, 1, "3.10.8"),
+                    new NodeSettings("", 1, "3.10.8"),
                     BasicFormat.INSTANCE,
                     List.of(),
                     List::of);
@@ -62,7 +72,7 @@ final class ChangingRoutes {
                     new Authenticator(name -> null, Set.of(), Mechanisms.DEFAULT, new LoginGuard(() -> 0));
             try (ManagementServer server =
                     new ManagementServer(threads, node, authenticator, new NoControl(), "", Cors.NONE)) {
-                return server.routes().changing();
+                return server.routes();
             }
         } finally {
             loops.close();

@@ -293,6 +293,10 @@ class PrometheusTest {
             assertThat(scrape("/metrics/detailed?family=queue_coarse_metrics&vhost=elsewhere")
                             .of("rabbitmq_detailed_queue_messages"))
                     .isEmpty();
+            assertThat(scrape("/metrics/detailed?family=queue_coarse_metrics&queue=" + Api.encoded(queue))
+                            .of("rabbitmq_detailed_queue_messages"))
+                    .extracting(sample -> sample.labels().get("queue"))
+                    .containsExactly(queue);
             assertThat(scrape("/metrics/detailed?family=connection_metrics&family=channel_metrics")
                             .names())
                     .contains("rabbitmq_detailed_connection_channels", "rabbitmq_detailed_channel_prefetch");

@@ -164,7 +164,7 @@ class ReleasedHttpTest {
                     throw new AssertionError(method);
                 });
         Authenticator logins = new Authenticator(name -> null, Set.of(), Mechanisms.DEFAULT, new LoginGuard(() -> 0));
-        try (HttpThreads threads = new HttpThreads();
+        try (HttpThreads threads = new HttpThreads(16);
                 ManagementServer server =
                         new ManagementServer(threads, RunningNode.of(single), logins, unused, "", Cors.NONE)) {
             return server.routes().all();

@@ -38,7 +38,8 @@ public final class SimulatedNode {
     private static final int PACED_STEPS = 8;
 
     private static final List<ServiceLoader.Provider<ExchangeType>> TYPES =
-            ServiceLoader.load(ExchangeType.class).stream().toList();
+            ServiceLoader.load(ExchangeType.class, ExchangeType.class.getClassLoader()).stream()
+                    .toList();
 
     /**
      * The configuration of a node.

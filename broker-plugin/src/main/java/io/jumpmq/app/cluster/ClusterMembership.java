@@ -279,8 +279,8 @@ public final class ClusterMembership implements Membership {
     }
 
     @Override
-    public void setDiskStalled(boolean isStalled) {
-        node.setDiskStalled(isStalled);
+    public void setStall(String description) {
+        node.setStall(description);
     }
 
     private void found(DiskRaftStore raft) {

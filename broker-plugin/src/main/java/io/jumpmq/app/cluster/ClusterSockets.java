@@ -6,8 +6,10 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.cluster.link.LinkSockets;
 import io.jumpmq.cluster.router.RouterWiring;
+import io.jumpmq.session.SocketBudget;
 import io.jumpmq.transport.EventLoops;
 import io.jumpmq.transport.RecordBatcher;
+import io.jumpmq.transport.SocketAdmission;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.EventLoop;
@@ -36,6 +38,12 @@ public record ClusterSockets(EventLoops all) implements LinkSockets {
     @Override
     public ChannelHandler newRecordBatcher() {
         return new RecordBatcher();
+    }
+
+    @Override
+    public ChannelHandler newAdmission() {
+        SocketBudget budget = all.socketBudget();
+        return new SocketAdmission(channel -> budget.tryAddLink(), budget::removeLink);
     }
 
     @Override

@@ -46,11 +46,8 @@ public interface Membership extends AutoCloseable {
     /** Whether this node's links to the rest of the cluster let it serve clients. Thread-safe. */
     Fitness fitness();
 
-    /**
-     * Sets whether this node's disk is stalled, so that the other nodes stop relying on this one meanwhile.
-     * Thread-safe.
-     */
-    default void setDiskStalled(boolean isStalled) {}
+    /** Sets what has stalled on this node, so that its queues fail over; empty if nothing has. Thread-safe. */
+    default void setStall(String description) {}
 
     /** Transfers the leadership of this node's queues, and of the catalog, to other nodes. */
     default void handOver() {}

@@ -31,7 +31,7 @@ final class PluginFailures implements PluginExchange.Failures {
         if (now - until >= 0 && quietUntil.compareAndSet(until, now + QUIET_NANOS)) {
             LOG.error(
                     "Plugin {} failed to route a message through an exchange of type '{}' (failures so far: {}). A"
-                            + " publisher receives an error; a dead letter is dropped.",
+                            + " publisher receives an error; a dead letter waits.",
                     plugin,
                     type,
                     count(),

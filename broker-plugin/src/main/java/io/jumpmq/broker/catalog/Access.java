@@ -174,6 +174,16 @@ public final class Access {
                                 existing.limits()));
     }
 
+    boolean has(Change.PermissionSet set) {
+        return set.permission().equals(require(set.user()).permissions().get(set.vhost()));
+    }
+
+    void permit(String name, List<Change.PermissionSet> sets) {
+        if (!sets.stream().allMatch(this::has)) {
+            change(name, permissions -> sets.forEach(set -> permissions.put(set.vhost(), set.permission())));
+        }
+    }
+
     void change(String name, Consumer<Map<String, Permission>> change) {
         User user = require(name);
         Map<String, Permission> permissions = new HashMap<>(user.permissions());

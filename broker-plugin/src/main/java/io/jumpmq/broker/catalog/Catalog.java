@@ -345,7 +345,7 @@ public final class Catalog {
         applyAll(changes, () -> {});
     }
 
-    /** As {@link #applyAll(List)}, with an action that runs before each change. */
+    /** As {@link #applyAll(List)}, with an action that runs before each change, and during long ones. */
     public void applyAll(List<Change> changes, Runnable beforeEach) {
         isChanging = true;
         try {
@@ -371,11 +371,14 @@ public final class Catalog {
     }
 
     private void applyEach(List<Change> changes, Runnable beforeEach) {
-        ChangeApplier applier = new ChangeApplier(this, types, observer, new FinalPlacements(changes));
+        ChangeApplier applier = new ChangeApplier(this, types, observer, new FinalPlacements(changes), beforeEach);
         int index = 0;
         for (Change change : changes) {
             beforeEach.run();
             try {
+                if (change instanceof Change.PermissionSet set && !access.has(set)) {
+                    access.permit(set.user(), permissionsFrom(changes, index, set.user()));
+                }
                 if (change.accept(applier)) {
                     routingVersion.incrementAndGet();
                 }
@@ -385,6 +388,18 @@ public final class Catalog {
             observer.applied(change);
             index++;
         }
+    }
+
+    /**
+     * The permissions that consecutive changes give a user. They are set together, because each change of a user copies all
+     * its permissions, and an administrator has one for every virtual host.
+     */
+    private static List<Change.PermissionSet> permissionsFrom(List<Change> changes, int index, String user) {
+        return changes.subList(index, changes.size()).stream()
+                .takeWhile(change ->
+                        change instanceof Change.PermissionSet set && set.user().equals(user))
+                .map(Change.PermissionSet.class::cast)
+                .toList();
     }
 
     /** Whether a change must be stored. Call it just before the change is applied. */

@@ -18,8 +18,16 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     private final ExchangeTypes types;
     private final CatalogObserver observer;
     private final FinalPlacements placements;
+    private final Runnable progress;
 
-    ChangeApplier(Catalog catalog, ExchangeTypes types, CatalogObserver observer, FinalPlacements placements) {
+    /** @param progress runs between the steps of a long change */
+    ChangeApplier(
+            Catalog catalog,
+            ExchangeTypes types,
+            CatalogObserver observer,
+            FinalPlacements placements,
+            Runnable progress) {
+        this.progress = progress;
         this.placements = placements;
         this.catalog = catalog;
         this.types = types;
@@ -328,7 +336,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean policySet(Change.PolicySet set) {
         VirtualHost vhost = vhost(set.vhost(), set);
         vhost.put(set.policy());
-        followPolicies(vhost);
+        followPolicy(vhost, set.policy().name(), set.policy().operator());
         return true;
     }
 
@@ -336,7 +344,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean policyDeleted(Change.PolicyDeleted deleted) {
         VirtualHost vhost = vhost(deleted.vhost(), deleted);
         vhost.removePolicy(deleted.name(), deleted.operator());
-        followPolicies(vhost);
+        followPolicy(vhost, deleted.name(), deleted.operator());
         return true;
     }
 
@@ -457,7 +465,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
 
     @Override
     public Boolean permissionSet(Change.PermissionSet set) {
-        catalog.access().change(set.user(), permissions -> permissions.put(set.vhost(), set.permission()));
+        catalog.access().permit(set.user(), List.of(set));
         return true;
     }
 
@@ -497,14 +505,20 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         return kind == DestinationKind.QUEUE ? vhost.requireQueue(name) : vhost.requireExchange(name);
     }
 
-    /** Recomputes the effective policy of each queue and exchange. */
-    private void followPolicies(VirtualHost vhost) {
+    /** Updates the effective policy of each queue and exchange, after one policy was set or deleted. */
+    private void followPolicy(VirtualHost vhost, String name, boolean operator) {
+        Policy next = vhost.policy(name, operator);
         for (ExchangeRecord exchange : vhost.exchanges.values()) {
-            exchange.adopt(EffectivePolicy.of(vhost.policies(), exchange.declared()));
+            progress.run();
+            exchange.adopt(
+                    EffectivePolicy.of(exchange.policy().candidatesAfter(name, operator, next), exchange.declared()));
         }
         for (QueueRecord queue : vhost.queues.values()) {
+            progress.run();
             QueueSettings before = queue.settings();
-            if (catalog.adopt(queue, EffectivePolicy.of(vhost.policies(), queue.declared()))) {
+            EffectivePolicy policy =
+                    EffectivePolicy.of(queue.policy().candidatesAfter(name, operator, next), queue.declared());
+            if (!policy.equals(queue.policy()) && catalog.adopt(queue, policy)) {
                 followSettings(vhost, queue, before);
             }
         }

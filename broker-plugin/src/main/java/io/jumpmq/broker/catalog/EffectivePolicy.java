@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,6 +91,21 @@ public record EffectivePolicy(
         return setting == null
                 ? ofOthers
                 : Objects.requireNonNull(setting.rule().precedence());
+    }
+
+    /**
+     * The policies that can match the object after one was set or deleted: those that match now, with that change. They are in
+     * the order of {@link VirtualHost#policies}.
+     *
+     * @param next null if the policy was deleted
+     */
+    List<Policy> candidatesAfter(String name, boolean operator, @Nullable Policy next) {
+        Stream<Policy> others = Stream.concat(
+                        Stream.of(policy, operatorPolicy).filter(Objects::nonNull), displaced.stream())
+                .filter(other -> other.operator() != operator || !other.name().equals(name));
+        return Stream.concat(others, Stream.ofNullable(next))
+                .sorted(Comparator.comparing(Policy::operator).thenComparing(Policy::name))
+                .toList();
     }
 
     /** The policy that gives a key this value; null if neither does. */

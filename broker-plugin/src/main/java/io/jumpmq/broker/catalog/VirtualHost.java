@@ -3,7 +3,6 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.Gone;
 import io.jumpmq.broker.exchange.RouteBuffer;
-import io.jumpmq.broker.message.Delay;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.queue.settings.QueueSettings;
@@ -26,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -329,217 +327,29 @@ public final class VirtualHost {
         return found;
     }
 
-    /** The buffers and the result of routing one message. One thread reuses them for each message. */
-    public static final class Routing {
-        private final RouteBuffer<Destination> found = new RouteBuffer<>();
-        private final RouteBuffer<QueueRecord> queues = new RouteBuffer<>();
-        private final boolean counts;
-        private boolean mayRepeat;
-
-        // The ordered rings that the last message passed, and the destination that each chose; null for an empty ring.
-        private final List<String> orderedRings = new ArrayList<>(0);
-        private final List<@Nullable Destination> chosen = new ArrayList<>(0);
-        private @Nullable Retirements retirements;
-
-        /** Creates buffers for the first routing of messages, which rings count in their statistics. */
-        public Routing() {
-            this(true);
-        }
-
-        private Routing(boolean counts) {
-            this.counts = counts;
-        }
-
-        /**
-         * Creates buffers for messages that were routed before, here or on a router, so that rings do not count them
-         * again.
-         */
-        public static Routing uncounted() {
-            return new Routing(false);
-        }
-
-        /** The queues of the last message. */
-        public RouteBuffer<QueueRecord> queues() {
-            return queues;
-        }
-
-        /** As {@link #queues}, for code that is not on the hot path. */
-        public Stream<QueueRecord> queueStream() {
-            return IntStream.range(0, queues.size()).mapToObj(queues::get);
-        }
-
-        /** The exchanges that the last message passed, and its queues. */
-        public RouteBuffer<Destination> visited() {
-            return found;
-        }
-
-        /** Whether the last message passed an ordered ring. */
-        public boolean isOrdered() {
-            return !orderedRings.isEmpty();
-        }
-
-        /** The name of an ordered ring that chose this queue for the last message, if one did. */
-        public @Nullable String orderedRingOf(QueueRecord queue) {
-            int index = chosen.indexOf(queue);
-            return index < 0 ? null : orderedRings.get(index);
-        }
-
-        /**
-         * The {@linkplain QueueRecord#epoch queue epoch} that the last message must carry to a queue that an ordered
-         * ring chose. The queue uses it to detect an outdated route.
-         */
-        public long epochOf(QueueRecord queue) {
-            return retirements == null ? queue.epoch() : retirements.routeEpoch(queue);
-        }
-
-        /** Whether the route can be reused for another message with the same exchange and routing key. */
-        public boolean mayRepeat() {
-            return mayRepeat;
-        }
-    }
-
     /**
      * Finds the queues of a message: through bindings between exchanges, each visited once; through alternate
      * exchanges; by its own routing key and those of its CC and BCC headers. A delayed exchange sends a message with a
      * delay to its holding queue.
      *
-     * @throws AmqpException when a CC or BCC header is not an array, a delayed exchange has no holding queue, or a
-     *     plugin's type of exchange fails
+     * @throws AmqpException when a CC or BCC header is not an array, a delayed exchange has no holding queue, a
+     *     plugin's type of exchange fails, or routing takes more than {@link RouteBuffer#MAX_STEPS}
      */
     public void route(ExchangeRecord exchange, Message message, Routing routing) {
-        route(exchange, message, routing, false);
-    }
-
-    private void route(ExchangeRecord exchange, Message message, Routing routing, boolean isDue) {
-        routing.found.clear();
-        routing.queues.clear();
-        routing.mayRepeat = true;
-        if (routing.isOrdered()) {
-            routing.orderedRings.clear();
-            routing.chosen.clear();
-        }
-        RouteBuffer<Destination> found = routing.found;
-        List<byte[]> more = copies(message);
-        found.add(exchange);
-        // The buffer also serves as the work list: destinations are appended as they are found.
-        for (int i = 0; i < found.size(); i++) {
-            if (found.get(i) instanceof ExchangeRecord visited) {
-                if (visited.isDelayed() && !isDue && holds(visited, message, routing)) {
-                    continue;
-                }
-                int before = found.offers();
-                direct(visited, message, message.routingKey(), routing, routing.counts);
-                for (byte[] key : more) {
-                    direct(visited, message, key, routing, false);
-                }
-                routing.mayRepeat &= visited.router().mayRepeat() && more.isEmpty();
-                if (visited.ordering() != null || (found.offers() > before && isDetour(visited, found.lastOffered()))) {
-                    routing.retirements = retirements;
-                    routing.orderedRings.add(visited.name());
-                    routing.chosen.add(found.offers() == before ? null : found.lastOffered());
-                }
-                String alternate = visited.alternate();
-                if (found.offers() == before && alternate != null) {
-                    ExchangeRecord other = exchanges.get(alternate);
-                    if (other != null) {
-                        found.add(other);
-                    }
-                }
-            } else if (found.get(i) instanceof QueueRecord queue) {
-                routing.queues.add(queue);
-            }
-        }
-    }
-
-    /**
-     * Whether a ring has routed the message to a retiring queue. Such a queue refuses the publishes that arrive while
-     * its former keys are being switched to their new queues, and they must be routed again in order. The route is
-     * therefore treated like that of an ordered ring, even if this ring is not ordered.
-     */
-    private boolean isDetour(ExchangeRecord exchange, @Nullable Destination destination) {
-        return destination instanceof QueueRecord queue && retirements.of(queue) != null && exchange.hasRing();
-    }
-
-    private static boolean holds(ExchangeRecord delayed, Message message, Routing routing) {
-        routing.mayRepeat = false;
-        if (Delay.millis(message) == 0) {
-            return false;
-        }
-        QueueRecord holding = delayed.holdingQueue();
-        if (holding == null) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED, delayed + " has no holding queue: declare the exchange again");
-        }
-        routing.found.add(holding);
-        return true;
+        routing.find(this, exchange, message, false);
     }
 
     /** As {@link #routeOrDrop}, for a delayed message that is due: no exchange holds it again. */
     public void routeDue(ExchangeRecord exchange, Message message, Routing routing) {
-        routeOrDrop(exchange, message, routing, true);
+        routing.findOrFail(this, exchange, message, true);
     }
 
     /**
-     * As {@link #route}, but where that method throws, as when an exchange plugin fails, this one finds no queue, so
-     * that the message is dropped.
+     * As {@link #route}, but where that method throws, as when an exchange plugin fails, this one finds no queue, and
+     * {@link Routing#hasFailed} returns true.
      */
     public void routeOrDrop(ExchangeRecord exchange, Message message, Routing routing) {
-        routeOrDrop(exchange, message, routing, false);
-    }
-
-    private void routeOrDrop(ExchangeRecord exchange, Message message, Routing routing, boolean isDue) {
-        try {
-            route(exchange, message, routing, isDue);
-        } catch (AmqpException e) {
-            routing.queues.clear();
-        }
-    }
-
-    private void direct(ExchangeRecord exchange, Message message, byte[] key, Routing routing, boolean counts) {
-        if (exchange.name().equals(DEFAULT_EXCHANGE)) {
-            QueueRecord queue = queues.get(new String(key, StandardCharsets.UTF_8));
-            if (queue != null && !queue.isHolding()) {
-                routing.found.add(queue);
-            }
-        } else if (!counts && exchange.router() instanceof ConsistentHashRouter ring) {
-            ring.lookUp(message, routing.found);
-        } else {
-            exchange.router().route(message, key, routing.found);
-        }
-    }
-
-    /**
-     * The keys in a message's CC and BCC headers. Elements that are not strings are skipped.
-     *
-     * @throws AmqpException when one of these headers is not an array
-     */
-    public static List<byte[]> copies(Message message) {
-        if (!message.header().mayHaveCopies()) {
-            return List.of();
-        }
-        FieldTable headers = message.header().headers();
-        if (!headers.has("CC") && !headers.has("BCC")) {
-            return List.of();
-        }
-        List<byte[]> keys = new ArrayList<>();
-        for (String header : List.of("CC", "BCC")) {
-            Object value = headers.get(header);
-            if (!headers.has(header)) {
-                continue;
-            }
-            if (!(value instanceof List<?> list)) {
-                throw new AmqpException(
-                        ReplyCode.PRECONDITION_FAILED,
-                        "invalid message: {unacceptable_type_in_header,\"" + header + "\","
-                                + Inequivalence.typeOf(value) + "}");
-            }
-            for (Object key : list) {
-                if (key instanceof LongString text) {
-                    keys.add(text.bytes());
-                }
-            }
-        }
-        return keys;
+        routing.findOrFail(this, exchange, message, false);
     }
 
     /**

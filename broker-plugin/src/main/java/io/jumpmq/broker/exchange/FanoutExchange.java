@@ -25,7 +25,7 @@ public final class FanoutExchange implements ExchangeType {
         return new FanoutRouter();
     }
 
-    private static final class FanoutRouter implements Router {
+    private static final class FanoutRouter implements KeylessRouter {
         private final DestinationCounts destinations = new DestinationCounts();
 
         @Override

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /** Routes to all destinations whose binding arguments match the message's headers. */
 public final class HeadersExchange implements ExchangeType {
     private static final String MATCH = "x-match";
+    private static final int BYTES_PER_STEP = 64;
 
     @Override
     public String name() {
@@ -41,7 +42,7 @@ public final class HeadersExchange implements ExchangeType {
         return new HeadersRouter();
     }
 
-    private static final class HeadersRouter implements Router {
+    private static final class HeadersRouter implements KeylessRouter {
         private final Map<Binding, Wanted> bindings = new ConcurrentHashMap<>();
 
         @Override
@@ -86,8 +87,10 @@ public final class HeadersExchange implements ExchangeType {
 
         @Override
         public void route(PublishedMessage message, byte[] routingKey, Consumer<Destination> found) {
-            Map<String, @Nullable Object> given = message.headers();
+
+            Given given = new Given(message.headers());
             bindings.forEach((binding, wanted) -> {
+                RouteBuffer.charge(found, wanted.steps);
                 if (wanted.fits(given)) {
                     found.accept(binding.destination());
                 }
@@ -95,24 +98,57 @@ public final class HeadersExchange implements ExchangeType {
         }
     }
 
-    /** The header values that a binding matches. */
-    private record Wanted(boolean all, boolean withX, Map<String, @Nullable Object> values) {
+    /** A message's headers. Each is made {@link #comparable} at most once, however many bindings ask for it. */
+    private static final class Given {
+        private final Map<String, @Nullable Object> headers;
+        private final Map<String, @Nullable Object> comparables = new HashMap<>(0);
+
+        Given(Map<String, @Nullable Object> headers) {
+            this.headers = headers;
+        }
+
+        /** A void value asks only that the header be there. */
+        boolean fits(String name, @Nullable Object wanted) {
+            Object given = headers.get(name);
+            if (wanted == null || given == null) {
+                return wanted == null && headers.containsKey(name);
+            } else if (wanted instanceof String && given instanceof String) {
+                return wanted.equals(given);
+            }
+            return sameValue(comparable(wanted), comparables.computeIfAbsent(name, unused -> comparable(given)));
+        }
+    }
+
+    /**
+     * The header values that a binding matches.
+     *
+     * @param steps the most work that comparing them takes
+     */
+    private record Wanted(boolean all, boolean withX, Map<String, @Nullable Object> values, long steps) {
         static Wanted of(Binding binding) {
             Map<String, @Nullable Object> values = new LinkedHashMap<>(binding.arguments());
             Object given = values.remove(MATCH);
             String match = given == null ? "all" : given.toString();
-            return new Wanted(match.startsWith("all"), match.endsWith("-with-x"), values);
+            return new Wanted(match.startsWith("all"), match.endsWith("-with-x"), values, stepsOf(values));
         }
 
-        boolean fits(Map<String, @Nullable Object> given) {
+        private static long stepsOf(@Nullable Object value) {
+            if (value instanceof Map<?, ?> table) {
+                return 1 + table.values().stream().mapToLong(Wanted::stepsOf).sum();
+            } else if (value instanceof List<?> list) {
+                return 1 + list.stream().mapToLong(Wanted::stepsOf).sum();
+            }
+            int bytes = value instanceof String text ? text.length() : value instanceof byte[] raw ? raw.length : 0;
+            return 1 + bytes / BYTES_PER_STEP;
+        }
+
+        boolean fits(Given given) {
             for (Map.Entry<String, @Nullable Object> want : values.entrySet()) {
                 String name = want.getKey();
                 if (name.startsWith("x-") && !withX) {
                     continue;
                 }
-                // A void value asks only that the header be there.
-                boolean fits = given.containsKey(name)
-                        && (want.getValue() == null || sameValue(want.getValue(), given.get(name)));
+                boolean fits = given.fits(name, want.getValue());
                 if (fits != all) {
                     return fits;
                 }
@@ -122,15 +158,10 @@ public final class HeadersExchange implements ExchangeType {
     }
 
     /**
-     * Compares by value, whatever the type: 5 equals 5 as an integer of any width, a float or a timestamp, and text
+     * Compares two {@link #comparable} values, whatever their types: 5 equals 5 as an integer of any width, a float or a timestamp, and text
      * equals its bytes.
      */
-    private static boolean sameValue(Object wanted, @Nullable Object given) {
-        if (wanted instanceof String && given instanceof String) {
-            return wanted.equals(given);
-        }
-        Object one = comparable(wanted);
-        Object other = comparable(given);
+    private static boolean sameValue(@Nullable Object one, @Nullable Object other) {
         boolean fractions = one instanceof Double || other instanceof Double;
         if (fractions && one instanceof Number a && other instanceof Number b) {
             return a.doubleValue() == b.doubleValue();

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A routing key as a map's key. */
 @SuppressWarnings("ArrayRecordComponent") // Compared by content below.
-record KeyBytes(byte[] bytes, int hash) {
+record KeyBytes(byte[] bytes, int hash) implements Comparable<KeyBytes> {
     KeyBytes(byte[] bytes) {
         this(bytes, Arrays.hashCode(bytes));
     }
@@ -19,6 +19,12 @@ record KeyBytes(byte[] bytes, int hash) {
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof KeyBytes that && hash == that.hash && Arrays.equals(bytes, that.bytes);
+    }
+
+    /** Hash maps use the order to search keys that were chosen to have the same hash. */
+    @Override
+    public int compareTo(KeyBytes other) {
+        return Arrays.compare(bytes, other.bytes);
     }
 
     @Override

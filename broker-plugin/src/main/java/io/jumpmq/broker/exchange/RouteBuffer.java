@@ -1,5 +1,7 @@
 package io.jumpmq.broker.exchange;
 
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -13,11 +15,15 @@ import org.jspecify.annotations.Nullable;
  * @param <D> the type of the destinations
  */
 public final class RouteBuffer<D> implements Consumer<D> {
+    /** The most {@linkplain #charge steps} that the routing of one message may take, which is some tens of milliseconds. */
+    public static final int MAX_STEPS = 1_000_000;
+
     private static final int LINEAR = 16;
 
     private Object[] found = new Object[2];
     private int size;
     private int offers;
+    private long steps;
     private @Nullable D lastOffered;
 
     /**
@@ -25,8 +31,36 @@ public final class RouteBuffer<D> implements Consumer<D> {
      */
     private @Nullable Set<Object> seen;
 
+    /**
+     * Counts the work of routing the message. A step is one destination, one node of a topic trie, or about as much other work.
+     *
+     * @throws AmqpException PRECONDITION_FAILED beyond {@link #MAX_STEPS}
+     */
+    public void charge(long count) {
+        steps += count;
+        if (steps > MAX_STEPS) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "routing this message takes more than " + MAX_STEPS + " steps: use fewer or simpler bindings, fewer"
+                            + " keys in CC and BCC, or smaller headers");
+        }
+    }
+
+    /** As {@link #charge(long)}, for a router, to which the plugin API passes the buffer only as a consumer. */
+    static void charge(Consumer<?> found, long count) {
+        if (found instanceof RouteBuffer<?> buffer) {
+            buffer.charge(count);
+        }
+    }
+
+    /** The steps since {@link #clear}. */
+    public long steps() {
+        return steps;
+    }
+
     /** Adds a destination unless it is there. Returns whether it is new. */
     public boolean add(D destination) {
+        charge(1);
         offers++;
         lastOffered = destination;
         if (size < LINEAR) {
@@ -80,6 +114,7 @@ public final class RouteBuffer<D> implements Consumer<D> {
     public void clear() {
         Arrays.fill(found, 0, size, null);
         size = 0;
+        steps = 0;
         if (seen != null && !seen.isEmpty()) {
             seen.clear();
         }

@@ -86,7 +86,9 @@ public final class TopicExchange implements ExchangeType {
 
         @Override
         public void route(PublishedMessage message, byte[] routingKey, Consumer<Destination> found) {
-            match(root, words(routingKey), 0, null, found);
+            List<KeyBytes> words = words(routingKey);
+            RouteBuffer.charge(found, words.size());
+            match(root, words, 0, null, found);
         }
 
         /**
@@ -104,6 +106,7 @@ public final class TopicExchange implements ExchangeType {
             if (node == null) {
                 return;
             }
+            RouteBuffer.charge(found, 1);
             Node any = node.children.get(ANY_WORDS);
             if (any != null) {
                 matchAny(any, words, depth, tried, found);

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.fence;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.RouteVersion;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +48,7 @@ public record Route(long version, boolean isOrdered, Target[] targets) {
     }
 
     /** Creates the route to the queues that a virtual host's exchanges have chosen. */
-    public static Route of(long version, VirtualHost.Routing routing) {
+    public static Route of(long version, Routing routing) {
         Target[] targets = new Target[routing.queues().size()];
         for (int i = 0; i < targets.length; i++) {
             QueueRecord queue = routing.queues().get(i);

@@ -2,6 +2,7 @@ package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Delay;
@@ -28,7 +29,7 @@ final class DelayedPublisher implements DelayOutput, Forwarder.Failures {
     private final Loop loop;
     private final QueueMailbox mailbox;
     private final Forwarder forwarder;
-    private final VirtualHost.Routing firstRouting = new VirtualHost.Routing();
+    private final Routing firstRouting = new Routing();
 
     private long quietUntilMillis = Long.MIN_VALUE;
 
@@ -57,10 +58,10 @@ final class DelayedPublisher implements DelayOutput, Forwarder.Failures {
 
     @Override
     public Route reroute(QueueEntry entry) {
-        return route(entry, VirtualHost.Routing.uncounted());
+        return route(entry, Routing.uncounted());
     }
 
-    private Route route(QueueEntry entry, VirtualHost.Routing routing) {
+    private Route route(QueueEntry entry, Routing routing) {
         Message message = Delay.elapsed(entry.message());
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
         ExchangeRecord exchange = vhost == null ? null : vhost.exchange(String.valueOf(queue.delayedExchange()));
@@ -68,7 +69,8 @@ final class DelayedPublisher implements DelayOutput, Forwarder.Failures {
             return forwarder.route(message, Stream.of(), AWAIT_EXCHANGE);
         }
         vhost.routeDue(exchange, message, routing);
-        return forwarder.route(message, routing.queueStream(), this);
+        forwarder.countRouting(routing);
+        return forwarder.route(message, routing.queueStream(), routing.hasFailed() ? AWAIT_EXCHANGE : this);
     }
 
     @Override

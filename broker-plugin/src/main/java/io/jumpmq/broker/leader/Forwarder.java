@@ -2,6 +2,7 @@ package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
@@ -85,16 +86,22 @@ final class Forwarder {
     private final Loop loop;
     private final QueueMailbox mailbox;
     private final Runnable onCredit;
+    private final Runnable tick;
     private final ForwardCredit credit;
 
     private boolean awaitsCatalog;
+    private boolean awaitsTurn;
     private boolean isMoving;
     private int unanswered;
     private int pauses;
     private Runnable onAllAnswered = () -> {};
 
-    /** @param onCredit called on any thread when messages may be sent again */
-    Forwarder(LeaderContext leader, Runnable onCredit) {
+    /**
+     * @param onCredit called on any thread when messages may be sent again
+     * @param tick lets the queue send messages at once; it runs as a piece of the queue's work
+     */
+    Forwarder(LeaderContext leader, Runnable onCredit, Runnable tick) {
+        this.tick = tick;
         this.onCredit = onCredit;
         this.leader = leader;
         this.context = leader.node();
@@ -104,6 +111,11 @@ final class Forwarder {
         this.mailbox = leader.mailbox();
         this.credit = new ForwardCredit(
                 context.backpressure().credits(loop), loop, leader.queue().isHolding(), onCredit);
+    }
+
+    /** Counts the work that routing a message has taken, so that {@link #hasCredit} ends the turn in time. */
+    void countRouting(Routing routing) {
+        loop.countWork(routing.steps());
     }
 
     /** The route of a message to these queues, of which there may be none. */
@@ -167,9 +179,23 @@ final class Forwarder {
         }));
     }
 
-    /** Whether another message may be sent. If not, an answer or a call of {@code onCredit} follows. */
+    /** Whether another message may be sent. If not, an answer, or a call of {@code onCredit} or {@code tick}, follows. */
     boolean hasCredit() {
-        return maySend() && !mustAwaitCatalog() && !credit.isBlocked();
+        return maySend() && !mustAwaitCatalog() && !credit.isBlocked() && !mustAwaitTurn();
+    }
+
+    /** Whether the loop's turn is used up. If so, the queue continues in a turn of its own. */
+    private boolean mustAwaitTurn() {
+        if (!awaitsTurn && loop.isTurnFull()) {
+            awaitsTurn = true;
+            mailbox.schedule(
+                    () -> {
+                        awaitsTurn = false;
+                        tick.run();
+                    },
+                    0);
+        }
+        return awaitsTurn;
     }
 
     /**

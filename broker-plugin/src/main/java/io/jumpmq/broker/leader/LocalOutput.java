@@ -2,6 +2,7 @@ package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
@@ -35,6 +36,10 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
 
     private final QueueMemory memory;
     private final Forwarder forwarder;
+
+    /** A dead letter that cannot be routed, as when an exchange plugin fails, waits like one whose queue is unreachable. */
+    private final Forwarder.Failures failedRouting = (outcome, target) -> retries(PublishOutcome.UNREACHABLE, target);
+
     private final Runnable wake;
     private final @Nullable DelayOutput delays;
     private final MessageQueue core;
@@ -52,7 +57,7 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
         this.loop = leader.loop();
 
         this.memory = memory;
-        this.forwarder = new Forwarder(leader, wake);
+        this.forwarder = new Forwarder(leader, wake, () -> core().tick(loop.nowMillis()));
         this.wake = wake;
         this.delays = queue.isHolding() ? new DelayedPublisher(leader, forwarder) : null;
         this.core = new MessageQueue(queue.name(), queue.settings(), this, log, 0);
@@ -70,20 +75,22 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
 
     @Override
     public Route route(QueueEntry entry) {
-        return route(entry, new VirtualHost.Routing());
+        return route(entry, new Routing());
     }
 
     @Override
     public Route reroute(QueueEntry entry) {
-        return route(entry, VirtualHost.Routing.uncounted());
+        return route(entry, Routing.uncounted());
     }
 
-    private Route route(QueueEntry entry, VirtualHost.Routing routing) {
+    private Route route(QueueEntry entry, Routing routing) {
         DeadLetter letter = DeadLetter.of(entry, queue.name(), core.settings(), loop.wallMillis());
-        return forwarder.route(letter.message(), targets(letter, routing), this);
+        Stream<QueueRecord> targets = targets(letter, routing);
+        forwarder.countRouting(routing);
+        return forwarder.route(letter.message(), targets, routing.hasFailed() ? failedRouting : this);
     }
 
-    private Stream<QueueRecord> targets(DeadLetter letter, VirtualHost.Routing routing) {
+    private Stream<QueueRecord> targets(DeadLetter letter, Routing routing) {
         String exchangeName = core.settings().deadLetterExchange();
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
         ExchangeRecord exchange = vhost == null || exchangeName == null ? null : vhost.exchange(exchangeName);

@@ -70,7 +70,7 @@ final class LocalPublishes {
     }
 
     private void publish(Message message) {
-        if (!mailbox.isOpen()) {
+        if (!mailbox.tryBegin()) {
             mailbox.run(() -> publish(message), this::drop, message.footprint());
         } else if (deletion.isOpen()) {
             core.publish(message, null, loop.nowMillis());
@@ -81,7 +81,7 @@ final class LocalPublishes {
     }
 
     private void publish(Publication publication) {
-        if (!mailbox.isOpen()) {
+        if (!mailbox.tryBegin()) {
             mailbox.run(() -> publish(publication), () -> turnAway(publication), publication.footprint());
         } else if (!isConfirming || !deletion.isOpen()) {
             transfers.noteRefusal(TransferFence.THIS_NODE, publication);
@@ -100,7 +100,7 @@ final class LocalPublishes {
     private void publish(NumberedPublish publish) {
         Publication publication = publish.publication();
         Stamps.History history = stamps.of(publish.origin());
-        if (!mailbox.isOpen()) {
+        if (!mailbox.tryBegin()) {
             mailbox.run(() -> publish(publish), () -> turnAway(publication), publish.footprint());
         } else if (history == null || (!isConfirming && publish.awaitsSafety()) || !deletion.isOpen()) {
             // Make the origin resume first. If a later publish were accepted, a resend of this one would be mistaken

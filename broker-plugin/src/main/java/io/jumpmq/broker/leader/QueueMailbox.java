@@ -8,6 +8,7 @@ import io.jumpmq.broker.loop.Timers;
 import java.util.ArrayDeque;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * Passes work to a local queue's loop. Work waits in order while the queue is on hold, and is refused once the leader
@@ -27,6 +28,7 @@ final class QueueMailbox {
     private record Waiting(Runnable work, Runnable ifClosed, int bytes) {}
 
     private final Loop loop;
+    private final Supplier<String> queue;
     private final Timers timers;
     private final MemoryBudget memory;
     private final Runnable afterWork;
@@ -36,8 +38,12 @@ final class QueueMailbox {
     private boolean isOpen;
     private boolean isClosed;
 
-    /** @param afterWork runs after each piece of work */
-    QueueMailbox(Loop loop, MemoryBudget memory, Runnable afterWork) {
+    /**
+     * @param queue describes the queue for the watchdog
+     * @param afterWork runs after each piece of work
+     */
+    QueueMailbox(Loop loop, Supplier<String> queue, MemoryBudget memory, Runnable afterWork) {
+        this.queue = queue;
         this.loop = loop;
         this.timers = new Timers(loop);
         this.memory = memory;
@@ -70,11 +76,17 @@ final class QueueMailbox {
 
     // The methods from here on run on the queue's loop.
 
-    /**
-     * Whether work may run at once. Code that runs for each message checks this, does its work directly and then calls
-     * {@link #worked}, so that it need not allocate a {@link Runnable}.
-     */
+    /** Whether work may run at once. */
     boolean isOpen() {
+        return isOpen;
+    }
+
+    /**
+     * Returns whether work may run at once. Code that runs for each message calls this, does its work directly and then
+     * calls {@link #worked}, so that it need not allocate a {@link Runnable}.
+     */
+    boolean tryBegin() {
+        loop.serve(queue);
         return isOpen;
     }
 
@@ -97,7 +109,7 @@ final class QueueMailbox {
      * @param bytes count against the memory watermark while the work waits
      */
     void run(Runnable work, Runnable ifClosed, int bytes) {
-        if (isOpen) {
+        if (tryBegin()) {
             work.run();
             worked();
         } else if (isClosed) {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,12 @@ public final class Loop {
     private static final int MESSAGES_PER_TURN = 4096;
 
     private static final int MAILBOX_CHUNK = 256;
+
+    /** After this many {@linkplain #countWork steps}, work that can be split continues in another turn. */
+    private static final long STEPS_PER_TURN = 1_000_000;
+
+    /** What a sent message counts in steps, for the work that it causes its receiver. */
+    private static final long STEPS_PER_MESSAGE = 64;
 
     /** How often a long turn runs the action of {@link #duringLongTurns}. */
     private static final long LONG_TURN_MILLIS = 250;
@@ -67,6 +74,12 @@ public final class Loop {
     // Statistics, which the loop writes and management threads read.
     private long turns;
     private long received;
+    private long partsOfTurns;
+
+    private long turnSteps;
+
+    /** What the current turn works for. The watchdog reads it without synchronization, once the turn is stuck. */
+    private @Nullable Supplier<String> subject;
 
     /**
      * Creates a loop.
@@ -114,12 +127,53 @@ public final class Loop {
      * advances {@link #nowMillis} and runs the action of {@link #duringLongTurns}.
      */
     public void noteProgress() {
+        countProgress();
         long sinceMillis = nowMillis();
         long now = thread.nowMillis();
         if (now - sinceMillis >= LONG_TURN_MILLIS) {
             turnMillis = inTurn ? now : 0;
             longTurnAction.run();
         }
+    }
+
+    /** Tells the watchdog that the thread has finished a piece of work outside a turn, such as a TLS handshake. */
+    public void countProgress() {
+        partsOfTurns++;
+    }
+
+    /** A number that grows with each turn, and with each step of long work. It may be slightly stale. */
+    public long progress() {
+        return turns + partsOfTurns;
+    }
+
+    /**
+     * Notes what the current piece of work is for, so that the watchdog can name it if the turn gets stuck.
+     *
+     * @param description is called on the watchdog's thread, and must contain no secret
+     */
+    public void serve(Supplier<String> description) {
+        subject = description;
+    }
+
+    /** What the current turn works for; empty if that is unknown. Any thread may call it. */
+    public String serving() {
+        Supplier<String> description = subject;
+        return description == null ? "" : description.get();
+    }
+
+    /** Counts work of this turn. A step is about as much work as one lookup in a hash table. */
+    public void countWork(long steps) {
+        turnSteps += steps;
+    }
+
+    /** The {@linkplain #countWork steps} of this turn so far, including those for the messages that it has sent. */
+    public long turnSteps() {
+        return turnSteps;
+    }
+
+    /** Whether this turn has done so much that work which can be split must continue in another turn. */
+    public boolean isTurnFull() {
+        return turnSteps >= STEPS_PER_TURN;
     }
 
     /** A monotonic time in nanoseconds, for measuring durations. Each call reads the clock. */
@@ -152,6 +206,7 @@ public final class Loop {
     }
 
     private Batch batchFor(Loop target) {
+        turnSteps += STEPS_PER_MESSAGE;
         if (target.index >= outbox.length) {
             outbox = Arrays.copyOf(outbox, target.index + 1);
         }
@@ -256,6 +311,8 @@ public final class Loop {
         }
         inTurn = false;
         turnMillis = 0;
+        turnSteps = 0;
+        subject = null;
         turns++;
     }
 
@@ -381,6 +438,7 @@ public final class Loop {
     private void receive(Batch batch) {
         received += batch.size;
         for (int i = 0; i < batch.size; i++) {
+            subject = null;
             try {
                 ((Receiver<Object>) batch.pairs[i * 2]).receive(batch.pairs[i * 2 + 1]);
             } catch (RuntimeException | Error e) {

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.redrive;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.KeySource;
@@ -182,7 +183,7 @@ final class KeyOwner {
     private Route route(String name) {
         Route route = new Route(new TreeSet<>(), new ArrayList<>());
         ExchangeRecord exchange = vhost.exchange(name);
-        VirtualHost.Routing routing = VirtualHost.Routing.uncounted();
+        Routing routing = Routing.uncounted();
         if (exchange != null) {
             vhost.routeDue(exchange, message, routing);
         }

@@ -5,6 +5,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DropCounters;
+import io.jumpmq.metrics.LongestTurns;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.metrics.SocketCounters;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class BrokerCounters {
     private final NodeCounters events = new NodeCounters();
     private final LongAdder deferredSettlements = new LongAdder();
+    private final LongestTurns longestTurns = new LongestTurns();
     private final DropCounters drops;
     private final List<ChannelCounters> channels;
     private final List<SocketCounters> sockets;
@@ -56,6 +58,10 @@ public final class BrokerCounters {
     /** Churn of connections and queues, and login attempts. */
     public NodeCounters events() {
         return events;
+    }
+
+    public LongestTurns longestTurns() {
+        return longestTurns;
     }
 
     /** The messages that this node has dropped. */

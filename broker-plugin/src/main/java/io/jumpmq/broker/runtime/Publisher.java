@@ -3,6 +3,7 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.fence.Fences;
 import io.jumpmq.broker.fence.Route;
@@ -17,6 +18,7 @@ import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
+import io.jumpmq.value.AmqpException;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -63,8 +65,8 @@ public final class Publisher {
     private final Watcher watcher;
     private final VirtualHost vhost;
     private final Loop loop;
-    private final VirtualHost.Routing routing = new VirtualHost.Routing();
-    private final VirtualHost.Routing rerouting = VirtualHost.Routing.uncounted();
+    private final Routing routing = new Routing();
+    private final Routing rerouting = Routing.uncounted();
 
     // The cached route of the last message, which is valid for the same key until the catalog changes.
     private @Nullable ExchangeRecord lastExchange;
@@ -99,7 +101,7 @@ public final class Publisher {
     /**
      * Routes a message. The returned array is shared, and callers must not modify it.
      *
-     * @throws io.jumpmq.value.AmqpException if a CC or BCC header is not an array of strings
+     * @throws AmqpException see {@link VirtualHost#route}
      */
     public QueuePort[] route(ExchangeRecord exchange, Message message) {
         long version = catalog.routingVersion();
@@ -109,7 +111,7 @@ public final class Publisher {
                 && !message.header().mayHaveCopies()) {
             return lastQueues;
         }
-        vhost.route(exchange, message, routing);
+        find(exchange, message, routing);
         QueuePort[] queues = found(routing);
         lastExchange = exchange;
         lastVersion = version;
@@ -127,8 +129,17 @@ public final class Publisher {
 
     /** As {@link #route}, for a message that was routed before: rings do not count it again. */
     public QueuePort[] reroute(ExchangeRecord exchange, Message message) {
-        vhost.route(exchange, message, rerouting);
+        find(exchange, message, rerouting);
         return found(rerouting);
+    }
+
+    private void find(ExchangeRecord exchange, Message message, Routing into) {
+        try {
+            vhost.route(exchange, message, into);
+        } catch (AmqpException e) {
+            loop.countWork(into.steps());
+            throw e;
+        }
     }
 
     private QueuePort[] rerouteOrDrop(ExchangeRecord exchange, Message message) {
@@ -136,7 +147,8 @@ public final class Publisher {
         return found(rerouting);
     }
 
-    private QueuePort[] found(VirtualHost.Routing routing) {
+    private QueuePort[] found(Routing routing) {
+        loop.countWork(routing.steps());
         if (routing.isOrdered() && fences == null) {
             fences = newFences();
         }

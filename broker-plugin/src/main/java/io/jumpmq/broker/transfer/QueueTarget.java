@@ -84,6 +84,7 @@ public final class QueueTarget implements Transfer.Target {
 
     private boolean awaitsCatalog;
     private boolean hasMissedCatchUp;
+    private boolean awaitsTurn;
 
     /** @param pacing the flow control; null for a short batch, which must not wait for credit or an alarm */
     public QueueTarget(
@@ -115,7 +116,7 @@ public final class QueueTarget implements Transfer.Target {
             throw new AmqpException(ReplyCode.RESOURCE_ERROR, "the current routes cannot be read from the cluster");
         }
         long now = routes.version();
-        if (awaitsCatalog || (!inFlight.isEmpty() && (now != version || !failedQueues.isEmpty()))) {
+        if (mustAwaitTurn() || awaitsCatalog || (!inFlight.isEmpty() && (now != version || !failedQueues.isEmpty()))) {
             return Sending.BLOCKED;
         }
         long index = routes.index();
@@ -165,6 +166,20 @@ public final class QueueTarget implements Transfer.Target {
             }
         }
         return false;
+    }
+
+    /** Whether the loop's turn is used up. If so, the transfer resumes in a turn of its own. */
+    private boolean mustAwaitTurn() {
+        if (!awaitsTurn && loop.isTurnFull()) {
+            awaitsTurn = true;
+            loop.schedule(
+                    () -> {
+                        awaitsTurn = false;
+                        Objects.requireNonNull(transfer).resume();
+                    },
+                    0);
+        }
+        return awaitsTurn;
     }
 
     private void catchUp() {

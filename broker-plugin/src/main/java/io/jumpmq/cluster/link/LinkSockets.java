@@ -29,6 +29,9 @@ public interface LinkSockets {
     /** A handler that joins the decrypted records of a socket read into one buffer. */
     ChannelHandler newRecordBatcher();
 
+    /** A handler for a listening channel, which closes the sockets for which the process has no file descriptors to spare. */
+    ChannelHandler newAdmission();
+
     Class<? extends ServerChannel> serverChannel();
 
     Class<? extends Channel> channel();

@@ -103,6 +103,7 @@ public final class NettyLinks implements Links, AutoCloseable {
                 .group(first)
                 .channel(sockets.serverChannel())
                 .option(ChannelOption.SO_REUSEADDR, true)
+                .handler(sockets.newAdmission())
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {

@@ -3,6 +3,7 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
@@ -24,7 +25,7 @@ import io.jumpmq.broker.queue.port.RouteVersion;
  */
 final class RouteCheck {
     private final Broker broker;
-    private final VirtualHost.Routing routing = VirtualHost.Routing.uncounted();
+    private final Routing routing = Routing.uncounted();
     private final RefusedRounds refusedRounds = new RefusedRounds();
 
     RouteCheck(Broker broker) {

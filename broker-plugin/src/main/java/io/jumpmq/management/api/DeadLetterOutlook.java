@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.forward.DeadLetter;
@@ -30,7 +31,7 @@ final class DeadLetterOutlook {
         }
         DeadLetter letter = DeadLetter.of(
                 message, DeathReason.REJECTED, queue.name(), exchange.name(), settings.deadLetterRoutingKey(), 0, 0);
-        VirtualHost.Routing routing = VirtualHost.Routing.uncounted();
+        Routing routing = Routing.uncounted();
         vhost.routeOrDrop(exchange, letter.message(), routing);
         return routing.queueStream().anyMatch(target -> !wouldRefuse(target, message));
     }

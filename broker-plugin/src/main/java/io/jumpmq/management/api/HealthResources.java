@@ -19,6 +19,7 @@ import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.security.Permission;
+import io.jumpmq.session.ConnectionLimit;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.nio.charset.StandardCharsets;
@@ -95,10 +96,8 @@ final class HealthResources {
     }
 
     private Answer belowConnectionLimit() {
-        int limit = node.settings().maxConnections();
-        return node.connections().all().size() < limit
-                ? Answer.of(ok())
-                : Answer.unhealthy(failed("the node's limit of " + limit + " connections is reached (connection_max)"));
+        ConnectionLimit limit = node.connections().limit();
+        return limit.isReached() ? Answer.unhealthy(failed(limit.describe())) : Answer.of(ok());
     }
 
     private Answer reachedTargetSize() {

@@ -14,6 +14,7 @@ public enum ProblemKind {
     NODE_UNANSWERED(Severity.CRITICAL),
     NODE_OUTDATED(Severity.WARNING),
     OUT_OF_SERVICE(Severity.WARNING, Severity.CRITICAL),
+    CONNECTION_LIMIT(Severity.CRITICAL),
     MEMORY_ALARM(Severity.CRITICAL),
     DISK_ALARM(Severity.CRITICAL),
     QUEUES_DOWN(Severity.CRITICAL),

@@ -13,6 +13,7 @@ import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.NodeConditions;
 import io.jumpmq.management.node.ReplicaHealth;
+import io.jumpmq.session.ConnectionLimit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -121,6 +122,7 @@ final class ProblemResources {
                     .forEach(flapping -> rows.add(flapping.problem()));
         }
         addOutOfService(rows, node, conditions.outOfServiceMillis());
+        addConnectionLimit(rows, node);
         return Answer.of(limited(rows, 0));
     }
 
@@ -138,6 +140,22 @@ final class ProblemResources {
         }
     }
 
+    static void addConnectionLimit(List<Map<String, @Nullable Object>> rows, Node node) {
+        ConnectionLimit limit = node.connections().limit();
+        if (limit.isRefusing()) {
+            String raise =
+                    limit.isSetByFiles() ? "the process's limit on open files, and restart the node" : "connection_max";
+            rows.add(new Problem("node", null, node.name())
+                    .is(
+                            ProblemKind.CONNECTION_LIMIT,
+                            null,
+                            "The node refuses new connections: " + limit.describe() + ".")
+                    .next(
+                            "Stop the application that leaks connections. If all are needed, raise " + raise + ".",
+                            "jumpmq ctl list_connections user vhost peer_host connected_at"));
+        }
+    }
+
     /** @param omitted the number of rows that the nodes have already left out */
     private static Map<String, Object> limited(List<Map<String, @Nullable Object>> rows, long omitted) {
         Map<String, Object> document = new LinkedHashMap<>();
@@ -150,17 +168,20 @@ final class ProblemResources {
     /** @param answersOlderParts whether it has answered a request that all releases know */
     private Map<String, @Nullable Object> ofSilentNode(MemberState member, boolean answersOlderParts) {
         Problem problem = new Problem("node", null, member.member().name());
+        String alarms = member.alarms().isEmpty()
+                ? ""
+                : " It has last reported that " + String.join("; ", member.alarms()) + ".";
         String unknown = "so the problems of the queues that it leads are unknown.";
         if (!member.isReachable()) {
             String quorum = node.cluster().hasQuorum() ? "" : " There is no quorum, so all changes are refused.";
             long ageMillis = conditions.unreachableMillis(member.member().id());
-            return problem.is(ProblemKind.NODE_ABSENT, ageMillis, "The node is unreachable." + quorum)
+            return problem.is(ProblemKind.NODE_ABSENT, ageMillis, "The node is unreachable." + alarms + quorum)
                     .next("Start it, or repair its network. If it is lost for good, forget it.", CLUSTER_STATUS);
         } else if (answersOlderParts && !node.broker().catalog().cluster().allKnow(LeaderRequests.QUEUE_OPERATIONS)) {
             return problem.is(ProblemKind.NODE_OUTDATED, null, "The node runs an earlier release, " + unknown)
                     .next("Finish the upgrade. Until then, the queues' pages have their verdicts.", CLUSTER_STATUS);
         }
-        return problem.is(ProblemKind.NODE_UNANSWERED, null, "The node did not answer in time, " + unknown)
+        return problem.is(ProblemKind.NODE_UNANSWERED, null, "The node did not answer in time, " + unknown + alarms)
                 .next("Try again. If it stays silent, check its load and its log.", CLUSTER_STATUS);
     }
 

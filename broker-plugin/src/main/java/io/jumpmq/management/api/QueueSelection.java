@@ -6,6 +6,7 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.security.NamePattern;
+import io.jumpmq.security.NameSearch;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -48,15 +49,15 @@ final class QueueSelection {
 
     /** Tests whether a user's regular expression matches part of a name. */
     static Predicate<String> matcher(String expression) {
-        NamePattern pattern;
+        NameSearch search;
         try {
-            pattern = NamePattern.of(expression);
+            search = new NameSearch(NamePattern.of(expression));
         } catch (PatternSyntaxException e) {
             throw invalidPattern("\"" + expression + "\" is not a valid regular expression: " + e.getDescription());
         }
         return name -> {
             try {
-                return pattern.search(name);
+                return search.matches(name);
             } catch (NamePattern.TooCostlyException e) {
                 throw invalidPattern(
                         "the regular expression \"" + expression + "\" takes too long to match: simplify it");

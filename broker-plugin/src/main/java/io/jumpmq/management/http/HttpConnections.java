@@ -24,10 +24,10 @@ import org.xnio.StreamConnection;
  * from the moment they are accepted.
  */
 public final class HttpConnections {
-    static final int MAX_SOCKETS = 1024;
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.management");
 
+    private final int maxSockets;
     private final LongSupplier nowMillis;
     private final Set<StreamConnection> strangers = new LinkedHashSet<>();
 
@@ -41,7 +41,8 @@ public final class HttpConnections {
     private final Set<HttpTransfer> transfers = new HashSet<>();
     private boolean full;
 
-    HttpConnections(LongSupplier nowMillis) {
+    HttpConnections(int maxSockets, LongSupplier nowMillis) {
+        this.maxSockets = maxSockets;
         this.nowMillis = nowMillis;
     }
 
@@ -57,10 +58,10 @@ public final class HttpConnections {
     }
 
     private synchronized boolean admit(StreamConnection connection) {
-        if (strangers.size() + known.size() >= MAX_SOCKETS) {
+        if (strangers.size() + known.size() >= maxSockets) {
             forgetClosed();
         }
-        if (strangers.size() + known.size() >= MAX_SOCKETS && !makeRoom()) {
+        if (strangers.size() + known.size() >= maxSockets && !makeRoom()) {
             return false;
         }
         strangers.add(connection);
@@ -71,8 +72,7 @@ public final class HttpConnections {
     private boolean makeRoom() {
         if (!full) {
             full = true;
-            LOG.warn(
-                    "HTTP connection limit of {} reached; closing the oldest unauthenticated connections", MAX_SOCKETS);
+            LOG.warn("HTTP connection limit of {} reached; closing the oldest unauthenticated connections", maxSockets);
         }
         if (strangers.isEmpty()) {
             return false;
@@ -118,7 +118,7 @@ public final class HttpConnections {
     /** Closes the connections that are too slow. Call it about once a second, on the I/O thread. */
     synchronized void tick() {
         forgetClosed();
-        full = strangers.size() + known.size() >= MAX_SOCKETS;
+        full = strangers.size() + known.size() >= maxSockets;
         long now = nowMillis.getAsLong();
         newcomers.forEach((connection, since) -> {
             if (now - since > HttpThreads.SLOWEST_HEAD_MILLIS) {

@@ -65,13 +65,15 @@ public final class HttpThreads implements AutoCloseable {
     /** How long a shutdown waits for each group of threads. */
     private static final int STOP_SECONDS = 2;
 
-    private final ExecutorService tasks = pool("jumpmq-http-task", MAX_TASK_THREADS, 4 * HttpConnections.MAX_SOCKETS);
+    private final ExecutorService tasks;
     private final XnioWorker worker;
     private final XnioExecutor.Key ticks;
-    private final HttpConnections sockets = new HttpConnections(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+    private final HttpConnections sockets;
 
-    /** Starts the I/O thread. */
-    public HttpThreads() throws IOException {
+    /** Starts the I/O thread, for at most this many connections. */
+    public HttpThreads(int maxSockets) throws IOException {
+        tasks = pool("jumpmq-http-task", MAX_TASK_THREADS, 4 * maxSockets);
+        sockets = new HttpConnections(maxSockets, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
         worker = Xnio.getInstance()
                 .createWorkerBuilder()
                 .setWorkerName("jumpmq-http")

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 
 /**
  * The node's metrics. They include RabbitMQ's names and labels, so that its dashboards work, and JumpMQ's own metrics
@@ -81,7 +81,10 @@ final class Metrics {
         MetricFamilies rabbit = ofNode("per-object");
         messages.addTo(rabbit);
         objects.addTo(
-                rabbit, Set.of("queue_metrics", "connection_metrics", "channel_metrics", "ra_metrics"), vhost -> true);
+                rabbit,
+                Set.of("queue_metrics", "connection_metrics", "channel_metrics", "ra_metrics"),
+                vhost -> true,
+                queue -> true);
         store.addTo(rabbit);
         replication.addLatencyTo(rabbit);
         MetricFamilies own = own();
@@ -90,12 +93,11 @@ final class Metrics {
     }
 
     /**
-     * The metrics of {@code /metrics/detailed}: the given families, for the given virtual hosts or for all if that is
-     * null.
+     * The metrics of {@code /metrics/detailed}: the given families, for the virtual hosts and queues whose names pass the tests.
      */
-    MetricSnapshots detailed(Collection<String> families, @Nullable Collection<String> vhosts) {
+    MetricSnapshots detailed(Collection<String> families, Predicate<String> vhosts, Predicate<String> queues) {
         MetricFamilies detailed = new MetricFamilies(RABBITMQ + "detailed_");
-        objects.addTo(detailed, Set.copyOf(families), vhost -> vhosts == null || vhosts.contains(vhost));
+        objects.addTo(detailed, Set.copyOf(families), vhosts, queues);
         MetricFamilies rabbit = new MetricFamilies(RABBITMQ);
         node.identity(rabbit, "detailed");
         return both(rabbit, detailed);

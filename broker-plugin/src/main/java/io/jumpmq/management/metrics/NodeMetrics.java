@@ -7,6 +7,7 @@ import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.ProcessStats;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.NodeCounters;
+import io.jumpmq.session.ConnectionLimit;
 import java.util.Set;
 
 /** Metrics of the node as a whole: its identity, its resource use and its churn. */
@@ -68,7 +69,8 @@ final class NodeMetrics {
                 "process_open_tcp_sockets",
                 "Open connections",
                 node.connections().all().size());
-        families.gauge("process_max_tcp_sockets", "Socket limit", process.maxFiles());
+        ConnectionLimit limit = node.connections().limit();
+        families.gauge("process_max_tcp_sockets", "Limit on client connections", limit.maxConnections());
         families.gauge(
                 "process_resident_memory_bytes",
                 "Memory used by messages, in queues and in flight: mem_used of the HTTP API",
@@ -92,7 +94,10 @@ final class NodeMetrics {
                 "alarms_free_disk_space_watermark",
                 "1 while the disk alarm is in effect",
                 alarms.contains(Congestion.DISK) ? 1 : 0);
-        families.gauge("alarms_file_descriptor_limit", "Always 0: connections are limited instead", 0);
+        families.gauge(
+                "alarms_file_descriptor_limit",
+                "1 while new connections are refused for lack of file descriptors",
+                limit.isSetByFiles() && limit.isRefusing() ? 1 : 0);
     }
 
     private void churn(MetricFamilies families) {
@@ -142,6 +147,16 @@ final class NodeMetrics {
                         labels);
             }
         }
+        node.broker()
+                .counters()
+                .longestTurns()
+                .millisByThread()
+                .forEach((thread, millis) -> families.gauge(
+                        "longest_turn_seconds",
+                        "Longest time in the last one to two minutes in which the thread finished no turn, in steps of 0.25 s",
+                        millis / 1000.0,
+                        "thread",
+                        thread));
         families.gauge(
                 "resident_bytes",
                 "Resident memory of the process",

@@ -28,7 +28,7 @@ final class ObjectMetrics {
     }
 
     /** Adds the requested families. {@code wanted} has RabbitMQ's names for groups of families. */
-    void addTo(MetricFamilies families, Set<String> wanted, Predicate<String> vhosts) {
+    void addTo(MetricFamilies families, Set<String> wanted, Predicate<String> vhosts, Predicate<String> names) {
         boolean coarse = wanted.contains("queue_coarse_metrics") || wanted.contains("queue_metrics");
         boolean consumers = wanted.contains("queue_consumer_count") || wanted.contains("queue_metrics");
         if (coarse || consumers) {
@@ -36,6 +36,7 @@ final class ObjectMetrics {
             List<QueueRecord> queues = node.broker().catalog().vhosts().stream()
                     .filter(vhost -> vhosts.test(vhost.name()))
                     .flatMap(vhost -> node.queues(vhost).stream())
+                    .filter(queue -> names.test(queue.name()))
                     .limit(MAX_OBJECTS)
                     .toList();
             queues.forEach(queue -> queue(families, queue, coarse, consumers, all));
@@ -46,8 +47,9 @@ final class ObjectMetrics {
         }
         if (wanted.contains("ra_metrics")) {
             ReplicaHealth.quorumQueues(node.broker().catalog().vhosts())
-                    .filter(queue ->
-                            vhosts.test(queue.vhost()) && node.broker().queues().runs(queue))
+                    .filter(queue -> vhosts.test(queue.vhost())
+                            && names.test(queue.name())
+                            && node.broker().queues().runs(queue))
                     .limit(MAX_OBJECTS)
                     .forEach(queue -> ReplicationMetrics.addQueue(families, node, queue));
         }

@@ -28,7 +28,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.xnio.IoUtils;
@@ -52,6 +54,7 @@ public final class PrometheusServer implements AutoCloseable {
     private final String path;
     private volatile @Nullable Metrics metrics;
     private volatile Supplier<String> whyNotServing = () -> STOPPED;
+    private volatile Supplier<String> whyHung = () -> "";
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
     private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
@@ -80,12 +83,14 @@ public final class PrometheusServer implements AutoCloseable {
     public void serve(Node node) {
         metrics = new Metrics(node, new Statistics(node));
         whyNotServing = node::whyNotServing;
+        whyHung = node.availability()::whyHung;
     }
 
     /** Stops serving metrics while the broker is stopped. */
     public void pause() {
         metrics = null;
         whyNotServing = () -> STOPPED;
+        whyHung = () -> "";
     }
 
     private Metrics running() {
@@ -116,10 +121,9 @@ public final class PrometheusServer implements AutoCloseable {
                 && !exchange.getRequestMethod().equals(Methods.HEAD)) {
             sendText(exchange, 405, "Method not allowed: use GET\n");
         } else if (exchange.getRequestPath().equals("/health/live")) {
-            sendText(exchange, 200, "ok\n");
+            sendProbe(exchange, whyHung.get());
         } else if (exchange.getRequestPath().equals("/health/ready")) {
-            String reason = whyNotServing.get();
-            sendText(exchange, reason.isEmpty() ? 200 : 503, (reason.isEmpty() ? "ok" : reason) + "\n");
+            sendProbe(exchange, whyNotServing.get());
         } else {
             exchange.dispatch(working, (HttpHandler) this::answer);
         }
@@ -137,12 +141,13 @@ public final class PrometheusServer implements AutoCloseable {
             case "/per-object" -> send(exchange, its.perObject());
             case "/detailed" -> {
                 Deque<String> families = exchange.getQueryParameters().get("family");
-                Deque<String> vhosts = exchange.getQueryParameters().get("vhost");
+
                 send(
                         exchange,
                         its.detailed(
                                 families == null ? List.of() : decoded(families),
-                                vhosts == null ? null : decoded(vhosts)));
+                                filter(exchange, "vhost"),
+                                filter(exchange, "queue")));
             }
             default ->
                 sendText(
@@ -152,10 +157,20 @@ public final class PrometheusServer implements AutoCloseable {
         }
     }
 
+    private static void sendProbe(HttpServerExchange exchange, String failure) {
+        sendText(exchange, failure.isEmpty() ? 200 : 503, (failure.isEmpty() ? "ok" : failure) + "\n");
+    }
+
     private static void sendText(HttpServerExchange exchange, int status, String text) {
         exchange.setStatusCode(status);
         exchange.getResponseHeaders().put(Headers.CONTENT_TYPE, "text/plain");
         HttpTransfer.of(exchange).send(into -> into.write(text.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Accepts the names that a query parameter lists, or all names if the request does not have it. */
+    private static Predicate<String> filter(HttpServerExchange exchange, String parameter) {
+        Deque<String> names = exchange.getQueryParameters().get(parameter);
+        return names == null ? name -> true : Set.copyOf(decoded(names))::contains;
     }
 
     private static List<String> decoded(Deque<String> values) {
@@ -168,7 +183,7 @@ public final class PrometheusServer implements AutoCloseable {
         try {
             return URLDecoder.decode(value, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            return value; // An undecodable value matches no virtual host.
+            return value; // An undecodable value matches no name.
         }
     }
 

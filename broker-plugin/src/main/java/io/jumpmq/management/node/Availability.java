@@ -26,6 +26,7 @@ public final class Availability {
     private volatile boolean isDrained;
     private volatile boolean isInMinority;
     private volatile String fault = "";
+    private volatile String hang = "";
     private String announced = "";
 
     /** Sets the listener. */
@@ -49,6 +50,16 @@ public final class Availability {
     public synchronized boolean setFault(String reason) {
         fault = reason;
         return announce();
+    }
+
+    /** Sets why the node is unlikely to recover without a restart, or an empty string. */
+    public void setHang(String reason) {
+        hang = reason;
+    }
+
+    /** Why the node's liveness check fails, or an empty string if it passes. */
+    public String whyHung() {
+        return hang;
     }
 
     public void drain() {

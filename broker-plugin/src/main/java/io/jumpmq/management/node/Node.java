@@ -71,7 +71,7 @@ public record Node(
                 cluster,
                 clock,
                 other,
-                new Connections(),
+                new Connections(connections.limit()),
                 new Availability(),
                 new KeptObjects(),
                 other.memory(),

@@ -24,6 +24,7 @@ import io.jumpmq.session.Departure;
 import io.jumpmq.session.GeneratedNames;
 import io.jumpmq.session.HandBack;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.LimitException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
@@ -116,7 +117,15 @@ final class ChannelConsuming {
 
     // Subscribing and cancelling.
 
+    private void requireRoom() {
+        int max = connection.context().settings().consumerMax();
+        if (max > 0 && consumers.size() + (replies.consumer() == null ? 0 : 1) >= max) {
+            throw new LimitException(ReplyCode.NOT_ALLOWED, "reached maximum (" + max + ") of consumers per channel");
+        }
+    }
+
     void onConsume(Method.BasicConsume consume) {
+        requireRoom();
         if (consume.queue().equals(ReplyAddresses.PSEUDO_QUEUE)) {
             requireNewTag(consume.consumerTag());
             String tag = tagOf(consume);

@@ -117,7 +117,7 @@ final class ChannelPublishing {
         if (arguments.isImmediate()) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "immediate=true");
         }
-        QueuePort[] queues = publisher.route(to.exchange, message);
+        QueuePort[] queues = connection.gate().route(publisher, to.exchange, message);
         HeldDeliveries held = connection.ackBarrier().deliveries();
         if (connection.gate().blocks(queues)) {
             connection.gate().park(new ParkedMessage(to, held.exemptIfCopy(message, connection.vhost()), queues), 0);

@@ -47,7 +47,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
 
     @Override
     protected void decode(ByteBuf in) {
-        while (!isSuspended() && !state().isOver()) {
+        while (!state().isOver() && mayDecode(in)) {
             int number = 0;
             int start = in.readerIndex();
             methodId = 0;

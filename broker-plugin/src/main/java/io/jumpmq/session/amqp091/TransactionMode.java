@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
@@ -23,6 +24,12 @@ final class TransactionMode implements ChannelMode {
      * delay the commit, and so that queue, indefinitely.
      */
     private static final long CLOSED_COMMIT_MILLIS = 1_000;
+
+    /** A commit takes one turn, in which it may have to route all its messages again. This limits that work. */
+    private static final long MAX_COMMIT_STEPS = 10L * RouteBuffer.MAX_STEPS;
+
+    /** The memory that an uncommitted message takes for each further queue. */
+    private static final int QUEUE_BYTES = 8;
 
     private final ChannelMachine channel;
     private final OpenConnection connection;
@@ -66,19 +73,19 @@ final class TransactionMode implements ChannelMode {
      */
     void publish(
             ExchangeRecord exchange, Message message, boolean mandatory, List<String> queues, long routingVersion) {
-        hold(message);
+        hold(message.footprint() + (long) QUEUE_BYTES * Math.max(0, queues.size() - 1));
         publications.add(new Publish(exchange, message, mandatory, queues, routingVersion));
     }
 
     /** See {@link ChannelRequests#apply}. */
     void request(ChannelRequests.Request request, boolean wasHeld) {
-        hold(request.message());
+        hold(request.message().footprint());
         requests.add(new Requested(request, wasHeld));
     }
 
-    private void hold(Message message) {
-        connection.memory().hold(message.footprint());
-        uncommittedBytes += message.footprint();
+    private void hold(long bytes) {
+        connection.memory().hold(bytes);
+        uncommittedBytes += bytes;
     }
 
     void settle(long tag, Unacked unacked, Settlement how) {
@@ -96,9 +103,7 @@ final class TransactionMode implements ChannelMode {
      */
     void commit() {
         // Routing may fail, so it comes before anything is sent and before the connection is suspended.
-        List<QueuePort[]> routes = publications.stream()
-                .map(one -> publishing.routeAtCommit(one.exchange, one.message, one.queues, one.routingVersion))
-                .toList();
+        List<QueuePort[]> routes = routes();
         List<Publish> published = publications;
         Commit commit = new Commit(settlements, requests);
         pending = commit;
@@ -110,6 +115,21 @@ final class TransactionMode implements ChannelMode {
             publishing.commit(one.exchange, one.message, one.mandatory, routes.get(i), commit);
         }
         commit.answered();
+    }
+
+    private List<QueuePort[]> routes() {
+        long maxSteps = channel.loop().turnSteps() + MAX_COMMIT_STEPS;
+        List<QueuePort[]> routes = new ArrayList<>();
+        for (Publish one : publications) {
+            routes.add(publishing.routeAtCommit(one.exchange, one.message, one.queues, one.routingVersion));
+            if (channel.loop().turnSteps() > maxSteps) {
+                throw new AmqpException(
+                        ReplyCode.PRECONDITION_FAILED,
+                        "routing this transaction takes more than " + MAX_COMMIT_STEPS
+                                + " steps: commit fewer messages at a time");
+            }
+        }
+        return routes;
     }
 
     /** Discards the uncommitted messages, and marks the settled deliveries as unacknowledged again. */

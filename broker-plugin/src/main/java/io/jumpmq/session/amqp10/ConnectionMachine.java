@@ -34,7 +34,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     @Override
     protected void decode(ByteBuf in) {
         guard(() -> {
-            while (!isSuspended() && state().take(in)) {
+            while (mayDecode(in) && state().take(in)) {
                 // The loop's condition does the work, one frame at a time.
             }
         });

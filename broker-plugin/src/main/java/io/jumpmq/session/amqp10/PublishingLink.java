@@ -204,7 +204,7 @@ final class PublishingLink implements LinkMachine {
         Message message =
                 new Message(where.exchange.name(), encoded(key), shared(published.header()), published.body());
         requireTopics(where, message);
-        QueuePort[] queues = publisher.route(where.exchange, message);
+        QueuePort[] queues = gate.route(publisher, where.exchange, message);
         HeldDeliveries held = session.connection().ackBarrier().deliveries();
         if (gate.blocks(queues)) {
             Message parked = held.exemptIfCopy(message, session.connection().vhost());

@@ -24,7 +24,9 @@ public final class DiskStalls {
     }
 
     private static final class Operation {
+        final Thread thread = Thread.currentThread();
         long leftMillis;
+        int checks;
 
         Operation(long bytes) {
             leftMillis = TIMEOUT_MILLIS + bytes / MIN_BYTES_PER_MILLI;
@@ -45,10 +47,19 @@ public final class DiskStalls {
     public String check(long elapsedMillis) {
         boolean isStalled = false;
         for (Operation operation : running) {
+            operation.checks++;
             operation.leftMillis -= elapsedMillis;
             isStalled |= operation.leftMillis <= 0;
         }
         return isStalled ? "this node's disk has not responded for " + TIMEOUT_MILLIS / 1_000 + " s" : "";
+    }
+
+    /**
+     * Whether a thread that does not compute may be waiting for the disk: it runs an operation itself, or another thread's
+     * operation, on which it may depend, has lasted for two calls of {@link #check}. Only the thread that checks may call this.
+     */
+    public boolean mayDelay(Thread waiting) {
+        return running.stream().anyMatch(operation -> operation.thread.equals(waiting) || operation.checks > 1);
     }
 
     private <T> T call(long bytes, Call<T> call) throws IOException {

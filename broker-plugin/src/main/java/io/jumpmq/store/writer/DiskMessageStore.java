@@ -16,6 +16,7 @@ import io.jumpmq.metrics.StoreFigures;
 import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.SlotReader;
+import io.jumpmq.watch.WatchedThread;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -115,6 +116,11 @@ public final class DiskMessageStore implements MessageStore {
                         queues.describe(queue),
                         table.segment(),
                         table.offset()));
+    }
+
+    /** The writing thread, for one watchdog. */
+    public WatchedThread watched() {
+        return writer;
     }
 
     public void startThreads() {

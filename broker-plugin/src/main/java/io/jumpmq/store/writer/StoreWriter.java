@@ -3,9 +3,11 @@ package io.jumpmq.store.writer;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegments.Commit;
+import io.jumpmq.watch.WatchedThread;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
@@ -18,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * which collects all operations that have arrived and writes them together. Once the store has started, only this
  * thread appends to {@link MessageSegments}.
  */
-final class StoreWriter {
+final class StoreWriter implements WatchedThread {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
     private static final int MAILBOX_CHUNK = 1024;
     private static final long IDLE_MILLIS = 500;
@@ -74,6 +76,9 @@ final class StoreWriter {
     private long lazySince;
     private boolean isAllWritten = true;
 
+    /** Set after each round, and cleared by the watchdog. */
+    private final AtomicBoolean hasFinishedRound = new AtomicBoolean();
+
     /** How the writing thread is waiting for work. */
     private enum Rest {
         NONE,
@@ -120,6 +125,23 @@ final class StoreWriter {
         return thread.isAlive();
     }
 
+    // Called by the watchdog.
+
+    @Override
+    public String name() {
+        return "store writer";
+    }
+
+    @Override
+    public @Nullable Thread thread() {
+        return thread.isAlive() ? thread : null;
+    }
+
+    @Override
+    public boolean hasProgressed() {
+        return hasFinishedRound.getAndSet(false) || rest.get() != Rest.NONE;
+    }
+
     // Called from any thread.
 
     /**
@@ -160,6 +182,7 @@ final class StoreWriter {
                     coalesce();
                 }
                 next = writeRound();
+                hasFinishedRound.lazySet(true);
                 if (next == Next.WAIT) {
                     await();
                 }

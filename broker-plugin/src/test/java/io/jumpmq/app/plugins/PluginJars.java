@@ -21,7 +21,7 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /** Builds plugin jars from source code, which is compiled against the plugin API and no other part of JumpMQ. */
-final class PluginJars {
+public final class PluginJars {
     static final String MODULUS = "com.example.ModulusHashExchange";
 
     private static final Path EXAMPLE = Path.of("../docs/examples/plugin/ModulusHashExchange.java");
@@ -70,7 +70,7 @@ final class PluginJars {
 
     private final Path work;
 
-    PluginJars(Path work) {
+    public PluginJars(Path work) {
         this.work = work;
     }
 
@@ -102,6 +102,11 @@ final class PluginJars {
     /** A plugin with one simple type. */
     Path simple(Path jar, String className, String type) throws IOException {
         return jar(jar, manifest(), "com.example." + className, source(className, type, "", ""));
+    }
+
+    /** A plugin with one type, whose routing runs this code. */
+    public Path routing(Path jar, String type, String routing) throws IOException {
+        return jar(jar, manifest(), "com.example.Routing", source("Routing", type, "", routing));
     }
 
     /** Compiles a simple type with these additional members and this routing code. */

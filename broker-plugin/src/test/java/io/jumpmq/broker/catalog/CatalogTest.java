@@ -67,7 +67,7 @@ class CatalogTest {
     }
 
     private List<String> routed(String exchange, String key) {
-        VirtualHost.Routing routing = new VirtualHost.Routing();
+        Routing routing = new Routing();
         vhost().route(
                         vhost().requireExchange(exchange),
                         new Message(

@@ -85,7 +85,7 @@ class WaitingExchangeTest {
         }
 
         Set<String> routed(String key) {
-            VirtualHost.Routing routing = new VirtualHost.Routing();
+            Routing routing = new Routing();
             vhost().route(
                             exchange(),
                             new Message(
@@ -291,7 +291,7 @@ class WaitingExchangeTest {
                 .hasMessage("exchange 'x' in vhost '/' cannot route this message: its type 'x-historic' of the plugin "
                         + "historic.jar has failed");
         assertThat(failures).containsExactly("x-historicjava.lang.IllegalStateException: a defect on purpose");
-        VirtualHost.Routing routing = new VirtualHost.Routing();
+        Routing routing = new Routing();
         Message message = new Message(
                 "x", "defect".getBytes(UTF_8), BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
         node.vhost().routeOrDrop(node.exchange(), message, routing);

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.MeteredWorkload.Growth;
 import io.jumpmq.broker.queue.MeteredWorkload.Situation;
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.testing.StepCounter;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ class BoundedWorkTest {
     private static final int ALLOWED_GROWTH = 3;
     private static final List<Balance> ALL_BALANCES = List.of(Balance.values());
     private static final List<String> USUAL_CALLS = List.of("publish", "acknowledgement", "nack", "get");
-    private static final StepCounter COUNTER = new StepCounter();
+    private static final StepCounter COUNTER = new StepCounter(MessageQueue.class.getPackageName());
 
     @Test
     void aCallIsBoundedUnderABacklog() throws ReflectiveOperationException {

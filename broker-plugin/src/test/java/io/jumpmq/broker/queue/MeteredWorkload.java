@@ -5,7 +5,6 @@ import static io.jumpmq.broker.queue.settings.TenantRules.NOT_PAUSED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.queue.StepCounter.Steps;
 import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -19,6 +18,8 @@ import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.ring.hash.ElasticHash;
+import io.jumpmq.testing.StepCounter;
+import io.jumpmq.testing.StepCounter.Steps;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -242,7 +243,7 @@ final class MeteredWorkload {
     private void tick() {
         if (queue.nextDeadline() <= now) {
             int before = channel.deliveries.size();
-            long steps = stepsOf(() -> queue.tick(now));
+            long steps = Steps.of(() -> queue.tick(now));
             if (situation == Situation.OUTAGE && channel.deliveries.size() > before) {
                 note("probe", steps);
             }
@@ -252,7 +253,7 @@ final class MeteredWorkload {
     /** Every 16th message fails. An acknowledged message is published again, so that the backlog lasts. */
     private void settle(Delivery delivery) {
         if (++settledInRound % 16 == 0 || isServiceDown) {
-            note("nack", stepsOf(() -> queue.settle(Settlement.NACK, List.of(delivery), now)));
+            note("nack", Steps.of(() -> queue.settle(Settlement.NACK, List.of(delivery), now)));
         } else {
             acknowledge(delivery);
         }
@@ -262,7 +263,7 @@ final class MeteredWorkload {
     /** The acknowledgement that ends the queue's outage releases all withheld retries, and is not measured. */
     private void acknowledge(Delivery delivery) {
         String key = new String(delivery.message().routingKey(), UTF_8);
-        long steps = stepsOf(() -> queue.acknowledge(delivery, now));
+        long steps = Steps.of(() -> queue.acknowledge(delivery, now));
         if (awaitsEndOfOutage && !hasOutage()) {
             awaitsEndOfOutage = false;
         } else {
@@ -282,12 +283,12 @@ final class MeteredWorkload {
     private void publish(String key) {
         note(
                 "publish",
-                stepsOf(() -> queue.publish(Letter.of("").key(key).persistent().message(), null, now)));
+                Steps.of(() -> queue.publish(Letter.of("").key(key).persistent().message(), null, now)));
     }
 
     private void get() {
         Delivery[] fetched = {null};
-        note("get", stepsOf(() -> fetched[0] = queue.awaitsLoad(true, now) ? null : queue.get(false, now)));
+        note("get", Steps.of(() -> fetched[0] = queue.awaitsLoad(true, now) ? null : queue.get(false, now)));
         if (fetched[0] != null) {
             queue.settle(Settlement.RELEASE, List.of(fetched[0]), now);
         }
@@ -297,12 +298,6 @@ final class MeteredWorkload {
         while (!log.answers.isEmpty()) {
             queue.loaded(log.answers.remove(), now);
         }
-    }
-
-    private static long stepsOf(Runnable call) {
-        long before = Steps.taken;
-        call.run();
-        return Steps.taken - before;
     }
 
     private void note(String call, long steps) {

@@ -466,14 +466,28 @@ public final class CatalogActor implements CatalogLog.Machine {
             throw new RefusedCommandException(0, new AmqpException(ReplyCode.INTERNAL_ERROR, "INTERNAL_ERROR"));
         }
         List<Command> commands = batch.commands();
+        loop.serve(() -> describe(batch));
         List<Change> decided = commands.size() == 1 ? decide(catalog, commands, 0) : rehearse(commands);
-        List<Change> following = ShovelBindings.following(catalog, decided, () -> copyWith(decided), node);
+        List<Change> following =
+                ShovelBindings.following(catalog, decided, () -> rebuilt(catalog.snapshot(), decided), node);
         List<Change> changes = following.isEmpty()
                 ? decided
                 : Stream.concat(decided.stream(), following.stream()).toList();
         List<Change> noted = Rings.noted(changes, catalog, batch.atMillis(), batch.user());
         boolean durable = batch.awaited() && (commands.size() > 1 || !following.isEmpty() || isAnyDurable(changes));
         return new CatalogLog.Decision(changes, noted, durable);
+    }
+
+    /** It leaves out the commands' fields, which may hold passwords. */
+    private static String describe(CatalogLog.Batch batch) {
+        List<String> kinds = batch.commands().stream()
+                .map(command -> command.getClass().getSimpleName()
+                        + (command instanceof Command.InVirtualHost inVhost
+                                ? " in vhost '" + inVhost.vhost() + "'"
+                                : ""))
+                .distinct()
+                .toList();
+        return "the commands " + shown(kinds) + (batch.user().isEmpty() ? "" : " of user '" + batch.user() + "'");
     }
 
     private boolean isAnyDurable(List<Change> changes) {
@@ -499,7 +513,7 @@ public final class CatalogActor implements CatalogLog.Machine {
      * refused.
      */
     private List<Change> rehearse(List<Command> commands) {
-        Catalog copy = copyWith(List.of());
+        Catalog copy = rebuilt(Excerpt.forCommands(catalog, commands), List.of());
         List<Change> all = new ArrayList<>();
         for (int i = 0; i < commands.size(); i++) {
             List<Change> changes = decide(copy, commands, i);
@@ -509,10 +523,10 @@ public final class CatalogActor implements CatalogLog.Machine {
         return all;
     }
 
-    /** Returns a copy of the catalog, with these changes applied. */
-    private Catalog copyWith(List<Change> changes) {
+    /** Returns a copy of the catalog that is built from a snapshot, with these changes applied. */
+    private Catalog rebuilt(List<Change> snapshot, List<Change> changes) {
         Catalog copy = new Catalog(types, CatalogObserver.NONE);
-        copy.applyAll(catalog.snapshot(), loop::noteProgress);
+        copy.applyAll(snapshot, loop::noteProgress);
         copy.applyAll(changes, loop::noteProgress);
         return copy;
     }

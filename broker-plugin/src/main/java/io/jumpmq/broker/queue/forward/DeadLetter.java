@@ -14,7 +14,6 @@ import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ShortString;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -209,7 +208,7 @@ public final class DeadLetter {
      * duplicates occur only if a client has written the header.
      */
     private static List<Object> folded(List<FieldTable.Item> former) {
-        Map<List<@Nullable String>, Integer> times = new HashMap<>();
+        Map<String, Integer> times = new HashMap<>();
         for (FieldTable.Item item : former) {
             if (item.value() instanceof FieldTable death) {
                 times.merge(kind(death), 1, Integer::sum);
@@ -230,9 +229,16 @@ public final class DeadLetter {
         return deaths;
     }
 
-    /** A death's queue and reason. Deaths for which both are equal are counted together. */
-    private static List<@Nullable String> kind(FieldTable death) {
-        return Arrays.asList(death.text(QUEUE), death.text(REASON));
+    /**
+     * A death's queue and reason. Deaths for which both are equal are counted together. It is text, because a hash map finds
+     * text quickly even if a publisher has chosen values with the same hash.
+     */
+    private static String kind(FieldTable death) {
+        return delimited(death.text(QUEUE)) + delimited(death.text(REASON));
+    }
+
+    private static String delimited(@Nullable String text) {
+        return text == null ? "-" : text.length() + ":" + text;
     }
 
     /**
@@ -240,15 +246,15 @@ public final class DeadLetter {
      * that entry's count is raised and it moves to the front instead.
      */
     private static List<Object> add(FieldTable death, List<Object> former) {
-        List<Object> deaths = new ArrayList<>(former);
-        FieldTable first = death;
+        List<Object> deaths = new ArrayList<>(List.of(death));
+        String kind = kind(death);
         for (Object other : former) {
-            if (other instanceof FieldTable table && kind(table).equals(kind(death))) {
-                deaths.remove(other);
-                first = table.with(Map.of(COUNT, count(table) + 1));
+            if (other instanceof FieldTable table && kind(table).equals(kind)) {
+                deaths.set(0, table.with(Map.of(COUNT, count(table) + 1)));
+            } else {
+                deaths.add(other);
             }
         }
-        deaths.add(0, first);
         return deaths;
     }
 

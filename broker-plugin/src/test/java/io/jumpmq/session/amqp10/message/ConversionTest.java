@@ -14,7 +14,7 @@ import static io.jumpmq.session.amqp10.message.TestMessages.published;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.stored.DeathReason;
@@ -186,14 +186,14 @@ class ConversionTest {
         org.apache.qpid.proton.message.Message source = proton(data("body"));
         source.setApplicationProperties(new ApplicationProperties(sent));
         Message message = published(source);
-        assertThat(VirtualHost.copies(message)).isEmpty();
+        assertThat(Routing.copies(message)).isEmpty();
         assertThat(properties(message).headers()).isEqualTo(FieldTable.of(sent));
         Message letter = DeadLetter.of(message, DeathReason.EXPIRED, "q", "dlx", "own", 0, NOW)
                 .message();
         assertThat(letter.headers()).containsAllEntriesOf(sent);
 
         source.setMessageAnnotations(new MessageAnnotations(Map.of(Symbol.valueOf("x-cc"), List.of("copy"))));
-        assertThat(VirtualHost.copies(published(source))).containsExactly("copy".getBytes(UTF_8));
+        assertThat(Routing.copies(published(source))).containsExactly("copy".getBytes(UTF_8));
     }
 
     @Test

@@ -1,5 +1,6 @@
-package io.jumpmq.broker.queue;
+package io.jumpmq.testing;
 
+import io.jumpmq.broker.queue.MessageQueue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
@@ -14,14 +15,14 @@ import net.bytebuddy.jar.asm.Opcodes;
 import net.bytebuddy.jar.asm.Type;
 
 /**
- * Loads its own copy of the project's classes, in which the queue's main classes count their <i>steps</i>: each entry into a
+ * Loads its own copy of the project's classes, in which the main classes of one package count their <i>steps</i>: each entry into a
  * method, and each backward jump. Unlike a time, that count is the same on every run. Loops inside the JDK count only as far
- * as they call the queue's code.
+ * as they call counted code.
  */
-final class StepCounter extends ClassLoader {
+public final class StepCounter extends ClassLoader {
     /** The count. Only the copy of this class that a {@link StepCounter} has loaded counts anything. Not thread-safe. */
     public static final class Steps {
-        static long taken;
+        private static long taken;
 
         private Steps() {}
 
@@ -29,14 +30,24 @@ final class StepCounter extends ClassLoader {
         public static void take() {
             taken++;
         }
+
+        /** The steps that the call takes. */
+        public static long of(Runnable call) {
+            long before = taken;
+            call.run();
+            return taken - before;
+        }
     }
 
     /** How the addresses of the counted classes begin. The tests have the same package, but another directory. */
-    private final String countedPrefix =
-            addressOf(MessageQueue.class.getName()).toString().replace("MessageQueue.class", "");
+    private final String countedPrefix;
 
-    StepCounter() {
+    /** Counts in a package of this module, and in the packages below it. */
+    public StepCounter(String packageName) {
         super(StepCounter.class.getClassLoader());
+        String known = MessageQueue.class.getName();
+        countedPrefix =
+                addressOf(known).toString().replace(known.replace('.', '/') + ".class", packageName.replace('.', '/'));
     }
 
     @Override

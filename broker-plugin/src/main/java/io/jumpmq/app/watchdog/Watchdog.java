@@ -1,0 +1,208 @@
+package io.jumpmq.app.watchdog;
+
+import io.jumpmq.app.cluster.Membership;
+import io.jumpmq.broker.cluster.Fitness;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.store.disk.DiskStalls;
+import io.jumpmq.watch.WatchedThread;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes a node out of service while it cannot serve its clients: because one of its threads is stuck, its disk has stalled, or
+ * it is cut off from its cluster. It has its own thread, which waits for no other thread and does not write the log.
+ */
+public final class Watchdog {
+
+    /** The longest time that a shutdown may take. */
+    public static final Duration STOP_LIMIT = Duration.ofSeconds(60);
+
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
+    private static final long PERIOD_MILLIS = 250;
+
+    /** What the watchdog does beyond changing the node's availability. */
+    public interface Actions {
+
+        /** Disconnects the clients of a stuck thread, which cannot do that itself. It is called with each check. */
+        void disconnectClientsOf(Thread stuck);
+
+        /** Reports that the node is unlikely to recover, or cannot finish its shutdown. */
+        void hangs(String reason);
+    }
+
+    private final Node node;
+    private final DiskStalls disk;
+    private final @Nullable Membership cluster;
+    private final boolean pausesInMinority;
+    private final Actions actions;
+    private final StuckThreads threads;
+    private final ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "jumpmq-watchdog"));
+
+    /** Completes when a shutdown has ended, or has been given up. */
+    private final CompletableFuture<@Nullable Void> stopped = new CompletableFuture<>();
+
+    private boolean isScheduled;
+    private boolean isStopping;
+    private long stoppingMillis;
+    private boolean hasClosedKeyHolders;
+
+    public Watchdog(
+            Node node,
+            List<WatchedThread> watched,
+            DiskStalls disk,
+            @Nullable Membership cluster,
+            boolean pausesInMinority,
+            Actions actions) {
+        this.node = node;
+        this.disk = disk;
+        this.cluster = cluster;
+        this.pausesInMinority = pausesInMinority;
+        this.actions = actions;
+        this.threads = new StuckThreads(
+                watched.stream()
+                        .map(one -> new TurnTimer(one, ThreadSample::of, disk::mayDelay))
+                        .toList(),
+                (text, stack) -> BackgroundLog.write(() -> LOG.warn("{}", text, stack)));
+    }
+
+    private static Thread daemon(Runnable task, String name) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** Starts the periodic checks. The first one is done when this returns. */
+    public synchronized void start() {
+        check();
+        schedule();
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The task ends with the timer.
+    private void schedule() {
+        if (!isScheduled) {
+            isScheduled = true;
+            timer.scheduleWithFixedDelay(this::checkAlways, PERIOD_MILLIS, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** An exception would cancel all later checks, and nothing would report that. */
+    private void checkAlways() {
+        try {
+            check();
+        } catch (RuntimeException | Error e) {
+            Thread self = Thread.currentThread();
+            BackgroundLog.write(() -> self.getUncaughtExceptionHandler().uncaughtException(self, e));
+        }
+    }
+
+    private synchronized void check() {
+        if (stopped.isDone()) {
+            return;
+        }
+        String diskStall = disk.check(PERIOD_MILLIS);
+        threads.check(PERIOD_MILLIS);
+        threads.publish(node.broker().counters().longestTurns());
+        List<WatchedThread> stalled = threads.stuckFor(StuckThreads.STALLED_MILLIS);
+        String threadStall = describe(stalled, StuckThreads.STALLED_MILLIS);
+        if (isStopping) {
+            checkShutdown(threadStall);
+            return;
+        }
+        checkService(diskStall, threadStall);
+        stalled.stream()
+                .flatMap(one -> Stream.ofNullable(one.thread()))
+                .distinct()
+                .forEach(actions::disconnectClientsOf);
+        checkHang(describe(threads.stuckFor(StuckThreads.HUNG_MILLIS), StuckThreads.HUNG_MILLIS));
+        node.connections().limit().sockets().review(PERIOD_MILLIS);
+    }
+
+    /** The text goes to all clients and to probes without a login, so it does not say what the thread serves. */
+    private static String describe(List<WatchedThread> stuck, long millis) {
+        return stuck.isEmpty() ? "" : stuck.get(0).name() + " has made no progress for " + millis / 1_000 + " s";
+    }
+
+    private static String ofThisNode(String stall) {
+        return stall.isEmpty() ? "" : "this node's " + stall;
+    }
+
+    private void checkService(String diskStall, String threadStall) {
+        Fitness fitness = cluster == null ? Fitness.FIT : cluster.fitness();
+        if (cluster != null) {
+            cluster.setStall(
+                    threadStall.isEmpty()
+                            ? (diskStall.isEmpty() ? "" : "its disk does not respond")
+                            : "its " + threadStall);
+        }
+        String stall = threadStall.isEmpty() ? diskStall : ofThisNode(threadStall);
+        String fault = stall.isEmpty() ? fitness.fault() : stall;
+        if (node.availability().setFault(fault) && !fault.isEmpty()) {
+            BackgroundLog.write(() -> LOG.warn("Out of service: {}", fault));
+        }
+        boolean pauses = pausesInMinority && cluster != null && cluster.isInMinority();
+        if (node.availability().pauseInMinority(pauses) && pauses) {
+            BackgroundLog.write(
+                    () -> LOG.warn("This node has lost quorum and refuses clients until it reaches a majority"
+                            + " again (cluster.minority = pause)"));
+        }
+        if (fitness.mayHaveLostClaims() && !hasClosedKeyHolders) {
+            KeyHolders.close(node.connections());
+        }
+        hasClosedKeyHolders = fitness.mayHaveLostClaims();
+    }
+
+    private void checkHang(String hang) {
+        boolean isNew = !hang.isEmpty() && node.availability().whyHung().isEmpty();
+        node.availability().setHang(ofThisNode(hang));
+        if (isNew) {
+            actions.hangs(ofThisNode(hang));
+        }
+    }
+
+    private void checkShutdown(String threadStall) {
+        stoppingMillis += PERIOD_MILLIS;
+        if (!threadStall.isEmpty() || stoppingMillis >= STOP_LIMIT.toMillis()) {
+            actions.hangs("the shutdown cannot finish, because "
+                    + (threadStall.isEmpty() ? "it has taken " + STOP_LIMIT.toSeconds() + " s" : "the " + threadStall));
+            stopped.complete(null);
+        }
+    }
+
+    /**
+     * Runs the steps of a shutdown, and ends the checks. It returns early if a thread is stuck, or after {@link #STOP_LIMIT}.
+     * The steps then continue in the background, if they ever can.
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // The outcome is passed on.
+    public void stop(Runnable steps) {
+        synchronized (this) {
+            isStopping = true;
+            schedule();
+        }
+        CompletableFuture.runAsync(
+                        steps, task -> daemon(task, "jumpmq-shutdown").start())
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        stopped.complete(null);
+                    } else {
+                        stopped.completeExceptionally(failure);
+                    }
+                });
+        try {
+            stopped.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        } finally {
+            timer.shutdown();
+        }
+    }
+}

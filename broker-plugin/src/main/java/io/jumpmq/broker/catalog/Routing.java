@@ -1,0 +1,248 @@
+package io.jumpmq.broker.catalog;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.KeylessRouter;
+import io.jumpmq.broker.exchange.RouteBuffer;
+import io.jumpmq.broker.message.Delay;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
+import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the queues of one message at a time. One thread reuses its buffers, which hold the last result. */
+public final class Routing {
+
+    /** Decoding this many bytes of headers counts as one {@linkplain RouteBuffer#charge step}. */
+    private static final int HEADER_BYTES_PER_STEP = 8;
+
+    /** The most steps that one reading of the headers counts, so that even the largest ones can pass a few exchanges. */
+    private static final int MAX_HEADER_STEPS = RouteBuffer.MAX_STEPS / 8;
+
+    private static final int KEY_BYTES_PER_STEP = 16;
+
+    private final RouteBuffer<Destination> found = new RouteBuffer<>();
+    private final RouteBuffer<QueueRecord> queues = new RouteBuffer<>();
+    private final boolean counts;
+    private boolean mayRepeat;
+    private boolean hasFailed;
+
+    // The ordered rings that the last message passed, and the destination that each chose; null for an empty ring.
+    private final List<String> orderedRings = new ArrayList<>(0);
+    private final List<@Nullable Destination> chosen = new ArrayList<>(0);
+    private @Nullable Retirements retirements;
+
+    /** Creates buffers for the first routing of messages, which rings count in their statistics. */
+    public Routing() {
+        this(true);
+    }
+
+    private Routing(boolean counts) {
+        this.counts = counts;
+    }
+
+    /**
+     * Creates buffers for messages that were routed before, here or on a router, so that rings do not count them
+     * again.
+     */
+    public static Routing uncounted() {
+        return new Routing(false);
+    }
+
+    /** The queues of the last message. */
+    public RouteBuffer<QueueRecord> queues() {
+        return queues;
+    }
+
+    /** As {@link #queues}, for code that is not on the hot path. */
+    public Stream<QueueRecord> queueStream() {
+        return IntStream.range(0, queues.size()).mapToObj(queues::get);
+    }
+
+    /** The exchanges that the last message passed, and its queues. */
+    public RouteBuffer<Destination> visited() {
+        return found;
+    }
+
+    /** Whether the last message passed an ordered ring. */
+    public boolean isOrdered() {
+        return !orderedRings.isEmpty();
+    }
+
+    /** The name of an ordered ring that chose this queue for the last message, if one did. */
+    public @Nullable String orderedRingOf(QueueRecord queue) {
+        int index = chosen.indexOf(queue);
+        return index < 0 ? null : orderedRings.get(index);
+    }
+
+    /**
+     * The {@linkplain QueueRecord#epoch queue epoch} that the last message must carry to a queue that an ordered
+     * ring chose. The queue uses it to detect an outdated route.
+     */
+    public long epochOf(QueueRecord queue) {
+        return retirements == null ? queue.epoch() : retirements.routeEpoch(queue);
+    }
+
+    /** Whether the route can be reused for another message with the same exchange and routing key. */
+    public boolean mayRepeat() {
+        return mayRepeat;
+    }
+
+    /** Whether the last message has no queues because it could not be routed; see {@link VirtualHost#routeOrDrop}. */
+    public boolean hasFailed() {
+        return hasFailed;
+    }
+
+    /** The {@linkplain RouteBuffer#charge steps} that the last message took. */
+    public long steps() {
+        return found.steps();
+    }
+
+    /** As {@link #find}, but a message that cannot be routed gets no queues. */
+    void findOrFail(VirtualHost vhost, ExchangeRecord exchange, Message message, boolean isDue) {
+        try {
+            find(vhost, exchange, message, isDue);
+        } catch (AmqpException e) {
+            queues.clear();
+            hasFailed = true;
+        }
+    }
+
+    /**
+     * See {@link VirtualHost#route}.
+     *
+     * @param isDue whether delayed exchanges must let the message pass
+     */
+    void find(VirtualHost vhost, ExchangeRecord exchange, Message message, boolean isDue) {
+        found.clear();
+        queues.clear();
+        mayRepeat = true;
+        hasFailed = false;
+        if (isOrdered()) {
+            orderedRings.clear();
+            chosen.clear();
+        }
+        List<byte[]> copies = copies(message);
+        found.add(exchange);
+        // The buffer also serves as the work list: destinations are appended as they are found.
+        for (int i = 0; i < found.size(); i++) {
+            if (found.get(i) instanceof QueueRecord queue) {
+                queues.add(queue);
+            } else if (found.get(i) instanceof ExchangeRecord visited
+                    && !(visited.isDelayed() && !isDue && holds(visited, message))) {
+                pass(vhost, visited, message, copies);
+            }
+        }
+    }
+
+    private void pass(VirtualHost vhost, ExchangeRecord exchange, Message message, List<byte[]> copies) {
+        int before = found.offers();
+        if (!exchange.router().mayRepeat()) {
+            mayRepeat = false;
+            chargeHeaders(message);
+        }
+        ask(vhost, exchange, message, message.routingKey());
+        mayRepeat &= copies.isEmpty();
+        // A ring hashes no key of these headers.
+        if (!copies.isEmpty() && !exchange.hasRing() && !(exchange.router() instanceof KeylessRouter)) {
+            for (byte[] key : copies) {
+                found.charge(1 + key.length / KEY_BYTES_PER_STEP);
+                ask(vhost, exchange, message, key);
+            }
+        }
+        boolean hasFound = found.offers() > before;
+        if (exchange.ordering() != null || (hasFound && isDetour(vhost, exchange, found.lastOffered()))) {
+            retirements = vhost.retirements();
+            orderedRings.add(exchange.name());
+            chosen.add(hasFound ? found.lastOffered() : null);
+        }
+        String name = exchange.alternate();
+        ExchangeRecord alternate = hasFound || name == null ? null : vhost.exchanges.get(name);
+        if (alternate != null) {
+            found.add(alternate);
+        }
+    }
+
+    private void chargeHeaders(Message message) {
+        found.charge(Math.min(MAX_HEADER_STEPS, message.header().encoded().length / HEADER_BYTES_PER_STEP));
+    }
+
+    private void ask(VirtualHost vhost, ExchangeRecord exchange, Message message, byte[] key) {
+        if (exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)) {
+            QueueRecord queue = vhost.queue(new String(key, UTF_8));
+            if (queue != null && !queue.isHolding()) {
+                found.add(queue);
+            }
+        } else if (!counts && exchange.router() instanceof ConsistentHashRouter ring) {
+            ring.lookUp(message, found);
+        } else {
+            exchange.router().route(message, key, found);
+        }
+    }
+
+    /**
+     * Whether a ring has routed the message to a retiring queue. Such a queue refuses the publishes that arrive while
+     * its former keys are being switched to their new queues, and they must be routed again in order. The route is
+     * therefore treated like that of an ordered ring, even if this ring is not ordered.
+     */
+    private static boolean isDetour(VirtualHost vhost, ExchangeRecord exchange, @Nullable Destination destination) {
+        return destination instanceof QueueRecord queue && vhost.retirements().of(queue) != null && exchange.hasRing();
+    }
+
+    private boolean holds(ExchangeRecord delayed, Message message) {
+        mayRepeat = false;
+        chargeHeaders(message);
+        if (Delay.millis(message) == 0) {
+            return false;
+        }
+        QueueRecord holding = delayed.holdingQueue();
+        if (holding == null) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED, delayed + " has no holding queue: declare the exchange again");
+        }
+        found.add(holding);
+        return true;
+    }
+
+    /**
+     * The keys in a message's CC and BCC headers. Elements that are not strings are skipped.
+     *
+     * @throws AmqpException when one of these headers is not an array
+     */
+    public static List<byte[]> copies(Message message) {
+        if (!message.header().mayHaveCopies()) {
+            return List.of();
+        }
+        FieldTable headers = message.header().headers();
+        if (!headers.has("CC") && !headers.has("BCC")) {
+            return List.of();
+        }
+        List<byte[]> keys = new ArrayList<>();
+        for (String header : List.of("CC", "BCC")) {
+            Object value = headers.get(header);
+            if (!headers.has(header)) {
+                continue;
+            }
+            if (!(value instanceof List<?> list)) {
+                throw new AmqpException(
+                        ReplyCode.PRECONDITION_FAILED,
+                        "invalid message: {unacceptable_type_in_header,\"" + header + "\","
+                                + Inequivalence.typeOf(value) + "}");
+            }
+            for (Object key : list) {
+                if (key instanceof LongString text) {
+                    keys.add(text.bytes());
+                }
+            }
+        }
+        return keys;
+    }
+}

@@ -1,0 +1,5 @@
+/** What the packages that own threads show to the watchdog. */
+@NullMarked
+package io.jumpmq.watch;
+
+import org.jspecify.annotations.NullMarked;

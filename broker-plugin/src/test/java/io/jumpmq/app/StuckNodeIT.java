@@ -1,0 +1,213 @@
+package io.jumpmq.app;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.app.plugins.PluginJars;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A plugin's exchange type keeps an event loop from finishing its turn. */
+@Tag("slow")
+class StuckNodeIT {
+    private static final String TYPE = "x-stuck";
+
+    /** Spins, or sleeps, for as many seconds as the routing key says. */
+    private static final String ROUTING = """
+            String[] order = new String(routingKey).split(" ");
+            long end = System.nanoTime() + Long.parseLong(order[1]) * 1_000_000_000L;
+            while (System.nanoTime() < end) {
+                if (order[0].equals("sleep")) {
+                    java.util.concurrent.locks.LockSupport.parkNanos(100_000_000);
+                }
+            }
+            """;
+
+    private static final String STALL = "has made no progress for 10 s";
+    private static final int EXIT_CODE = 5;
+
+    private final List<NodeProcess> nodes = new ArrayList<>();
+    private final List<Connection> triggers = new ArrayList<>();
+
+    @TempDir
+    Path folder;
+
+    private Path plugins;
+
+    @BeforeEach
+    void buildPlugin() throws IOException {
+        plugins = Files.createDirectory(folder.resolve("plugins"));
+        new PluginJars(Files.createDirectory(folder.resolve("work")))
+                .routing(plugins.resolve("stuck.jar"), TYPE, ROUTING);
+    }
+
+    @AfterEach
+    void killNodes() throws InterruptedException {
+        triggers.forEach(connection -> connection.abort(0));
+        for (NodeProcess node : nodes) {
+            node.kill();
+        }
+    }
+
+    private NodeProcess add(String name) {
+        nodes.add(new NodeProcess(name, folder));
+        return nodes.get(nodes.size() - 1);
+    }
+
+    private String[] options(String... more) {
+        List<String> options =
+                new ArrayList<>(List.of("--plugins-dir", plugins.toString(), "--set", "jumpmq.threads=1"));
+        options.addAll(List.of(more));
+        return options.toArray(String[]::new);
+    }
+
+    private NodeProcess startAlone(NodeProcess node) throws IOException {
+        return node.startWith(List.of(options())).awaitReady();
+    }
+
+    /** Declares a queue whose leader is on this node, behind the exchange {@code work}. */
+    private static void declare(NodeProcess node, String type) throws Exception {
+        try (Connection connection = node.connect()) {
+            Channel channel = connection.createChannel();
+            channel.exchangeDeclare("work", "fanout", true);
+            channel.queueDeclare(
+                    "q", true, false, false, Map.of("x-queue-type", type, "x-queue-leader-locator", "client-local"));
+            channel.queueBind("q", "work", "");
+        }
+    }
+
+    private void trigger(Connection connection, String order) throws IOException {
+        triggers.add(connection);
+        Channel channel = connection.createChannel();
+        channel.exchangeDeclare("stuck", TYPE);
+        channel.basicPublish("stuck", order, null, new byte[0]);
+    }
+
+    private static HttpResponse<String> probe(String server, String check) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(server + "/health/" + check))
+                .timeout(Duration.ofSeconds(20))
+                .build();
+        try {
+            return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+        } catch (IOException | InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static void awaitReadiness(String server, int status) {
+        NodeProcess.await(
+                "readiness answers " + status, () -> probe(server, "ready").statusCode() == status);
+    }
+
+    @Test
+    void aNodeThatSpinsLeavesServiceAndThenExitsWithoutLoss() throws Exception {
+        NodeProcess node = startAlone(add("alone"));
+        declare(node, "classic");
+        Ledger ledger = new Ledger(node, "work");
+        ledger.awaitConfirms();
+
+        trigger(node.connect(), "spin 3600");
+
+        awaitReadiness(node.uri(), 503);
+        assertThat(probe(node.uri(), "ready").body()).contains(STALL);
+        assertThat(probe(node.uri(), "live").statusCode()).isEqualTo(200);
+        assertThat(node.get("problems").toString()).contains(STALL);
+        assertThat(node.log())
+                .containsOnlyOnce("has finished no turn for 1 s, while it serves connection")
+                .contains("com.example.Routing");
+        ledger.awaitDisconnect();
+        assertThat(node.awaitEnd()).isEqualTo(EXIT_CODE);
+        assertThat(node.log()).contains("has made no progress for 60 s");
+        Ledger.check(List.of(ledger), startAlone(node), List.of("q"));
+    }
+
+    @Test
+    void aSuspendedProcessIsNotStuckAndSigtermEndsAStuckOne() throws Exception {
+        NodeProcess node = startAlone(add("alone"));
+        declare(node, "classic");
+        Ledger ledger = new Ledger(node, "work");
+        ledger.awaitConfirms();
+
+        node.signal("STOP");
+        long stopped = System.nanoTime();
+        NodeProcess.await(
+                "the pause is longer than the limit", () -> System.nanoTime() - stopped > SECONDS.toNanos(12));
+        node.signal("CONT");
+        ledger.awaitConfirms();
+        assertThat(node.log()).doesNotContain(STALL);
+
+        trigger(node.connect(), "sleep 3600");
+        NodeProcess.await("the turn is logged", () -> node.log().contains("com.example.Routing"));
+        node.signal("TERM");
+
+        assertThat(node.awaitEnd()).isEqualTo(EXIT_CODE);
+        assertThat(node.log()).contains("the shutdown cannot finish");
+        ledger.awaitDisconnect();
+        Ledger.check(List.of(ledger), startAlone(node), List.of("q"));
+    }
+
+    @Test
+    void theOtherNodesTakeOverFromOneThatSleepsAndItReturns() throws Exception {
+        NodeProcess stuck = add("n1").start(options()).awaitReady();
+        String[] joining = options("--join", "127.0.0.1:" + stuck.clusterPort);
+        NodeProcess other = add("n2").start(joining);
+        add("n3").start(joining).awaitReady();
+        other.awaitReady().awaitVotes(3);
+        declare(stuck, "quorum");
+        other.awaitBindings("work", 1);
+        assertThat(other.get("queues/%2F/q").path("leader").asText()).contains("n1");
+        List<Ledger> ledgers = List.of(new Ledger(stuck, "work"), new Ledger(other, "work"));
+        ledgers.forEach(Ledger::awaitConfirms);
+
+        trigger(stuck.connect(), "sleep 30");
+
+        awaitReadiness(stuck.uri(), 503);
+        ledgers.get(0).awaitDisconnect();
+        ledgers.get(1).awaitConfirms();
+        assertThat(other.get("problems").toString()).contains(STALL);
+        assertThat(probe(stuck.uri(), "ready").body())
+                .as("the node is still stuck")
+                .contains(STALL);
+        awaitReadiness(stuck.uri(), 200);
+        ledgers.get(1).stop();
+        Ledger.check(ledgers, stuck, List.of("q"));
+    }
+
+    @Test
+    void anEmbeddedBrokerThatIsStuckReturnsFromClose() throws Exception {
+        JumpMq broker = JumpMq.builder()
+                .host("127.0.0.1")
+                .port(0)
+                .pluginsDirectory(plugins)
+                .start();
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        factory.setAutomaticRecoveryEnabled(false);
+        try (CapturedLog log = new CapturedLog("jumpmq.server")) {
+            trigger(factory.newConnection(), "sleep 30");
+            NodeProcess.await("the turn is logged", () -> log.lines().toString().contains("has finished no turn"));
+
+            broker.close();
+
+            NodeProcess.await(
+                    "the hang is logged", () -> log.lines().toString().contains("the shutdown cannot finish"));
+        }
+    }
+}

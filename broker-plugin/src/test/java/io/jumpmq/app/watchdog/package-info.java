@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.app.watchdog;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,135 @@
+package io.jumpmq.session.amqp091;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.security.TopicPermission;
+import io.jumpmq.session.ConnectionSettings;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Requests whose work is a product of two sizes run in slices, or are refused. */
+class RequestLimitsTest {
+    private static final Map<String, Object> NONE = Map.of();
+    private static final int EXCHANGES = 500;
+
+    private final BatchClient client = new BatchClient();
+
+    /** Each key of a message to {@code x0} is looked up in every exchange, and the message ends in the queue {@code q}. */
+    private void declareChain() {
+        for (int i = 0; i < EXCHANGES; i++) {
+            client.exchange(
+                    "x" + i, "direct", Map.of("alternate-exchange", i + 1 < EXCHANGES ? "x" + (i + 1) : "last"));
+        }
+        client.exchange("last", "fanout", NONE)
+                .queue("q", NONE)
+                .bind("q", "last", "", NONE)
+                .send();
+    }
+
+    private static Map<String, Object> copies(int keys, String prefix) {
+        return Map.of("CC", IntStream.range(0, keys).mapToObj(i -> prefix + i).toList());
+    }
+
+    @Test
+    void aMessageWhoseRoutingTakesTooManyStepsClosesItsChannel() {
+        declareChain();
+
+        client.publish("x0", "", copies(500, "k"))
+                .publish("x0", "", copies(5_000, "k"))
+                .send();
+
+        assertThat(client.ready("q")).isOne();
+        assertThat(client.errors()).singleElement().asString().contains("channel 1", "more than 1000000 steps");
+        assertThat(client.connection.isClosed()).isFalse();
+    }
+
+    @Test
+    void manyCostlyMessagesAreDecodedInSeveralTurns() {
+        declareChain();
+        for (int i = 0; i < 20; i++) {
+            client.publish("x0", "", copies(500, "k"));
+        }
+
+        client.connection.receiveUnsettled(client.take());
+
+        assertThat(client.connection.machine().hasYielded()).isTrue();
+        assertThat(client.connection.unreadBytes()).isPositive();
+        client.broker.settle();
+        assertThat(client.ready("q")).isEqualTo(20);
+    }
+
+    @Test
+    void theCostlyMessagesOfAClientThatHasLeftStillArrive() {
+        declareChain();
+        for (int i = 0; i < 20; i++) {
+            client.publish("x0", "", copies(500, "k"));
+        }
+
+        client.connection.receiveUnsettled(client.take());
+        client.connection.hangUp();
+        client.broker.advance(1_000);
+
+        assertThat(client.ready("q")).isEqualTo(20);
+    }
+
+    @Test
+    void aDeadLetterWhoseRoutingTakesTooManyStepsWaitsUntilItCanBeRouted() {
+        declareChain();
+        client.queue("dying", Map.of("x-dead-letter-exchange", "x0", "x-message-ttl", 0));
+        client.publish("", "dying", copies(5_000, "k")).send().broker.advance(5_000);
+        assertThat(client.ready("q")).isZero();
+
+        client.bind("q", "x0", "dying", NONE).send().broker.advance(60_000);
+
+        assertThat(client.ready("q")).isOne();
+    }
+
+    @Test
+    void aCommitWhoseRoutingTakesTooManyStepsSendsNothing() {
+        declareChain();
+        client.add(new Method.TxSelect());
+        for (int i = 0; i < 60; i++) {
+            client.publish("x0", "", copies(500, "k"));
+        }
+
+        client.queue("new", NONE)
+                .bind("new", "x0", "new", NONE)
+                .add(new Method.TxCommit())
+                .send();
+
+        assertThat(client.errors()).singleElement().asString().contains("commit fewer messages at a time");
+        assertThat(client.ready("q")).isZero();
+    }
+
+    @Test
+    void aTopicPermissionThatBacktracksIsNotTriedWithEveryCopy() {
+        TopicPermission slow = TopicPermission.of("guest", SteppedBroker.VHOST, "^(.*.*.*z|a)", ".*");
+        client.administer(new Command.SetTopicPermission(SteppedBroker.VHOST, "guest", "amq.topic", slow));
+        client.queue("q", NONE).bind("q", "amq.topic", "#", NONE);
+
+        client.publish("amq.topic", "a", copies(2, "a".repeat(60)))
+                .publish("amq.topic", "a", copies(1_500, "a".repeat(60)))
+                .send();
+
+        assertThat(client.ready("q")).isOne();
+        assertThat(client.errors()).singleElement().asString().contains("ACCESS_REFUSED");
+    }
+
+    @Test
+    void aConsumerBeyondTheChannelsLimitClosesTheConnection() {
+        BatchClient limited =
+                new BatchClient(new ConnectionSettings(131_072, 10, 60, 1 << 20, 10_000, 30_000, 0, false, 2));
+        limited.queue("q", NONE).consume("q", "a").consume("q", "b").send();
+        assertThat(limited.errors()).isEmpty();
+
+        limited.consume("q", "c").send();
+
+        assertThat(limited.errors())
+                .singleElement()
+                .asString()
+                .contains("NOT_ALLOWED - reached maximum (2) of consumers per channel");
+    }
+}
