@@ -9,6 +9,7 @@
 #     quorum        three nodes beside RabbitMQ
 #     backlog       the queue type elastic beside a plain quorum queue, on three nodes
 #     cold          a backlog that is larger than the page cache, beside RabbitMQ; TMPDIR must be on a disk
+#     costly        a quiet queue beside the costliest requests, beside RabbitMQ
 #     scale         JumpMQ with ten times the queues, connections and backlog
 #     queues        thousands of queues on three nodes, beside RabbitMQ
 #     connections   thousands of connections, beside RabbitMQ
@@ -23,13 +24,13 @@
 #   ROUNDS             default 5
 #   WARM_UP            the seconds of a broker's first load (default 60)
 #   DURATION           the measured seconds of a load (default 3); smaller values also shorten warm-ups and counts
-#   BACKLOG            the messages in the backlog of single (default 100000)
+#   BACKLOG            the messages in the backlog of single, and the smallest of costly (default 100000)
 #   RING_QUEUES        RabbitMQ's queues in job; a multiple of its 12 workers (default 36)
 #   QUORUM_QUEUES      the sizes of queues, or none if empty (default "1000 10000")
 #   CLASSIC_QUEUES     likewise (default 50000)
 #   IDLE               the seconds for which those queues stay idle (default 30)
 #   CONNECTIONS        the sizes of connections (default "1000 10000"); they stay idle for DURATION
-#   BROKERS            the brokers of queues and connections (default "RabbitMQ JumpMQ")
+#   BROKERS            the brokers of costly, queues and connections (default "RabbitMQ JumpMQ")
 #   LIMIT              the seconds that one of their steps may take (default 120)
 #   MINUTES            the length of soak (default 60)
 #   BASE               the first port to use (default 27200)
@@ -113,7 +114,7 @@ measured=()
 scripted=()
 for part; do
     case $part in
-        job | single | tls | quorum | backlog | cold | scale | queues | connections) measured+=("$part") ;;
+        job | single | tls | quorum | backlog | cold | costly | scale | queues | connections) measured+=("$part") ;;
         elastic | replica | routers | ordered | delayed | deduplication | shovel | tenants | ring | soak) scripted+=("$part") ;;
         render) ;;
         *) usage ;;

@@ -14,6 +14,7 @@ public enum Figure {
     P99_LATENCY("p99 latency, µs", false),
     MEDIAN_CONFIRM("median confirm, µs", false),
     P99_CONFIRM("p99 confirm, µs", false),
+    SLOWEST_CONFIRM("slowest confirm, ms", false),
     HEALTHY_P99("healthy keys' p99, ms", false),
     LATE("healthy but over 1 s, %", false),
     LOST("lost", false),

@@ -52,7 +52,7 @@ final class Neighbours {
     private Map<Figure, Double> measure(Broker broker, Figure rate, Callable<Integer> load) throws Exception {
         Map<Figure, Double> figures = new EnumMap<>(Figure.class);
         Node node = broker.node(1);
-        try (Probe probe = new Probe(node)) {
+        try (Probe probe = new Probe(node, "/")) {
             Map<String, Double> before = node.cpuMicrosByThread();
             Stopwatch stopwatch = new Stopwatch(broker);
             int messages = load.call();

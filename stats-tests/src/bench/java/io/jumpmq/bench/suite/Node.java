@@ -93,9 +93,14 @@ public final class Node {
 
     /** Sends JSON to the management API. The caller limits the wait. */
     void post(String path, String json) throws IOException, InterruptedException {
+        send("POST", path, json);
+    }
+
+    /** As {@link #post}, with any method. */
+    void send(String method, String path, String json) throws IOException, InterruptedException {
         HttpRequest request = request(ports.management(), path)
                 .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(json))
+                .method(method, HttpRequest.BodyPublishers.ofString(json))
                 .build();
         HttpResponse<String> response = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
         if (response.statusCode() / 100 != 2) {

@@ -15,6 +15,7 @@ enum Part {
     QUORUM(RabbitMq.NAME, JumpMq.NAME),
     BACKLOG(ElasticBacklog.QUORUM, ElasticBacklog.ELASTIC),
     COLD(RabbitMq.NAME, JumpMq.NAME),
+    COSTLY(RabbitMq.NAME, JumpMq.NAME),
     SCALE(Growth.SMALL, Growth.LARGE),
     QUEUES(RabbitMq.NAME, JumpMq.NAME),
     CONNECTIONS(RabbitMq.NAME, JumpMq.NAME);
@@ -35,6 +36,7 @@ enum Part {
             case QUORUM -> Quorum.measure(recorder);
             case BACKLOG -> ElasticBacklog.measure(recorder);
             case COLD -> ColdBacklog.measure(recorder);
+            case COSTLY -> CostlyRequests.measure(recorder);
             case SCALE -> Growth.measure(recorder);
             case QUEUES -> ManyQueues.measure(recorder);
             case CONNECTIONS -> ManyConnections.measure(recorder);
@@ -59,6 +61,7 @@ enum Part {
                         Settings.stepLimit().toSeconds());
             case BACKLOG -> "Half a backlog of each type as warm-up";
             case COLD -> "A tenth of a backlog as warm-up";
+            case COSTLY -> "One short load as warm-up";
             case JOB ->
                 String.format(
                         "%d s of warm-up; %d s per run; %d queues in RabbitMQ",

@@ -1,6 +1,7 @@
 package io.jumpmq.bench.suite;
 
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.bench.report.Figure;
@@ -33,11 +34,13 @@ final class Probe implements AutoCloseable {
     private final List<Double> confirms = Collections.synchronizedList(new ArrayList<>());
     private final Future<?> publishing;
 
-    Probe(Node node) throws IOException, TimeoutException {
-        consumer = node.connect().createChannel();
+    Probe(Node node, String vhost) throws IOException, TimeoutException {
+        ConnectionFactory factory = node.connectionFactory();
+        factory.setVirtualHost(vhost);
+        consumer = factory.newConnection().createChannel();
         consumer.queueDeclare(QUEUE, true, false, false, Map.of());
         consumer.basicConsume(QUEUE, false, (tag, delivery) -> delivered(delivery), tag -> {});
-        publisher = node.connect().createChannel();
+        publisher = factory.newConnection().createChannel();
         publisher.confirmSelect();
         publisher.addConfirmListener(this::confirmed, (number, multiple) -> {});
         publishing = timer.scheduleAtFixedRate(this::publish, 0, INTERVAL_MICROS, TimeUnit.MICROSECONDS);
@@ -83,6 +86,11 @@ final class Probe implements AutoCloseable {
                 Numbers.quantile(deliveries, 0.99),
                 Figure.P99_CONFIRM,
                 Numbers.quantile(confirms, 0.99));
+    }
+
+    /** Call it after {@link #finish}. */
+    double slowestConfirmMillis() {
+        return Collections.max(confirms) / 1e3;
     }
 
     @Override

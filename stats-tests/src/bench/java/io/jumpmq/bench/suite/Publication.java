@@ -35,7 +35,7 @@ final class Publication {
                 String section = table.markdown() + new ThreadTable(results).markdown();
                 if (part == Part.JOB) {
                     section = jobChart(table) + section;
-                } else if (part.hasPeer() && !part.hasTrials()) {
+                } else if (part.hasPeer() && !part.hasTrials() && part != Part.COSTLY) {
                     ratios.addAll(table.rows());
                 }
                 page = page.with(part.id(), section);
