@@ -1,10 +1,8 @@
 package io.jumpmq.config;
 
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
-/** The names that RabbitMQ 4.3 has given to two limits. Each sets the limit, unless its earlier name is set too. */
+/** The names that RabbitMQ 4.3 has given to two limits. Of the values under both names, the last one applies. */
 final class LimitAliases {
 
     private static final Option<Integer> CONNECTIONS =
@@ -19,12 +17,10 @@ final class LimitAliases {
         return List.of(CONNECTIONS, CHANNELS);
     }
 
-    /** As {@link ListenerAliases#resolve}. */
-    static Map<Option<?>, Map<String, ?>> resolve(Settings settings) {
-        Map<Option<?>, Map<String, ?>> implied = new LinkedHashMap<>();
-        implied.put(Options.CONNECTION_MAX, settings.members(CONNECTIONS));
-        implied.put(Options.CHANNEL_MAX, settings.members(CHANNELS));
-        implied.values().removeIf(Map::isEmpty);
-        return implied;
+    /** The option that a value for this one sets. */
+    static Option<?> target(Option<?> option) {
+        return option.equals(CONNECTIONS)
+                ? Options.CONNECTION_MAX
+                : option.equals(CHANNELS) ? Options.CHANNEL_MAX : option;
     }
 }

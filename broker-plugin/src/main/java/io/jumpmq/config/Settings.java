@@ -120,7 +120,9 @@ public final class Settings {
                     throw new IllegalArgumentException("encrypted values are not supported");
                 }
                 Object value = option.kind().parse(text);
-                values.computeIfAbsent(option, unused -> new LinkedHashMap<>()).put(option.member(key), value);
+                values.computeIfAbsent(LimitAliases.target(option), unused -> new LinkedHashMap<>())
+                        .put(option.member(key), value);
+
                 if (Kind.wasCapped(text, value)) {
                     problems.warning(
                             where + ": " + key + " = " + text + " is above the maximum: " + value + " applies");
@@ -182,9 +184,9 @@ public final class Settings {
         public Settings buildLeniently() {
             companions.read("");
             Settings settings = new Settings(values, problems);
-            for (var implied : List.of(ListenerAliases.resolve(settings), LimitAliases.resolve(settings))) {
-                implied.forEach((option, members) -> values.putIfAbsent(option, new LinkedHashMap<>(members)));
-            }
+            ListenerAliases.resolve(settings)
+                    .forEach((option, members) -> values.putIfAbsent(option, new LinkedHashMap<>(members)));
+
             new AccessRestrictions(settings, entries, problems).check();
             warnAboutPasswords();
             return settings;

@@ -24,6 +24,8 @@ public final class NamePattern {
     static final int MAX_STEPS = 1_000_000;
 
     private static final int REPEATS_PER_STEP = 16;
+    private static final int CHECKPOINTS_PER_STEP = 4;
+
     private static final int SHOWN = 40;
 
     private final String text;
@@ -98,16 +100,16 @@ public final class NamePattern {
         return search(name, MAX_STEPS, steps -> {});
     }
 
-    /** As {@link #search(String)} with another limit. It reports the steps that a finished search has taken. */
+    /** As {@link #search(String)} with another limit. It reports the steps that the search has taken. */
     boolean search(String name, int maxSteps, IntConsumer taken) throws TooCostlyException {
         Steps steps = new Steps(name, maxSteps, checkpointSteps);
         try {
             // With transparent bounds, each lookahead asks the text for its length.
-            boolean isFound = pattern.matcher(steps).useTransparentBounds(true).find();
-            taken.accept(maxSteps - steps.left);
-            return isFound;
+            return pattern.matcher(steps).useTransparentBounds(true).find();
         } catch (NoMoreStepsException | StackOverflowError e) {
             throw new TooCostlyException(this);
+        } finally {
+            taken.accept(steps.taken());
         }
     }
 
@@ -149,30 +151,40 @@ public final class NamePattern {
     private static final class Steps implements CharSequence {
         private final String text;
         private final int checkpointSteps;
-        private int left;
+        private final int maxSteps;
+        private int reads;
+        private int checkpoints;
 
         Steps(String text, int maxSteps, int checkpointSteps) {
             this.text = text;
             this.checkpointSteps = checkpointSteps;
-            this.left = maxSteps;
+            this.maxSteps = maxSteps;
         }
 
-        private void take(int steps) {
-            left -= steps;
-            if (left < 0) {
+        /** A pattern that reads characters also passes checkpoints, so only the larger count matters. */
+        int taken() {
+            return Math.max(reads, checkpoints / CHECKPOINTS_PER_STEP);
+        }
+
+        private void requireSteps() {
+            if (taken() > maxSteps) {
                 throw new NoMoreStepsException();
             }
         }
 
         @Override
         public char charAt(int index) {
-            take(1);
+            reads++;
+            requireSteps();
+
             return text.charAt(index);
         }
 
         @Override
         public int length() {
-            take(checkpointSteps);
+            checkpoints += checkpointSteps;
+            requireSteps();
+
             return text.length();
         }
 

@@ -28,4 +28,20 @@ public final class NameSearch {
         stepsLeft += (long) STEPS_PER_CHARACTER * name.length();
         return pattern.search(name, (int) Math.min(NamePattern.MAX_STEPS, stepsLeft), taken -> stepsLeft -= taken);
     }
+
+    /**
+     * As {@link NamePattern#fits}: a single name that takes too many steps does not match.
+     *
+     * @throws NamePattern.TooCostlyException if all names so far take too many steps
+     */
+    public boolean fits(String name) throws NamePattern.TooCostlyException {
+        try {
+            return matches(name);
+        } catch (NamePattern.TooCostlyException e) {
+            if (stepsLeft < 0) {
+                throw e;
+            }
+            return false;
+        }
+    }
 }

@@ -46,6 +46,7 @@ final class NodeProcess {
     private final int httpPort = Ports.free();
     private @Nullable Process process;
     private @Nullable Path launcher;
+    private String metricsPort = "none";
     private List<String> wrapper = List.of();
 
     NodeProcess(String name, Path folder) {
@@ -69,6 +70,16 @@ final class NodeProcess {
     NodeProcess use(@Nullable Path release) {
         launcher = release;
         return this;
+    }
+
+    /** Gives the node a port for metrics and probes from its next start on. */
+    NodeProcess withMetrics() {
+        metricsPort = Integer.toString(Ports.free());
+        return this;
+    }
+
+    String metricsUri() {
+        return "http://" + host + ":" + metricsPort;
     }
 
     /** Limits the open files of the process from its next start on. */
@@ -129,7 +140,7 @@ final class NodeProcess {
                 "--management-port",
                 Integer.toString(httpPort),
                 "--prometheus-port",
-                "none"));
+                metricsPort));
         command.addAll(options);
         command.addAll(0, wrapper);
 

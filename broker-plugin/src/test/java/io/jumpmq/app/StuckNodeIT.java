@@ -67,7 +67,7 @@ class StuckNodeIT {
     }
 
     private NodeProcess add(String name) {
-        nodes.add(new NodeProcess(name, folder));
+        nodes.add(new NodeProcess(name, folder).withMetrics());
         return nodes.get(nodes.size() - 1);
     }
 
@@ -100,8 +100,8 @@ class StuckNodeIT {
         channel.basicPublish("stuck", order, null, new byte[0]);
     }
 
-    private static HttpResponse<String> probe(String server, String check) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(server + "/health/" + check))
+    private static HttpResponse<String> probe(NodeProcess node, String check) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(node.metricsUri() + "/health/" + check))
                 .timeout(Duration.ofSeconds(20))
                 .build();
         try {
@@ -111,9 +111,9 @@ class StuckNodeIT {
         }
     }
 
-    private static void awaitReadiness(String server, int status) {
+    private static void awaitReadiness(NodeProcess node, int status) {
         NodeProcess.await(
-                "readiness answers " + status, () -> probe(server, "ready").statusCode() == status);
+                "readiness answers " + status, () -> probe(node, "ready").statusCode() == status);
     }
 
     @Test
@@ -125,9 +125,9 @@ class StuckNodeIT {
 
         trigger(node.connect(), "spin 3600");
 
-        awaitReadiness(node.uri(), 503);
-        assertThat(probe(node.uri(), "ready").body()).contains(STALL);
-        assertThat(probe(node.uri(), "live").statusCode()).isEqualTo(200);
+        awaitReadiness(node, 503);
+        assertThat(probe(node, "ready").body()).contains(STALL);
+        assertThat(probe(node, "live").statusCode()).isEqualTo(200);
         assertThat(node.get("problems").toString()).contains(STALL);
         assertThat(node.log())
                 .containsOnlyOnce("has finished no turn for 1 s, while it serves connection")
@@ -178,14 +178,12 @@ class StuckNodeIT {
 
         trigger(stuck.connect(), "sleep 30");
 
-        awaitReadiness(stuck.uri(), 503);
+        awaitReadiness(stuck, 503);
         ledgers.get(0).awaitDisconnect();
         ledgers.get(1).awaitConfirms();
         assertThat(other.get("problems").toString()).contains(STALL);
-        assertThat(probe(stuck.uri(), "ready").body())
-                .as("the node is still stuck")
-                .contains(STALL);
-        awaitReadiness(stuck.uri(), 200);
+        assertThat(probe(stuck, "ready").body()).as("the node is still stuck").contains(STALL);
+        awaitReadiness(stuck, 200);
         ledgers.get(1).stop();
         Ledger.check(ledgers, stuck, List.of("q"));
     }

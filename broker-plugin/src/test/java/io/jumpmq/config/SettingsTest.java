@@ -75,12 +75,12 @@ class SettingsTest {
     }
 
     @Test
-    void theNewerNamesOfLimitsApplyUnlessTheEarlierOnesAreSet() throws IOException {
+    void theLastValueOfALimitAppliesUnderEitherOfItsNames() throws IOException {
         Settings settings = read("max_connections = 7\nchannel_max = 8\nmax_channels_per_connection = 9");
 
         assertThat(settings.find(Options.CONNECTION_MAX)).contains(7);
-        assertThat(settings.get(Options.CHANNEL_MAX)).isEqualTo(8);
-        assertThat(read("max_channels_per_connection = 9").get(Options.CHANNEL_MAX))
+        assertThat(settings.get(Options.CHANNEL_MAX)).isEqualTo(9);
+        assertThat(read("max_channels_per_connection = 8\nchannel_max = 9").get(Options.CHANNEL_MAX))
                 .isEqualTo(9);
     }
 

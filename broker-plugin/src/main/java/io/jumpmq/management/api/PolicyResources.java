@@ -153,10 +153,10 @@ public final class PolicyResources {
         NameSearch search = new NameSearch(policy.pattern());
         try {
             for (QueueRecord queue : vhost.queues()) {
-                search.matches(queue.name());
+                search.fits(queue.name());
             }
             for (ExchangeRecord exchange : vhost.exchanges()) {
-                search.matches(exchange.name());
+                search.fits(exchange.name());
             }
         } catch (NamePattern.TooCostlyException e) {
             throw HttpError.badRequest("Validation failed: " + e.getMessage());

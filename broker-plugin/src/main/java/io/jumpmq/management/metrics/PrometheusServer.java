@@ -174,9 +174,7 @@ public final class PrometheusServer implements AutoCloseable {
     }
 
     private static List<String> decoded(Deque<String> values) {
-        return values.stream()
-                .map(value -> value.contains("%") ? percentDecoded(value) : value)
-                .toList();
+        return values.stream().map(PrometheusServer::percentDecoded).toList();
     }
 
     private static String percentDecoded(String value) {

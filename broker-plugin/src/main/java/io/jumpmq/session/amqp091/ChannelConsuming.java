@@ -119,7 +119,7 @@ final class ChannelConsuming {
 
     private void requireRoom() {
         int max = connection.context().settings().consumerMax();
-        if (max > 0 && consumers.size() + (replies.consumer() == null ? 0 : 1) >= max) {
+        if (max > 0 && consumers.size() >= max) {
             throw new LimitException(ReplyCode.NOT_ALLOWED, "reached maximum (" + max + ") of consumers per channel");
         }
     }
