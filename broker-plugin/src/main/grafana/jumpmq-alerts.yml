@@ -32,7 +32,16 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} serves no clients"
           description: "'jumpmq problems' and the node's log give the cause."
-                    problems: out_of_service
+          problems: out_of_service
+      - alert: JumpMqThreadWasStuck
+        # It has no "for", because a node whose thread stays stuck exits after a minute.
+        expr: max by (job, instance) (max_over_time(jumpmq_longest_turn_seconds[5m])) >= 10
+        labels:
+          severity: warning
+        annotations:
+          summary: "A thread of {{ $labels.instance }} has finished no turn for {{ $value }} s"
+          description: "Search the node's log for 'has finished no turn', which names what the thread served."
+          problems: out_of_service
       - alert: JumpMqConnectionLimit
         expr: jumpmq_problems{kind="connection_limit"} > 0
         for: 2m

@@ -338,7 +338,19 @@ tests:
       - expr: *firing
         eval_time: 25m
         exp_samples: [{labels: '{alertname="JumpMqNodeOutOfService"}', value: 1}]
-    - name: a node that keeps refusing connections is reported
+  - name: a stuck thread is still reported after its node has restarted
+    interval: 1m
+    input_series:
+      - series: jumpmq_longest_turn_seconds{job="mq", instance="n1", thread="event loop 0"}
+        values: 0 2 40 0x9
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="JumpMqThreadWasStuck"}', value: 1}]
+  - name: a node that keeps refusing connections is reported
     interval: 1m
     input_series:
       - series: jumpmq_problems{job="mq", instance="n1", kind="connection_limit", severity="critical"}

@@ -896,7 +896,7 @@ const scenarios = {
     await window.close();
   },
 
-    async reservedCharacters(browser) {
+  async reservedCharacters(browser) {
     const window = await Window.open(browser);
     const {page} = window;
     await window.login();

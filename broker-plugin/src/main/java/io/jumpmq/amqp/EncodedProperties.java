@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.Unpooled;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EncodedProperties {
     private static final int PERSISTENT = 2;
+
+    /** Headers in properties of this size are decoded once for all queues that a thread serves one after the other. */
+    private static final int LARGE_BYTES = 1 << 10;
+
+    @SuppressWarnings("ArrayRecordComponent") // The array is compared by identity.
+    private record Decoded(byte[] properties, FieldTable headers) {}
+
+    /** The reference is weak, so that it keeps no message in memory. */
+    private static final ThreadLocal<WeakReference<Decoded>> LAST_DECODED =
+            ThreadLocal.withInitial(() -> new WeakReference<>(null));
 
     private EncodedProperties() {}
 
@@ -59,7 +70,18 @@ public final class EncodedProperties {
     public static FieldTable headers(byte[] properties) {
         if (!has(properties, PropertiesCodec.HEADERS)) {
             return FieldTable.EMPTY;
+        } else if (properties.length < LARGE_BYTES) {
+            return decodeHeaders(properties);
         }
+        Decoded last = LAST_DECODED.get().get();
+        if (last == null || last.properties != properties) {
+            last = new Decoded(properties, decodeHeaders(properties));
+            LAST_DECODED.set(new WeakReference<>(last));
+        }
+        return last.headers;
+    }
+
+    private static FieldTable decodeHeaders(byte[] properties) {
         int at = at(properties, PropertiesCodec.HEADERS);
         return FieldTable.read(Unpooled.wrappedBuffer(properties, at, properties.length - at));
     }

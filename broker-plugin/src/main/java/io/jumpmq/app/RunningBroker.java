@@ -256,7 +256,7 @@ final class RunningBroker implements AutoCloseable {
     private void stopInOrder() {
         node.broker().queues().suspendExpiry();
         node.broker().queues().interruptClients(true);
-        await(shovels.close(), "some shovels; their messages may arrive twice");
+        await(shovels.close(), "the shovels, if any run; their messages may arrive twice");
         stop("the client connections", server::close);
         awaitDeferredSettlements();
         if (!loops.settle(STOP_HOPS, STOP_MILLIS)) {

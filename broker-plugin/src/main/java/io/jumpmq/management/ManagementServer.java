@@ -245,8 +245,8 @@ public final class ManagementServer implements AutoCloseable {
         try {
             Site its = site;
             if (its.stopped == null) {
-                its.statistics.sample(its.node.clock().nowMillis());
                 its.conditions.sample(its.node.clock().nowMillis());
+                its.statistics.sample(its.node.clock().nowMillis());
             }
         } catch (RuntimeException | OutOfMemoryError e) {
             // An escaping exception would silently cancel all later samples.

@@ -106,6 +106,9 @@ public sealed interface QueueEvent {
      */
     record Retrying(String exchange, String destination) implements QueueEvent {}
 
+    /** A dead letter or a due message waits, because its exchange has failed to route it. */
+    record RoutingFailed(String reason) implements QueueEvent {}
+
     /**
      * The queue has had no consumer for the time that a ring's {@code x-retire-after} sets, so it is due to be retired:
      * removed from the ring, with its messages moved to the other queues.

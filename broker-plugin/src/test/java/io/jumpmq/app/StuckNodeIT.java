@@ -40,7 +40,7 @@ class StuckNodeIT {
             }
             """;
 
-    private static final String STALL = "has made no progress for 10 s";
+    private static final String STALL = "has made no progress for over 10 s";
     private static final int EXIT_CODE = 5;
 
     private final List<NodeProcess> nodes = new ArrayList<>();
@@ -101,7 +101,11 @@ class StuckNodeIT {
     }
 
     private static HttpResponse<String> probe(NodeProcess node, String check) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(node.metricsUri() + "/health/" + check))
+        return fetch(node, "/health/" + check);
+    }
+
+    private static HttpResponse<String> fetch(NodeProcess node, String path) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(node.metricsUri() + path))
                 .timeout(Duration.ofSeconds(20))
                 .build();
         try {
@@ -129,12 +133,14 @@ class StuckNodeIT {
         assertThat(probe(node, "ready").body()).contains(STALL);
         assertThat(probe(node, "live").statusCode()).isEqualTo(200);
         assertThat(node.get("problems").toString()).contains(STALL);
+        assertThat(fetch(node, "/metrics").body())
+                .containsPattern("jumpmq_longest_turn_seconds\\{thread=\"event loop 0\"} \\d\\d");
         assertThat(node.log())
                 .containsOnlyOnce("has finished no turn for 1 s, while it serves connection")
                 .contains("com.example.Routing");
         ledger.awaitDisconnect();
         assertThat(node.awaitEnd()).isEqualTo(EXIT_CODE);
-        assertThat(node.log()).contains("has made no progress for 60 s");
+        assertThat(node.log()).contains("has made no progress for over 60 s");
         Ledger.check(List.of(ledger), startAlone(node), List.of("q"));
     }
 

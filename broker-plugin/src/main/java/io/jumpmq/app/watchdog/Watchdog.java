@@ -129,7 +129,7 @@ public final class Watchdog {
 
     /** The text goes to all clients and to probes without a login, so it does not say what the thread serves. */
     private static String describe(List<WatchedThread> stuck, long millis) {
-        return stuck.isEmpty() ? "" : stuck.get(0).name() + " has made no progress for " + millis / 1_000 + " s";
+        return stuck.isEmpty() ? "" : stuck.get(0).name() + " has made no progress for over " + millis / 1_000 + " s";
     }
 
     private static String ofThisNode(String stall) {

@@ -29,11 +29,14 @@ public final class Routing {
 
     private static final int KEY_BYTES_PER_STEP = 16;
 
+    /** Each further queue may read or store the message's header for itself. This many bytes of that count as one step. */
+    private static final int COPIED_BYTES_PER_STEP = 128;
+
     private final RouteBuffer<Destination> found = new RouteBuffer<>();
     private final RouteBuffer<QueueRecord> queues = new RouteBuffer<>();
     private final boolean counts;
     private boolean mayRepeat;
-    private boolean hasFailed;
+    private @Nullable String failure;
 
     // The ordered rings that the last message passed, and the destination that each chose; null for an empty ring.
     private final List<String> orderedRings = new ArrayList<>(0);
@@ -96,9 +99,9 @@ public final class Routing {
         return mayRepeat;
     }
 
-    /** Whether the last message has no queues because it could not be routed; see {@link VirtualHost#routeOrDrop}. */
-    public boolean hasFailed() {
-        return hasFailed;
+    /** Why the last message could not be routed; null if it could. See {@link VirtualHost#routeOrDrop}. */
+    public @Nullable String failure() {
+        return failure;
     }
 
     /** The {@linkplain RouteBuffer#charge steps} that the last message took. */
@@ -112,7 +115,7 @@ public final class Routing {
             find(vhost, exchange, message, isDue);
         } catch (AmqpException e) {
             queues.clear();
-            hasFailed = true;
+            failure = String.valueOf(e.getMessage());
         }
     }
 
@@ -125,7 +128,7 @@ public final class Routing {
         found.clear();
         queues.clear();
         mayRepeat = true;
-        hasFailed = false;
+        failure = null;
         if (isOrdered()) {
             orderedRings.clear();
             chosen.clear();
@@ -141,6 +144,12 @@ public final class Routing {
                 pass(vhost, visited, message, copies);
             }
         }
+        found.charge(stepsOfCopies(message, queues.size()));
+    }
+
+    /** The steps that a message's header counts if it goes to this many queues. */
+    public static long stepsOfCopies(Message message, int queues) {
+        return queues < 2 ? 0 : (queues - 1L) * message.header().encoded().length / COPIED_BYTES_PER_STEP;
     }
 
     private void pass(VirtualHost vhost, ExchangeRecord exchange, Message message, List<byte[]> copies) {

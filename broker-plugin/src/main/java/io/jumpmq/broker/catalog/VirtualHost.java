@@ -346,7 +346,7 @@ public final class VirtualHost {
 
     /**
      * As {@link #route}, but where that method throws, as when an exchange plugin fails, this one finds no queue, and
-     * {@link Routing#hasFailed} returns true.
+     * {@link Routing#failure} has the reason.
      */
     public void routeOrDrop(ExchangeRecord exchange, Message message, Routing routing) {
         routing.findOrFail(this, exchange, message, false);

@@ -11,7 +11,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param table its arguments
  */
-public record BindingRecord(Destination destination, String key, FieldTable table) implements io.jumpmq.plugin.Binding {
+public record BindingRecord(Destination destination, String key, FieldTable table)
+        implements io.jumpmq.plugin.Binding, Comparable<BindingRecord> {
+    /** Compares only the keys. That keeps a hash set fast if a client chooses keys with the same hash code. */
+    @Override
+    public int compareTo(BindingRecord other) {
+        return key.compareTo(other.key);
+    }
+
     @Override
     public Map<String, @Nullable Object> arguments() {
         return PlainValues.of(table);

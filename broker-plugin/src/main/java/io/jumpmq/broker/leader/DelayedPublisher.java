@@ -69,8 +69,7 @@ final class DelayedPublisher implements DelayOutput, Forwarder.Failures {
             return forwarder.route(message, Stream.of(), AWAIT_EXCHANGE);
         }
         vhost.routeDue(exchange, message, routing);
-        forwarder.countRouting(routing);
-        return forwarder.route(message, routing.queueStream(), routing.hasFailed() ? AWAIT_EXCHANGE : this);
+        return forwarder.route(message, routing, routing.queueStream(), this);
     }
 
     @Override

@@ -17,6 +17,7 @@ import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.PublishSource;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.metrics.QueueEvent;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +77,27 @@ final class Forwarder {
         }
     }
 
+    /** Holds the messages whose routing has failed. Each attempt may take the longest time allowed, so one is retried at a time. */
+    private record FailedRoute(Forwarder forwarder) implements Target {
+        @Override
+        public long id() {
+            return -1;
+        }
+
+        @Override
+        public int minWindow() {
+            return 1;
+        }
+
+        @Override
+        public void send(Message message, Answer answer) {
+            forwarder.unanswered++;
+            forwarder.answer(answer, PublishOutcome.UNROUTABLE, null, (outcome, queue) -> true);
+        }
+    }
+
     private static final long PAUSE_MILLIS = 500;
+    private static final long REPORT_INTERVAL_MILLIS = 60_000;
 
     private final LeaderContext leader;
     private final QueueContext context;
@@ -94,6 +115,8 @@ final class Forwarder {
     private boolean isMoving;
     private int unanswered;
     private int pauses;
+    private long quietUntilMillis = Long.MIN_VALUE;
+
     private Runnable onAllAnswered = () -> {};
 
     /**
@@ -113,9 +136,21 @@ final class Forwarder {
                 context.backpressure().credits(loop), loop, leader.queue().isHolding(), onCredit);
     }
 
-    /** Counts the work that routing a message has taken, so that {@link #hasCredit} ends the turn in time. */
-    void countRouting(Routing routing) {
+    /**
+     * The route of a message to the queues that were taken from its routing. If that has failed, the message waits. The
+     * routing's work is counted, so that {@link #hasCredit} ends the turn in time.
+     */
+    Route route(Message message, Routing routing, Stream<QueueRecord> queues, Failures failures) {
         loop.countWork(routing.steps());
+        String failure = routing.failure();
+        if (failure == null) {
+            return route(message, queues, failures);
+        }
+        if (loop.nowMillis() >= quietUntilMillis) {
+            quietUntilMillis = loop.nowMillis() + REPORT_INTERVAL_MILLIS;
+            context.queues().report(leader.queue(), new QueueEvent.RoutingFailed(failure));
+        }
+        return new Route(message, List.of(new FailedRoute(this)));
     }
 
     /** The route of a message to these queues, of which there may be none. */

@@ -37,9 +37,6 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     private final QueueMemory memory;
     private final Forwarder forwarder;
 
-    /** A dead letter that cannot be routed, as when an exchange plugin fails, waits like one whose queue is unreachable. */
-    private final Forwarder.Failures failedRouting = (outcome, target) -> retries(PublishOutcome.UNREACHABLE, target);
-
     private final Runnable wake;
     private final @Nullable DelayOutput delays;
     private final MessageQueue core;
@@ -85,9 +82,7 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
 
     private Route route(QueueEntry entry, Routing routing) {
         DeadLetter letter = DeadLetter.of(entry, queue.name(), core.settings(), loop.wallMillis());
-        Stream<QueueRecord> targets = targets(letter, routing);
-        forwarder.countRouting(routing);
-        return forwarder.route(letter.message(), targets, routing.hasFailed() ? failedRouting : this);
+        return forwarder.route(letter.message(), routing, targets(letter, routing), this);
     }
 
     private Stream<QueueRecord> targets(DeadLetter letter, Routing routing) {

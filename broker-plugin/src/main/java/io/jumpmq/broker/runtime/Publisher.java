@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.fence.Fences;
 import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.fence.RouteFence;
@@ -108,7 +109,8 @@ public final class Publisher {
         if (lastKey == message.routingKey()
                 && lastExchange == exchange
                 && lastVersion == version
-                && !message.header().mayHaveCopies()) {
+                && !message.header().mayHaveCopies()
+                && Routing.stepsOfCopies(message, lastQueues.length) < RouteBuffer.MAX_STEPS / 2) {
             return lastQueues;
         }
         find(exchange, message, routing);

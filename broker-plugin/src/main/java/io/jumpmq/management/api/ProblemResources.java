@@ -129,7 +129,8 @@ final class ProblemResources {
     static void addOutOfService(List<Map<String, @Nullable Object>> rows, Node node, @Nullable Long ageMillis) {
         String whyNot = node.whyNotServing();
         if (!whyNot.isEmpty()) {
-            boolean isDrained = node.availability().isDrained();
+            boolean isDrained =
+                    node.availability().isDrained() && !node.availability().hasFault();
             rows.add(new Problem("node", null, node.name())
                     .is(
                             ProblemKind.OUT_OF_SERVICE,
@@ -176,7 +177,10 @@ final class ProblemResources {
             String quorum = node.cluster().hasQuorum() ? "" : " There is no quorum, so all changes are refused.";
             long ageMillis = conditions.unreachableMillis(member.member().id());
             return problem.is(ProblemKind.NODE_ABSENT, ageMillis, "The node is unreachable." + alarms + quorum)
-                    .next("Start it, or repair its network. If it is lost for good, forget it.", CLUSTER_STATUS);
+                    .next(
+                            (alarms.isEmpty() ? "Start it," : "Read its log. If it has exited, start it,")
+                                    + " or repair its network. If it is lost for good, forget it.",
+                            CLUSTER_STATUS);
         } else if (answersOlderParts && !node.broker().catalog().cluster().allKnow(LeaderRequests.QUEUE_OPERATIONS)) {
             return problem.is(ProblemKind.NODE_OUTDATED, null, "The node runs an earlier release, " + unknown)
                     .next("Finish the upgrade. Until then, the queues' pages have their verdicts.", CLUSTER_STATUS);

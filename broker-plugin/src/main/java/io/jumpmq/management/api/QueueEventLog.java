@@ -115,6 +115,9 @@ public final class QueueEventLog {
                     "{}: queue '{}' is full or down, so its due messages wait and are retried every second",
                     retrying.exchange(),
                     retrying.destination());
+        } else if (event instanceof QueueEvent.RoutingFailed failed) {
+            SERVER.warn(
+                    "{} keeps messages that its exchange cannot route, and retries them: {}", queue, failed.reason());
         } else if (event instanceof QueueEvent.Abandoned abandoned) {
             SERVER.warn(
                     "{} has had no consumer for {} ms (x-retire-after), {}",

@@ -301,8 +301,13 @@ public record Call(
 
     /** Waits for a result from the broker, and turns a refusal or a timeout into an {@link HttpError}. */
     public static <R> R await(CompletableFuture<R> answer) {
+        return await(answer, PATIENCE_SECONDS);
+    }
+
+    /** As {@link #await(CompletableFuture)}, with another timeout. */
+    public static <R> R await(CompletableFuture<R> answer, long seconds) {
         try {
-            return answer.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            return answer.get(seconds, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RefusedCommandException refused) {
                 throw HttpError.of(refused.reason());
@@ -311,7 +316,7 @@ public record Call(
             }
             throw new IllegalStateException(e.getCause());
         } catch (TimeoutException e) {
-            throw HttpError.unanswered("timeout", "timed out after " + PATIENCE_SECONDS + " s waiting for the broker");
+            throw HttpError.unanswered("timeout", "timed out after " + seconds + " s waiting for the broker");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw HttpError.unanswered("stopping", "the broker is shutting down");

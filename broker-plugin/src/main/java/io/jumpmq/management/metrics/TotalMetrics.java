@@ -15,6 +15,9 @@ import java.util.function.ToLongFunction;
 
 /** Sums over all queues, channels and connections. */
 final class TotalMetrics {
+    /** If an event loop is stuck, the scrape must still report that in time. It then lacks the totals of channels. */
+    private static final long LOOP_PATIENCE_SECONDS = 3;
+
     private static final String PROTOCOL = "amqp091";
 
     private record Gauge(String name, String help, ToLongFunction<ChannelInfo> of) {}
@@ -72,7 +75,7 @@ final class TotalMetrics {
         both(families, "channel_get", "Messages fetched with automatic acknowledgement", DeliveryCounters::gotNoAck);
         both(families, "channel_get_empty", "Fetches from empty queues", DeliveryCounters::getEmpty);
         sizes(families);
-        sessions(families, statistics.connections());
+        statistics.connectionsWithin(LOOP_PATIENCE_SECONDS).ifPresent(connections -> sessions(families, connections));
         families.gauge("global_consumers", "Consumers", consumers, "protocol", PROTOCOL);
     }
 

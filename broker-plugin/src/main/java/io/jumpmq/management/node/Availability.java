@@ -82,6 +82,11 @@ public final class Availability {
         return isDrained;
     }
 
+    /** Whether the node is out of service for a reason that reviving it would not end. */
+    public boolean hasFault() {
+        return !fault.isEmpty();
+    }
+
     /** Why the node serves no clients, or an empty string if it serves them. */
     public String whyNot() {
         String reason = fault;

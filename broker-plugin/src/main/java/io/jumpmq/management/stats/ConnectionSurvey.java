@@ -23,6 +23,9 @@ final class ConnectionSurvey {
     /** A batch ends once this many connections and channels have been described. */
     static final int PER_TURN = 256;
 
+    /** A loop that takes longer for one batch is stuck. */
+    static final long PATIENCE_SECONDS = 15;
+
     private ConnectionSurvey() {}
 
     /**
@@ -30,12 +33,13 @@ final class ConnectionSurvey {
      * must not be an event loop.
      */
     static void forEach(Collection<Connections.Live> connections, Consumer<ConnectionInfo> action) {
-        forEach(connections, (live, description) -> description, action);
+        forEach(connections, PATIENCE_SECONDS, (live, description) -> description, action);
     }
 
     /** @param question runs on the connection's loop, and its answer is passed to the action */
     static <T> void forEach(
             Collection<Connections.Live> connections,
+            long patienceSeconds,
             BiFunction<Connections.Live, ConnectionInfo, T> question,
             Consumer<T> action) {
         Map<Loop, Queue<Connections.Live>> unasked = new LinkedHashMap<>();
@@ -47,7 +51,7 @@ final class ConnectionSurvey {
             List<CompletableFuture<List<T>>> answers = new ArrayList<>();
             unasked.forEach((loop, its) -> answers.add(
                     CompletableFuture.supplyAsync(() -> askSome(its, question), task -> runBehindSockets(loop, task))));
-            answers.forEach(answer -> Call.await(answer).forEach(action));
+            answers.forEach(answer -> Call.await(answer, patienceSeconds).forEach(action));
             unasked.values().removeIf(Queue::isEmpty);
         }
     }

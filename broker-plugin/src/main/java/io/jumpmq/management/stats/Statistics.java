@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DeliveryCounters;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -163,11 +165,23 @@ public final class Statistics {
         return all;
     }
 
+    /** All open connections; empty if an event loop does not answer within this time. */
+    public Optional<List<ConnectionInfo>> connectionsWithin(long seconds) {
+        List<ConnectionInfo> all = new ArrayList<>();
+        try {
+            ConnectionSurvey.forEach(node.connections().all(), seconds, (live, connection) -> connection, all::add);
+            return Optional.of(all);
+        } catch (HttpError timeout) {
+            return Optional.empty();
+        }
+    }
+
     /** Passes each open connection to the action, with those of the selected deliveries that it holds. */
     public void forEachConnection(
             DeliveryInfo.Selection selection, BiConsumer<ConnectionInfo, List<DeliveryInfo>> action) {
         ConnectionSurvey.forEach(
                 node.connections().all(),
+                ConnectionSurvey.PATIENCE_SECONDS,
                 (live, connection) -> {
                     boolean mayHold = !selection.positions().isEmpty()
                             && connection.vhost().equals(selection.queue().vhost());

@@ -25,8 +25,11 @@ final class TransactionMode implements ChannelMode {
      */
     private static final long CLOSED_COMMIT_MILLIS = 1_000;
 
-    /** A commit takes one turn, in which it may have to route all its messages again. This limits that work. */
-    private static final long MAX_COMMIT_STEPS = 10L * RouteBuffer.MAX_STEPS;
+    /** A commit routes and sends its messages in slices of about this many steps, each in a turn of its own. */
+    private static final long SLICE_STEPS = RouteBuffer.MAX_STEPS;
+
+    /** What it counts in steps to send a message to one queue. */
+    private static final int SEND_STEPS = 64;
 
     /** The memory that an uncommitted message takes for each further queue. */
     private static final int QUEUE_BYTES = 8;
@@ -99,37 +102,54 @@ final class TransactionMode implements ChannelMode {
      * reason, nothing is settled, and the channel is closed with an error. That requeues its deliveries, without counting
      * a failed attempt. The messages that other queues have taken stay there.
      *
-     * @throws AmqpException if an exchange cannot route one of the messages; the transaction is then unchanged
+     * @throws AmqpException if an exchange cannot route a message of the first slice; the transaction is then unchanged
      */
     void commit() {
         // Routing may fail, so it comes before anything is sent and before the connection is suspended.
-        List<QueuePort[]> routes = routes();
+        List<QueuePort[]> routes = routeSlice(publications);
         List<Publish> published = publications;
         Commit commit = new Commit(settlements, requests);
         pending = commit;
         forgetPublications();
         settlements = new ArrayList<>();
         connection.suspend();
-        for (int i = 0; i < published.size(); i++) {
-            Publish one = published.get(i);
-            publishing.commit(one.exchange, one.message, one.mandatory, routes.get(i), commit);
-        }
-        commit.answered();
+        send(published, routes, commit);
     }
 
-    private List<QueuePort[]> routes() {
-        long maxSteps = channel.loop().turnSteps() + MAX_COMMIT_STEPS;
+    /** Routes the first messages. They must be sent in this turn, because a ring may move their keys afterwards. */
+    private List<QueuePort[]> routeSlice(List<Publish> unsent) {
+        long lastStep = channel.loop().turnSteps() + SLICE_STEPS;
         List<QueuePort[]> routes = new ArrayList<>();
-        for (Publish one : publications) {
-            routes.add(publishing.routeAtCommit(one.exchange, one.message, one.queues, one.routingVersion));
-            if (channel.loop().turnSteps() > maxSteps) {
-                throw new AmqpException(
-                        ReplyCode.PRECONDITION_FAILED,
-                        "routing this transaction takes more than " + MAX_COMMIT_STEPS
-                                + " steps: commit fewer messages at a time");
-            }
+        while (routes.size() < unsent.size() && channel.loop().turnSteps() < lastStep) {
+            Publish one = unsent.get(routes.size());
+            QueuePort[] queues = publishing.routeAtCommit(one.exchange, one.message, one.queues, one.routingVersion);
+            routes.add(queues);
+            lastStep -= (long) SEND_STEPS * queues.length;
         }
         return routes;
+    }
+
+    private void send(List<Publish> unsent, List<QueuePort[]> routes, Commit commit) {
+        for (int i = 0; i < routes.size(); i++) {
+            Publish one = unsent.get(i);
+            publishing.commit(one.exchange, one.message, one.mandatory, routes.get(i), commit);
+        }
+        if (routes.size() == unsent.size()) {
+            commit.answered();
+        } else {
+            List<Publish> rest = unsent.subList(routes.size(), unsent.size());
+            channel.loop().schedule(() -> continueCommit(rest, commit), 0);
+        }
+    }
+
+    /** Earlier slices are in their queues, so a failure now is that of a queue which does not take a message. */
+    private void continueCommit(List<Publish> unsent, Commit commit) {
+        try {
+            send(unsent, routeSlice(unsent), commit);
+        } catch (AmqpException e) {
+            commit.hasFailed = true;
+            commit.answered();
+        }
     }
 
     /** Discards the uncommitted messages, and marks the settled deliveries as unacknowledged again. */

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Target;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.forward.Forwarding;
@@ -115,7 +116,7 @@ class AtLeastOnceTest {
                 .forEach(this::fail);
         assertThat(sent()).isEmpty();
         test.pass(Forwarding.RETRY_MILLIS);
-        assertThat(sent()).hasSize(Forwarding.MIN_WINDOW).startsWith("m0 rejected", "m2 rejected");
+        assertThat(sent()).hasSize(Target.MIN_WINDOW).startsWith("m0 rejected", "m2 rejected");
         assertThat(test.queue.figures().dead()).isEqualTo(99);
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Target;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.UnusedReason;
 import io.jumpmq.broker.queue.forward.ForwardReceipts;
@@ -188,7 +189,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         assertThat(queue.figures().pagedOut()).isEqualTo(600);
 
         runFor(Forwarding.RETRY_MILLIS);
-        assertThat(queue.statistics().heldMessages()).isBetween(1, 2 * Forwarding.MIN_WINDOW);
+        assertThat(queue.statistics().heldMessages()).isBetween(1, 2 * Target.MIN_WINDOW);
 
         destinations.get(1).isFull = false;
         runFor(Forwarding.RETRY_MILLIS);

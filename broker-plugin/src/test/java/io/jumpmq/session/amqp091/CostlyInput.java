@@ -37,7 +37,11 @@ final class CostlyInput {
         COPIES_TO_QUEUES,
         COPIES_TO_FANOUT,
         COLLIDING_KEYS,
+        COLLIDING_BINDINGS,
+        HEADERS_TO_DEDUPLICATING_QUEUES,
+        CONSUMER_PRIORITIES,
         DEATHS,
+
         NESTED_TABLES,
         MULTIPLE_ACK,
         REQUEUE,
@@ -82,6 +86,9 @@ final class CostlyInput {
             case COPIES_TO_QUEUES -> copies("");
             case COPIES_TO_FANOUT -> copies("amq.fanout");
             case COLLIDING_KEYS -> collidingKeys();
+            case COLLIDING_BINDINGS -> collidingBindings();
+            case HEADERS_TO_DEDUPLICATING_QUEUES -> headersToDeduplicatingQueues();
+            case CONSUMER_PRIORITIES -> consumerPriorities();
             case DEATHS -> deaths();
             case NESTED_TABLES -> nestedTables();
             case MULTIPLE_ACK -> settle(NONE, new Method.BasicAck(0, true), 0);
@@ -167,9 +174,43 @@ final class CostlyInput {
     }
 
     /** "Aa" and "BB" have the same hash code, and so have all keys of the same length that consist of them. */
-    private long collidingKeys() {
-        List<String> keys = list(
+    private List<String> keysOfOneHash() {
+        return list(
                 i -> Integer.toBinaryString(i + (1 << 12)).replace("0", "Aa").replace("1", "BB"));
+    }
+
+    private long collidingBindings() {
+        client.queue("q", NONE).send();
+        Command[] binds = keysOfOneHash().stream()
+                .map(key -> new Command.Bind(
+                        VHOST, "amq.direct", DestinationKind.QUEUE, "q", key, FieldTable.EMPTY, TestIds.CLIENT))
+                .toArray(Command[]::new);
+        return Steps.of(() -> client.administer(binds));
+    }
+
+    private long headersToDeduplicatingQueues() {
+        Map<String, Object> headers = new HashMap<>();
+        repeat(i -> {
+            headers.put("header" + i, random.nextInt());
+            String queue = i == 0 ? "q" : "q" + i;
+            client.queue(queue, Map.of("x-deduplication-window", 60_000)).bind(queue, "amq.fanout", "", NONE);
+        });
+        client.send().publish("amq.fanout", "", headers);
+        return send(1);
+    }
+
+    private long consumerPriorities() {
+        client.queue("q", NONE).add(new Method.BasicQos(0, 1, false));
+        repeat(i -> client.add(new Method.BasicConsume(
+                "q", "c" + i, false, false, false, true, FieldTable.of(Map.of("x-priority", random.nextInt())))));
+        client.send();
+        repeat(i -> client.publish("", "q", NONE));
+        return send(0);
+    }
+
+    private long collidingKeys() {
+        List<String> keys = keysOfOneHash();
+
         client.queue("q", NONE);
         keys.forEach(key -> client.bind("q", "amq.direct", key, NONE));
         client.send().publish("amq.direct", "", Map.of("CC", keys));

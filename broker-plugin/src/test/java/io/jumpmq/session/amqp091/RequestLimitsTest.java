@@ -1,11 +1,13 @@
 package io.jumpmq.session.amqp091;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.security.TopicPermission;
 import io.jumpmq.session.ConnectionSettings;
+import io.jumpmq.value.FieldTable;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -76,32 +78,74 @@ class RequestLimitsTest {
     }
 
     @Test
-    void aDeadLetterWhoseRoutingTakesTooManyStepsWaitsUntilItCanBeRouted() {
+    void deadLettersWhoseRoutingTakesTooManyStepsWaitUntilTheyCanBeRouted() {
         declareChain();
         client.queue("dying", Map.of("x-dead-letter-exchange", "x0", "x-message-ttl", 0));
-        client.publish("", "dying", copies(5_000, "k")).send().broker.advance(5_000);
+        for (int i = 0; i < 5; i++) {
+            client.publish("", "dying", copies(5_000, "k"));
+        }
+        client.send().broker.advance(5_000);
         assertThat(client.ready("q")).isZero();
 
-        client.bind("q", "x0", "dying", NONE).send().broker.advance(60_000);
+        client.bind("q", "x0", "dying", NONE).send().broker.advance(2_000);
 
-        assertThat(client.ready("q")).isOne();
+        assertThat(client.ready("q")).isEqualTo(5);
     }
 
     @Test
-    void aCommitWhoseRoutingTakesTooManyStepsSendsNothing() {
+    void aCostlyCommitRunsInSeveralTurns() {
         declareChain();
         client.add(new Method.TxSelect());
         for (int i = 0; i < 60; i++) {
             client.publish("x0", "", copies(500, "k"));
         }
 
-        client.queue("new", NONE)
-                .bind("new", "x0", "new", NONE)
+        client.queue("new", NONE).bind("new", "x0", "new", NONE).send();
+        client.connection.written().clear();
+
+        client.connection.receiveUnsettled(client.add(new Method.TxCommit()).take());
+
+        assertThat(client.broker.backlog())
+                .as("messages sent in the first turn")
+                .isLessThan(10);
+        client.broker.settle();
+        assertThat(client.ready("q")).isEqualTo(60);
+        assertThat(client.errors()).isEmpty();
+        assertThat(client.connection.written().isReadable()).as("commit-ok").isTrue();
+    }
+
+    @Test
+    void aCommitWhoseLaterMessageCannotBeRoutedIsReportedAsPartial() {
+        declareChain();
+        client.bind("q", "x0", "direct", NONE).add(new Method.TxSelect());
+        for (int i = 0; i < 10; i++) {
+            client.publish("x0", "", copies(500, "k"));
+        }
+        client.publish("x0", "direct", copies(5_000, "k"));
+
+        client.add(new Method.QueueUnbind("q", "x0", "direct", FieldTable.EMPTY))
+                .add(new Method.QueueDelete("q", false, false, true))
+                .queue("other", NONE)
+                .bind("other", "last", "", NONE)
                 .add(new Method.TxCommit())
                 .send();
 
-        assertThat(client.errors()).singleElement().asString().contains("commit fewer messages at a time");
-        assertThat(client.ready("q")).isZero();
+        assertThat(client.ready("other")).isBetween(1, 10);
+        assertThat(client.connection.written().toString(ISO_8859_1)).contains("partial tx completion");
+    }
+
+    @Test
+    void largeHeadersMayNotGoToVeryManyQueues() {
+        for (int i = 0; i < 1_500; i++) {
+            client.queue("q" + i, NONE).bind("q" + i, "amq.fanout", "", NONE);
+        }
+
+        client.publish("amq.fanout", "", Map.of("h", "x".repeat(10_000)))
+                .publish("amq.fanout", "", Map.of("h", "x".repeat(100_000)))
+                .send();
+
+        assertThat(client.ready("q0")).isOne();
+        assertThat(client.errors()).singleElement().asString().contains("more than 1000000 steps");
     }
 
     @Test

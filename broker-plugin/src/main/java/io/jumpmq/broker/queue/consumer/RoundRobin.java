@@ -1,5 +1,10 @@
 package io.jumpmq.broker.queue.consumer;
 
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,23 +27,31 @@ public final class RoundRobin {
 
         @Nullable private QueueConsumer last;
 
-        @Nullable private Rank lower;
+        private boolean isReady;
 
         private Rank(int priority) {
             this.priority = priority;
         }
     }
 
-    @Nullable private Rank highest;
+    private static final Comparator<Rank> HIGHEST_FIRST = (one, other) -> Integer.compare(other.priority, one.priority);
+
+    private final Map<Integer, Rank> ranks = new HashMap<>(0);
+
+    /** The ranks that may have a consumer in the rotation. An empty one is removed only when it is in another's way. */
+    private final NavigableSet<Rank> ready = new TreeSet<>(HIGHEST_FIRST);
 
     /** The next consumer; null if none has capacity. */
     public @Nullable QueueConsumer first() {
-        for (Rank rank = highest; rank != null; rank = rank.lower) {
-            if (rank.first != null) {
-                return rank.first;
-            }
+        while (ready.size() > 1 && ready.first().first == null) {
+            setAside(ready.first());
         }
-        return null;
+        return ready.isEmpty() ? null : ready.first().first;
+    }
+
+    private void setAside(Rank rank) {
+        ready.remove(rank);
+        rank.isReady = false;
     }
 
     /**
@@ -57,7 +70,7 @@ public final class RoundRobin {
 
     /** Registers a consumer. It is not chosen until it {@linkplain #join joins} the rotation. */
     public void enter(QueueConsumer consumer) {
-        Rank rank = rankOf(consumer.priority());
+        Rank rank = ranks.computeIfAbsent(consumer.priority(), Rank::new);
         rank.members++;
         consumer.rank = rank;
     }
@@ -67,7 +80,8 @@ public final class RoundRobin {
         leave(consumer);
         Rank rank = consumer.rank;
         if (rank != null && --rank.members == 0) {
-            remove(rank);
+            ranks.remove(rank.priority);
+            setAside(rank);
         }
         consumer.rank = null;
     }
@@ -90,6 +104,10 @@ public final class RoundRobin {
         }
         rank.last = consumer;
         consumer.inRotation = true;
+        if (!rank.isReady) {
+            rank.isReady = true;
+            ready.add(rank);
+        }
     }
 
     /** Takes a consumer out of the rotation, until it joins again. */
@@ -113,43 +131,5 @@ public final class RoundRobin {
         consumer.previous = null;
         consumer.next = null;
         consumer.inRotation = false;
-    }
-
-    private Rank rankOf(int priority) {
-        Rank above = null;
-        Rank rank = highest;
-        while (rank != null && rank.priority > priority) {
-            above = rank;
-            rank = rank.lower;
-        }
-        if (rank != null && rank.priority == priority) {
-            return rank;
-        }
-        Rank added = new Rank(priority);
-        added.lower = rank;
-        putBelow(above, added);
-        return added;
-    }
-
-    private void remove(Rank rank) {
-        Rank above = null;
-        Rank at = highest;
-        while (at != null && at != rank) {
-            above = at;
-            at = at.lower;
-        }
-        putBelow(above, rank.lower);
-    }
-
-    /**
-     * Links {@code rank} into the list of priorities directly below {@code above}, or as the highest if {@code above}
-     * is null.
-     */
-    private void putBelow(@Nullable Rank above, @Nullable Rank rank) {
-        if (above == null) {
-            highest = rank;
-        } else {
-            above.lower = rank;
-        }
     }
 }

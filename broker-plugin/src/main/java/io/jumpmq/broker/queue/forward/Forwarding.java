@@ -33,12 +33,6 @@ import java.util.function.LongConsumer;
 public final class Forwarding {
     public static final long RETRY_MILLIS = 1_000;
 
-    /**
-     * The smallest limit on retries in flight to one target. It is above 1, so that a message which is too large for
-     * the target does not block the others.
-     */
-    public static final int MIN_WINDOW = 32;
-
     /** A target with messages in flight or waiting. */
     private static final class Destination {
         final Target target;
@@ -46,13 +40,14 @@ public final class Forwarding {
         int inFlight;
 
         /** The limit on retries in flight. It grows with each success, and shrinks with each failure. */
-        int window = MIN_WINDOW;
+        int window;
 
         boolean isPaused;
         long retryAtMillis;
 
         Destination(Target target) {
             this.target = target;
+            this.window = target.minWindow();
         }
 
         boolean takesRetry() {
@@ -185,7 +180,7 @@ public final class Forwarding {
             endFailure(destination);
         } else {
             defer(message, destination);
-            destination.window = Math.max(MIN_WINDOW, destination.window - 1);
+            destination.window = Math.max(destination.target.minWindow(), destination.window - 1);
             if (result == Result.FAILED) {
                 destination.isPaused = true;
                 failing.putIfAbsent(destination, nowMillis);
