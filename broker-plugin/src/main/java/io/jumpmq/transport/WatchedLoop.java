@@ -15,7 +15,7 @@ final class WatchedLoop implements WatchedThread {
     private final Loop loop;
     private final FairLoop eventLoop;
     private volatile boolean isProbeWaiting;
-    private final Runnable probe = () -> isProbeWaiting = false;
+
     private long progress;
 
     WatchedLoop(String name, Loop loop, FairLoop eventLoop) {
@@ -43,7 +43,7 @@ final class WatchedLoop implements WatchedThread {
         }
         isProbeWaiting = true;
         try {
-            eventLoop.execute(probe);
+            eventLoop.execute(() -> isProbeWaiting = false);
         } catch (RejectedExecutionException e) {
             isProbeWaiting = false; // The loop has just stopped.
         }

@@ -156,8 +156,8 @@ class OtherObjectsTest {
         for (String route : routes) {
             for (MatchResult variable : VARIABLE.matcher(route).results().toList()) {
                 int ofUnknownName = send(route, variable, fresh("unknownN"));
-                for (char special : SPECIAL.toCharArray()) {
-                    String segment = spelled(resembling(special));
+                for (int i = 0; i < SPECIAL.length(); i++) {
+                    String segment = spelled(resembling(SPECIAL.charAt(i)));
                     assertThat(send(route, variable, segment))
                             .as("-Dseed=%d: %s with %s as %s", seeds.first(), route, variable.group(), segment)
                             .isIn(ofUnknownName, 400);

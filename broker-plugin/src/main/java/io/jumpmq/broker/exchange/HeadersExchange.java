@@ -139,7 +139,7 @@ public final class HeadersExchange implements ExchangeType {
                 return 1 + list.stream().mapToLong(Wanted::stepsOf).sum();
             }
             int bytes = value instanceof String text ? text.length() : value instanceof byte[] raw ? raw.length : 0;
-            return 1 + bytes / BYTES_PER_STEP;
+            return 1L + bytes / BYTES_PER_STEP;
         }
 
         boolean fits(Given given) {

@@ -62,7 +62,7 @@ class QueueIndexTest {
             QueueIndex subject = new QueueIndex();
             NavigableMap<Long, Entry> model = new TreeMap<>();
             for (long position = BASE; position < BASE + 6000; position += random.nextInt(1, 3)) {
-                long place = ((position - BASE) / 700 << Integer.SIZE) + 8;
+                long place = (((position - BASE) / 700) << Integer.SIZE) + 8;
                 Entry entry = new Entry(position, place, 8 * random.nextInt(1, 99), 1, 0, Stored.NO_BUCKET);
                 model.put(position, entry);
                 subject.put(position, place, entry.size, 1, (old, size) -> {});
