@@ -27,7 +27,6 @@ final class CostlyBacklogs {
     static List<Titled> cases() {
         int some = Settings.backlog();
         int ofOneConsumer = Math.min(some, CONSUMER_PREFETCH);
-        int more = 10 * some;
         int most = 30 * some;
         return List.of(
                 titled(String.format("One acknowledgement of %,d", some), (broker, channel) -> {
@@ -48,8 +47,8 @@ final class CostlyBacklogs {
                 }),
                 titled(String.format("A commit of %,d", some), (broker, channel) -> commit(broker, channel, some)),
                 titled(
-                        String.format("An expiry of %,d at once", more),
-                        (broker, channel) -> expiry(broker, channel, more)),
+                        String.format("An expiry of %,d at once", some),
+                        (broker, channel) -> expiry(broker, channel, some)),
                 titled(String.format("A purge of %,d", most), (broker, channel) -> {
                     fill(broker, Map.of(), most);
                     return () -> channel.queuePurge(QUEUE);

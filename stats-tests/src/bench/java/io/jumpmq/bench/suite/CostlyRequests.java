@@ -47,7 +47,7 @@ final class CostlyRequests {
     static Titled titled(String title, Case costly) {
         return new Titled(title, broker -> {
             Node node = broker.node(1);
-            node.send("PUT", "/api/vhosts/" + QUIET, "{}");
+            Await.until("the quiet virtual host", () -> addsQuietVhost(node));
             try (Connection connection = node.connect()) {
                 return measure(node, costly.prepare(broker, connection.createChannel()));
             } finally {
@@ -55,6 +55,16 @@ final class CostlyRequests {
                 node.send("PUT", "/api/vhosts/%2F", "{}");
             }
         });
+    }
+
+    /** A new node may not listen for HTTP yet, and one that was suspended closes its idle connections. */
+    private static boolean addsQuietVhost(Node node) throws InterruptedException {
+        try {
+            node.send("PUT", "/api/vhosts/" + QUIET, "{}");
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     private static Map<Figure, Double> measure(Node node, Request request) throws Exception {
