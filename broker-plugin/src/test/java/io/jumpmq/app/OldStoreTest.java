@@ -252,7 +252,7 @@ class OldStoreTest {
         String name = directory.toString();
         String before = CommandLineRun.of("store", "dump", name).out();
         String plan = CommandLineRun.of("store", "migrate", "--dry-run", name).out();
-        assertThat(plan).contains("Store format " + format + " becomes 3", "Nothing was changed");
+        assertThat(plan).contains("Store format " + format + " becomes 4", "Nothing was changed");
         assertThat(CommandLineRun.of("store", "dump", name).out()).isEqualTo(before);
         assertThat(CommandLineRun.of("store", "migrate", name).out()).contains("Migration complete");
         assertThat(CommandLineRun.of("store", "migrate", name).out()).contains("has the current format");

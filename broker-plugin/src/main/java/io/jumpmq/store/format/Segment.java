@@ -16,8 +16,11 @@ public final class Segment {
     /** The oldest file format that can still be read. Version 1 had neither manifests nor flush watermarks. */
     private static final int OLDEST_VERSION = 1;
 
-    /** Version 3 added assignment tables, and gave messages stamps, buckets and a flag for annotations. */
-    public static final int VERSION = 3;
+    /**
+     * Every release that writes a new kind of record raises it, so that earlier releases refuse the files instead of taking
+     * them for damaged.
+     */
+    public static final int VERSION = 4;
 
     public final long number;
     public final Disk.File file;
