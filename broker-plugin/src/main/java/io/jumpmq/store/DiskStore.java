@@ -236,6 +236,7 @@ public final class DiskStore {
     /** Does everything that {@link #start} does, except starting the threads. */
     void begin(List<Change> catalog) throws IOException {
         MessageSegments segments = context.segments();
+        found.messages().freeSpace();
         context.journal().belongTo(incarnation);
         segments.begin(found.messages());
         messages.logQuarantined();

@@ -304,6 +304,22 @@ class DiskStoreTest {
     }
 
     @Test
+    void aStoreStartsOnAFullDiskSoThatItCanBeDrained() throws IOException {
+        Subject subject = new Subject(disk, settings(0));
+        subject.publish(0, 100, 1000);
+        awaitConfirmed(100);
+        for (int start = 0; start < 2; start++) {
+            subject.store.close(Map.of());
+            disk.room(0);
+            subject = new Subject(disk, settings(0));
+        }
+
+        assertThat(subject.take(100)).hasSize(100);
+        assertThat(storeFailures).isEmpty();
+        subject.store.close(Map.of());
+    }
+
+    @Test
     void messagesThatWaitForDiskSpaceAreDeliveredInOrderAndConfirmed() throws IOException {
         disk.room(3 * SEGMENT);
         Subject subject = new Subject(disk, settings(0));

@@ -285,10 +285,11 @@ class ReplicaLogTest {
     void aDeliveryCountIsNotSafeUntilTheDiskHasSpaceForIt() throws IOException {
         SteppedReplica replica = new SteppedReplica();
         put(replica, 0, 1, 10);
-        replica.disk.room(0);
+        replica.disk.duringCalls(() -> replica.disk.room(0)); // Another program takes what compaction frees.
         int count = 0;
         List<Boolean> safe;
         do {
+
             int next = ++count;
             replica.call(log -> log.setState(0, next, null));
             safe = replica.safe();
@@ -302,6 +303,7 @@ class ReplicaLogTest {
         replica.settle();
         assertThat(catalog).hasSize(1);
 
+        replica.disk.duringCalls(() -> {});
         replica.disk.room(UNLIMITED);
         replica.settle();
         assertThat(safe).hasSize(1);

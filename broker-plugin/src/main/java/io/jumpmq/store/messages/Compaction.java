@@ -13,10 +13,16 @@ import org.jspecify.annotations.Nullable;
  * Reclaims the disk space of deleted messages. Only the oldest segment is ever removed, so a deletion record never
  * disappears before the message that it deletes. If that segment still has live (undeleted) messages, it is removed
  * only when the log holds more deleted than live data; its live records are then first copied to the end of the log.
- * The log therefore takes at most twice the live data plus two segments. Unreadable records are copied unchanged.
+ * The log therefore takes at most twice the live data plus two segments. While the disk is full, less deleted data suffices. Unreadable records are copied unchanged.
  */
 final class Compaction {
     private static final int CARRY_BYTES = 1 << 20;
+
+    /** On a full disk, compaction may copy this many live bytes for each byte that it frees. */
+    private static final int MAX_COPIES = 16;
+
+    /** On a full disk, compaction does not run for less than this fraction (1/n) of a segment. */
+    private static final int MIN_GAIN_SHARE = 4;
 
     private final SegmentTable segments;
     private final MessageIndex index;
@@ -40,6 +46,7 @@ final class Compaction {
     private long emptyThrough;
 
     private @Nullable Commit emptied;
+    private boolean hasProgressed;
 
     Compaction(
             SegmentTable segments,
@@ -56,20 +63,25 @@ final class Compaction {
 
     /**
      * Does one step of compaction.
-     *
+     * @param missingBytes how much more free space would end the disk alarm; 0 without an alarm
      * @return an obsolete segment, which may be deleted once no read uses it; null if there is none
      */
-    @Nullable Segment run() throws IOException {
+    @Nullable Segment run(long missingBytes) throws IOException {
         Segment oldest = segments.oldest();
+        hasProgressed = false;
+
         if (oldest == writer.active()) {
             return null;
         }
         long rewritten = index.tables().bytes() + index.progress().bytes();
         if (oldest.liveBytes() > 0) {
-            if (carrying == null && segments.diskBytes() <= 2 * (index.liveBytes() + rewritten) + 2 * segmentBytes) {
+            if (carrying == null && !isWorthCopying(index.liveBytes() + rewritten, missingBytes)) {
                 return null;
             }
+            long before = oldest.liveBytes();
             carry(oldest);
+            hasProgressed = oldest.liveBytes() < before;
+
         } else if (segments.diskBytes() <= 2 * rewritten) {
             return null; // Copying the assignment tables and replica progress would free nothing.
         }
@@ -78,7 +90,25 @@ final class Compaction {
         }
         carrying = null;
         segments.remove(oldest);
+        hasProgressed = true;
         return oldest;
+    }
+
+    /** Whether the last {@link #run} has copied records, or has removed a segment. */
+    boolean hasProgressed() {
+        return hasProgressed;
+    }
+
+    /** Space is freed in whole files, so deleted data that is up to a segment short of the missing space may end an alarm. */
+    private boolean isWorthCopying(long liveBytes, long missingBytes) {
+        if (segments.diskBytes() > 2 * liveBytes + 2 * segmentBytes) {
+            return true;
+        } else if (missingBytes == 0) {
+            return false;
+        }
+        long deletedBytes = segments.all().stream().mapToLong(Segment::end).sum() - liveBytes;
+        return deletedBytes >= missingBytes - segmentBytes
+                && deletedBytes >= Math.max(liveBytes / MAX_COPIES, segmentBytes / MIN_GAIN_SHARE);
     }
 
     /**
@@ -133,7 +163,9 @@ final class Compaction {
             unreadable = writer.active().number;
             return false;
         }
-        return isWhole ? writer.hasRoom(scan.size()) && carry(oldest, scan) : quarantine(oldest, scan.offset(), gapEnd);
+        return isWhole
+                ? writer.hasRoomForCopy(scan.size()) && carry(oldest, scan)
+                : quarantine(oldest, scan.offset(), gapEnd);
     }
 
     /** Copies a record if it is the current record of a live message. */
@@ -154,7 +186,7 @@ final class Compaction {
         int bodyBytes = known.bodyBytes(position);
         int deliveries = known.deliveryCount(position);
         int bucket = known.bucket(position);
-        ByteBuffer out = writer.beginMessage(size);
+        ByteBuffer out = writer.beginCopy(size);
         int payloadAt = out.position();
         out.put(in.slice(at, scan.length()));
         if (scan.type() == Records.MESSAGE) {

@@ -43,6 +43,11 @@ public final class MessageSegments {
         /** Whether a file of this size is already prepared, so that {@link #take} succeeds even on a full disk. */
         boolean isReady(long size);
 
+        /** How many further files of the usual size are prepared, or would fit on the disk. */
+        default long available() {
+            return Long.MAX_VALUE;
+        }
+
         /** Takes back the file of a discarded segment, to delete or reuse it. */
         void giveBack(String name) throws IOException;
     }
@@ -86,6 +91,7 @@ public final class MessageSegments {
     private SegmentWriter writer;
     private FlushProgress progress;
     private Compaction compaction;
+    private boolean isKeepingRoom;
 
     /** The flushed position that the last {@code FLUSHED} record reported: a segment and an offset. */
     private long toldSegment;
@@ -148,7 +154,14 @@ public final class MessageSegments {
                 return false;
             }
         }
-        return writer.hasRoom(Records.messageSize(message, ShortString.MAX_BYTES));
+        int size = Records.messageSize(message, ShortString.MAX_BYTES);
+        isKeepingRoom = writer.hasRoom(size) && !writer.leavesRoomForCompaction(size);
+        return !isKeepingRoom && writer.hasRoom(size);
+    }
+
+    /** Whether the last {@link #makeRoom} has failed because compaction needs the remaining space. */
+    public boolean isKeepingRoom() {
+        return isKeepingRoom;
     }
 
     /** Appends a message, after {@link #makeRoom}. It replaces a message at its position, also a quarantined one. */
@@ -329,9 +342,19 @@ public final class MessageSegments {
 
     // Compaction and unreadable messages.
 
-    /** See {@link Compaction#run}. */
+    /** As {@link #compact(long)}, while the disk has enough free space. */
     public @Nullable Segment compact() throws IOException {
-        return compaction.run();
+        return compact(0);
+    }
+
+    /** See {@link Compaction#run}. */
+    public @Nullable Segment compact(long missingBytes) throws IOException {
+        return compaction.run(missingBytes);
+    }
+
+    /** Whether the last step of compaction has copied or removed something, so that the next should follow at once. */
+    public boolean isCompacting() {
+        return compaction.hasProgressed();
     }
 
     /** See {@link Compaction#quarantine}. */

@@ -27,6 +27,9 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
      */
     private static final long REUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** The first segment leaves this fraction (1/n) of its size free, for the other files that a start writes. */
+    private static final int START_SHARE = 8;
+
     /** A prepared file. */
     private record Ready(long number, Disk.File file, long size) {}
 
@@ -119,6 +122,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         return fits;
     }
 
+    @Override
+    public long available() {
+        return (ready == null ? 0 : 1) + usableBytes / segmentBytes;
+    }
+
     /** Starts preparing files. */
     public void start() {
         started = true;
@@ -149,7 +157,10 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         if (before == null || before.size < size) {
             long number = lastTaken + 1;
             // A smaller prepared file stays available until this one replaces it.
-            ready = new Ready(number, create(number, size), size);
+            Disk.File file = create(number, size);
+            measure();
+            ready = new Ready(number, file, size);
+
             if (before != null) {
                 before.file.close();
             }
@@ -167,8 +178,9 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             deleteDiscarded();
             usable = disk.usableBytes();
         }
-        if (usable < size) { // Do not try: that would briefly fill the disk.
-            throw new NotWrittenException("messages/" + name, size, usable);
+        long needed = started ? size : size + size / START_SHARE;
+        if (usable < needed) { // Do not try: that would briefly fill the disk.
+            throw new NotWrittenException("messages/" + name, needed, usable);
         }
         if (discarded != null) {
             disk.recycle(discarded, name);
@@ -224,6 +236,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
      */
     public boolean isLowOnDisk(long limitBytes) {
         return noRoom || usableBytes < limitBytes;
+    }
+
+    /** By how much the free disk space was below this limit at the last measurement. Thread-safe. */
+    public long missingBytes(long limitBytes) {
+        return Math.max(0, limitBytes - usableBytes);
     }
 
     /** Measures the free space now, and keeps the last value if that fails. Thread-safe. */

@@ -274,6 +274,21 @@ public final class SegmentRecovery {
      */
     void settle() throws IOException {
         adopt();
+        trim();
+        if (!found.isEmpty()) {
+            flushTail();
+        }
+        found.stream().filter(this::wasRead).forEach(log.segments()::addSealed);
+    }
+
+    /** Frees the space that holds no records, so that a start on a full disk can write its other files. */
+    public void freeSpace() throws IOException {
+        if (!isNew && !isAdopted) {
+            trim();
+        }
+    }
+
+    private void trim() throws IOException {
         if (!unused.isEmpty()) {
             Manifest.rewrite(disk);
         }
@@ -281,12 +296,10 @@ public final class SegmentRecovery {
             disk.delete(name + SegmentSummary.SUFFIX);
             disk.delete(name);
         }
+        unused.clear();
         if (!found.isEmpty()) {
-            Segment last = found.get(found.size() - 1);
-            last.truncate();
-            flushTail();
+            found.get(found.size() - 1).truncate();
         }
-        found.stream().filter(this::wasRead).forEach(log.segments()::addSealed);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.jumpmq.store.messages;
 
 import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.NotWrittenException;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.MessageSegments.Commit;
@@ -26,6 +27,7 @@ final class SegmentWriter {
      */
     private static final int RANGE_SHARE = 4;
 
+    private static final int MIN_FIRST_BYTES = 512 << 10;
     private static final int BUFFER = 256 << 10;
 
     private static final byte[] PADDING = new byte[Records.ALIGNMENT];
@@ -54,7 +56,20 @@ final class SegmentWriter {
         this.buffer = ByteBuffer.allocateDirect((int) Math.min(BUFFER, segmentBytes));
         Segment last = segments.newest();
         long number = last == null ? 1 : last.number + 1;
-        this.active = new Segment(number, supply.take(number, segmentBytes));
+        this.active = new Segment(number, firstFile(number));
+    }
+
+    /** On a full disk the first segment is smaller, so that the node starts and its queues can be drained. */
+    private Disk.File firstFile(long number) throws IOException {
+        for (long size = segmentBytes; ; size /= 2) {
+            try {
+                return supply.take(number, size);
+            } catch (NotWrittenException e) {
+                if (size / 2 < MIN_FIRST_BYTES) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /** Adds the writer's first segment to the log. */
@@ -91,6 +106,30 @@ final class SegmentWriter {
     /** Whether a message of this size fits into space that is already allocated. */
     boolean hasRoom(int size) {
         return active.end() + size + reserved <= active.capacity() || supply.isReady(fileBytes(size + reserved));
+    }
+
+    /**
+     * Whether the oldest segment's live records could still be copied after a message of this size. Its file is then free for
+     * the next segment's records, so compaction can always continue.
+     */
+    boolean leavesRoomForCompaction(int size) {
+        boolean fits = fits(size + reserved);
+        Segment oldest = segments.oldest();
+        if (supply.available() > (fits ? 0 : 1) || (fits && oldest == active)) {
+            return true;
+        }
+        long room = fits ? active.capacity() - active.end() : fileBytes(size + reserved) - 2L * Segment.HEAD_BYTES;
+        return room - size - 2L * reserved >= oldest.liveBytes(); // Other records take some of the room meanwhile.
+    }
+
+    /** As {@link #hasRoom}, for compaction. If there can be no further file, it may use half of the reserve to free one. */
+    boolean hasRoomForCopy(int size) {
+        return hasRoom(size) || (supply.available() == 0 && fits(size + reserved / 2));
+    }
+
+    /** As {@link #beginMessage(int)}, after {@link #hasRoomForCopy}. */
+    ByteBuffer beginCopy(int size) throws IOException {
+        return hasRoom(size) ? beginMessage(size) : beginNote(size);
     }
 
     /**

@@ -23,6 +23,10 @@ final class StoreMaintenance {
 
     private volatile long diskLimitBytes;
     private volatile boolean catalogIsFull;
+
+    /** Whether messages wait, because compaction needs the remaining space. */
+    private volatile boolean defersMessages;
+
     private long checkedNanos;
     private volatile Runnable onAlarmChange = () -> {};
     private boolean wasLowOnDisk;
@@ -36,7 +40,7 @@ final class StoreMaintenance {
 
     /** Whether publishers must be blocked for lack of disk space. Thread-safe. */
     boolean isLowOnDisk() {
-        return catalogIsFull || context.files().isLowOnDisk(diskLimitBytes);
+        return catalogIsFull || defersMessages || context.files().isLowOnDisk(diskLimitBytes);
     }
 
     /** Sets the action that runs after {@link #isLowOnDisk} has changed. Thread-safe. */
@@ -63,8 +67,11 @@ final class StoreMaintenance {
         }
     }
 
-    void run() throws IOException {
+    /** @param hasDeferred whether messages wait for space in the log */
+    void run(boolean hasDeferred) throws IOException {
         MessageSegments segments = context.segments();
+        defersMessages = hasDeferred && segments.isKeepingRoom();
+
         SegmentFiles files = context.files();
         long now = context.nanoTime().getAsLong();
         scan.run(now); // Scan before compacting: the scan cannot read copies that are not written yet.
@@ -74,7 +81,7 @@ final class StoreMaintenance {
             files.run(() -> segments.writeSummary(segment));
             sealed = segments.segments().nextSealed();
         }
-        Segment useless = segments.compact();
+        Segment useless = segments.compact(isLowOnDisk() ? Math.max(1, files.missingBytes(diskLimitBytes)) : 0);
         if (useless != null) {
             // The segment is deleted only after the pending reads, and after its summary is written.
             context.reading().afterAll(() -> files.runInOrder(() -> segments.discard(useless)));

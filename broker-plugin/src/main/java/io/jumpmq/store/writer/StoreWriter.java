@@ -201,7 +201,7 @@ final class StoreWriter implements WatchedThread {
     }
 
     private void await() {
-        boolean isShort = !isAllWritten || !deferred.isEmpty();
+        boolean isShort = !isAllWritten || needsRoom();
         long millis = !deferred.isEmpty() ? STALLED_MILLIS : isShort ? LAZY_MILLIS : IDLE_MILLIS;
         rest.set(isShort ? Rest.SHORT : Rest.LONG);
         if (mailbox.isEmpty() && !context.failure().isThere()) {
@@ -236,7 +236,7 @@ final class StoreWriter implements WatchedThread {
             return Next.GO_ON;
         }
         pass(false);
-        maintenance.run();
+        maintenance.run(!deferred.isEmpty());
         beginLazy();
         return Next.GO_ON;
     }
@@ -251,9 +251,10 @@ final class StoreWriter implements WatchedThread {
         // which a later start can distinguish damage from a torn write.
         isAllWritten = lazyRounds == 0;
         pass(isAllWritten);
-        maintenance.run();
+        maintenance.run(!deferred.isEmpty());
         if (isAllWritten) {
-            return Next.WAIT;
+            // During an alarm no publish wakes this thread, so compaction must not wait for one.
+            return context.segments().isCompacting() ? Next.GO_ON : Next.WAIT;
         }
         beginLazy();
         return Next.GO_ON;

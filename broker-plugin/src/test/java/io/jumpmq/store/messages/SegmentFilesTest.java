@@ -95,7 +95,7 @@ class SegmentFilesTest {
 
         assertThatThrownBy(() -> files.take(2, SIZE))
                 .isInstanceOf(NotWrittenException.class)
-                .hasMessageContaining("4096 bytes needed, 4095 free");
+                .hasMessageContaining("4608 bytes needed, 4095 free");
         assertThat(disk.changes()).isEqualTo(changes);
     }
 
