@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "store",
         description =
-                "Checks, repairs, migrates or dumps the data directory of a stopped node, or backs up a running one.",
+                "Checks, repairs, recovers, migrates or dumps the data directory of a stopped node, or backs up a running one.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
 final class StoreCommands {
@@ -34,7 +34,9 @@ final class StoreCommands {
     }
 
     static CommandLine commandLine(Console console) {
-        return new CommandLine(new StoreCommands(console)).addSubcommand(new StoreBackupCommand(console));
+        return new CommandLine(new StoreCommands(console))
+                .addSubcommand(new StoreBackupCommand(console))
+                .addSubcommand(new StoreRecoverCommand(console));
     }
 
     /** An operation on an open data directory. */

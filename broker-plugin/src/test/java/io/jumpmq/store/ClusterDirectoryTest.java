@@ -152,7 +152,7 @@ class ClusterDirectoryTest {
         assertThat(store.incarnation().node()).isNotEqualTo(before);
         assertThat(store.recoveredChanges())
                 .noneMatch(Change.ClusterFounded.class::isInstance)
-                .contains(queue("here", 1, Incarnation.UNKNOWN), queue("there", 2, OTHER));
+                .contains(queue("here", 1, Incarnation.UNKNOWN), queue("there", 2, Incarnation.UNKNOWN));
         assertThat(store.openRaftStore(new EngineCodec()).restored()).isEmpty();
         store.abandon();
     }
@@ -311,6 +311,45 @@ class ClusterDirectoryTest {
                     assertThat(catalog(left)).as(step).containsExactlyInAnyOrderElementsOf(catalog(inOneGo));
                     assertThat(live(left)).as(step).isEqualTo(live(inOneGo)).containsKey(7L);
                 }
+            }
+        }
+    }
+
+    private static void recover(StoreDisks disks) throws IOException {
+        try (StoreInspection store = StoreInspection.open(() -> {}, disks)) {
+            if (store.planRecovery().isPresent()) {
+                store.recover();
+            }
+        }
+    }
+
+    @Test
+    void aRecoveryThatIsInterruptedAtAnyStepHasTheSameResultWhenItIsRunAgain() throws IOException {
+        StoreDisks found = follower(7, 7);
+        NodeId before = IncarnationFile.read(found.catalog()).node();
+        StoreDisks inOneGo = killed(found);
+        recover(inOneGo);
+        for (String directory : List.of(StoreDisks.CATALOG, StoreDisks.MESSAGES, StoreDisks.CONSENSUS)) {
+            boolean isInterrupted = true;
+            for (int calls = 0; isInterrupted; calls++) {
+                StoreDisks disks = killed(found);
+                ((SimulatedDisk) disks.of(directory)).failAfter(calls);
+                try {
+                    recover(disks);
+                    isInterrupted = false;
+                } catch (IOException e) {
+                    assertThat(e).hasMessageContaining("simulated");
+                }
+                SplittableRandom random = new SplittableRandom(calls);
+                StoreDisks left = disks.map((name, disk) -> ((SimulatedDisk) disk).crash(random));
+                String step = directory + " failed after " + calls + " calls";
+
+                recover(left);
+
+                assertThat(check(left)).as(step).isEmpty();
+                assertThat(IncarnationFile.read(left.catalog()).node()).as(step).isNotEqualTo(before);
+                assertThat(catalog(left)).as(step).containsExactlyInAnyOrderElementsOf(catalog(inOneGo));
+                assertThat(live(left)).as(step).isEqualTo(live(inOneGo)).containsKey(7L);
             }
         }
     }

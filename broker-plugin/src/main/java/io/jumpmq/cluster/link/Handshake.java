@@ -134,7 +134,9 @@ final class Handshake {
                             + (isJoining
                                     ? ""
                                     : ": two clusters never merge. Correct the address or DNS name, or move each node of one"
-                                            + " cluster to the other with 'jumpmq cluster leave' and 'jumpmq cluster join'"));
+                                            + " cluster to the other with 'jumpmq cluster leave' and 'jumpmq cluster join'."
+                                            + " If one cluster has replaced the other, 'jumpmq store recover' gives access to"
+                                            + " the messages of a former node"));
         }
         if (peer.version().equals(SNAPSHOT)) {
             throw new LinkException(

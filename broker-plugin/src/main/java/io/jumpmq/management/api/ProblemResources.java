@@ -175,11 +175,15 @@ final class ProblemResources {
         String unknown = "so the problems of the queues that it leads are unknown.";
         if (!member.isReachable()) {
             String quorum = node.cluster().hasQuorum() ? "" : " There is no quorum, so all changes are refused.";
+            String ifLost = node.cluster().hasQuorum()
+                    ? "If it is lost for good, forget it."
+                    : "If a majority is lost for good, stop the other nodes, and run 'jumpmq store recover' on the data"
+                            + " directory of one.";
             long ageMillis = conditions.unreachableMillis(member.member().id());
             return problem.is(ProblemKind.NODE_ABSENT, ageMillis, "The node is unreachable." + alarms + quorum)
                     .next(
                             (alarms.isEmpty() ? "Start it," : "Read its log. If it has exited, start it,")
-                                    + " or repair its network. If it is lost for good, forget it.",
+                                    + " or repair its network. " + ifLost,
                             CLUSTER_STATUS);
         } else if (answersOlderParts && !node.broker().catalog().cluster().allKnow(LeaderRequests.QUEUE_OPERATIONS)) {
             return problem.is(ProblemKind.NODE_OUTDATED, null, "The node runs an earlier release, " + unknown)

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -147,6 +148,25 @@ public final class StoreInspection implements AutoCloseable {
                 findings.addAll(new StoreRepair(disks, look.found).run(findings));
             }
             return findings;
+        }
+    }
+
+    /** What {@link #recover} would keep; empty if the directory belongs to a standalone node. */
+    public Optional<RecoveryPlan> planRecovery() throws IOException {
+        try (Look look = new Look((file, offset, size, type, what) -> {})) {
+            StoreRepair repair = new StoreRepair(disks, look.found);
+            return repair.isMember() ? Optional.of(repair.plan()) : Optional.empty();
+        }
+    }
+
+    /**
+     * Takes a node out of its cluster without the other nodes, and repairs any damage. It may be interrupted and run again.
+     *
+     * @return further losses, the objects that it has created, and the next step
+     */
+    public List<Finding> recover() throws IOException {
+        try (Look look = new Look((file, offset, size, type, what) -> {})) {
+            return new StoreRepair(disks, look.found).recover(look.report().findings());
         }
     }
 

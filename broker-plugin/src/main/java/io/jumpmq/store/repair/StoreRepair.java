@@ -62,12 +62,10 @@ final class StoreRepair {
      * @return any further data that was lost, and the objects that were created as replacements
      */
     List<Finding> run(List<Finding> findings) throws IOException {
-        List<Finding> segments = findings.stream()
-                .filter(finding -> finding.file().startsWith(MESSAGES_PREFIX))
-                .toList();
+        List<Finding> segments = ofSegments(findings);
         boolean isLeaving = new LeavingMark(disks.catalog()).isSet();
-        boolean isMember =
-                isLeaving || found.catalog().isShared() || !found.consensus().isNew();
+        boolean isMember = isMember();
+
         if (isMember && segments.size() == findings.size() && !hasLostDeclarations()) {
             // Set the LostDataMark first, because nothing else shows that data was lost once the segments are repaired.
             LostDataMark.set(disks.catalog());
@@ -86,6 +84,33 @@ final class StoreRepair {
         return isMember
                 ? catalogAlone()
                 : catalog(found.catalog().changes(), found.catalog().incarnation());
+    }
+
+    private static List<Finding> ofSegments(List<Finding> findings) {
+        return findings.stream()
+                .filter(finding -> finding.file().startsWith(MESSAGES_PREFIX))
+                .toList();
+    }
+
+    /** Whether the directory belongs to a cluster node, or to one whose conversion to a standalone node was interrupted. */
+    boolean isMember() throws IOException {
+        return new LeavingMark(disks.catalog()).isSet()
+                || found.catalog().isShared()
+                || !found.consensus().isNew();
+    }
+
+    RecoveryPlan plan() {
+        return RecoveryPlan.of(found, before());
+    }
+
+    /** As {@link #run}, but a cluster node becomes a standalone node even if nothing is damaged. */
+    List<Finding> recover(List<Finding> findings) throws IOException {
+        LeavingMark.set(
+                disks.catalog(),
+                "start this node first and without --join: it founds a new cluster. Then start new nodes with empty"
+                        + " data directories and --join; quorum queues get new replicas by themselves");
+        messages(ofSegments(findings));
+        return catalogAlone();
     }
 
     /**
@@ -217,7 +242,7 @@ final class StoreRepair {
     /**
      * Turns a cluster member into a standalone node with a new identity, if it has lost part of its catalog or Raft
      * log, or its catalog has diverged from the cluster's. It cannot safely remain a member, because its peers assume
-     * that it has the same data as they do. The node keeps its queues and replicas.
+     * that it has the same data as they do. The node keeps its queues and replicas, and takes over the other nodes' queues without their messages.
      */
     private List<Finding> catalogAlone() throws IOException {
         disks.catalog().delete(LostDataMark.NAME);
@@ -269,7 +294,7 @@ final class StoreRepair {
                 || change instanceof Change.RequestDecided;
     }
 
-    /** Reassigns a queue of the node's old identity to its new one. */
+    /** Reassigns a queue to the node's new identity. */
     private static Recorded atHome(Recorded recorded, @Nullable NodeId before) {
         if (recorded.change() instanceof Change.QueuePlaced placed) {
             return new Recorded(atHome(placed, before), recorded.file(), recorded.offset());
@@ -277,7 +302,6 @@ final class StoreRepair {
             return new Recorded(atHome(changed, before), recorded.file(), recorded.offset());
         }
         return recorded.change() instanceof Change.QueueDeclared queue
-                        && (before == null || queue.home().node().equals(before))
                 ? new Recorded(queue.at(Incarnation.UNKNOWN), recorded.file(), recorded.offset())
                 : recorded;
     }
@@ -296,9 +320,8 @@ final class StoreRepair {
     private static Change atHome(Change.QueuePlaced placed, @Nullable NodeId before) {
         QueueMove move = placed.move();
         QueueSite site = move != null && move.from().node().node().equals(before) ? move.from() : placed.home();
-        boolean isHere = before == null || site.node().node().equals(before);
         return new Change.QueuePlaced(
-                placed.vhost(), placed.name(), isHere ? new QueueSite(Incarnation.UNKNOWN, site.id()) : site, null);
+                placed.vhost(), placed.name(), new QueueSite(Incarnation.UNKNOWN, site.id()), null);
     }
 
     /**

@@ -1,0 +1,108 @@
+package io.jumpmq.cli;
+
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.store.repair.RecoveryPlan;
+import io.jumpmq.store.repair.StoreInspection;
+import io.jumpmq.store.repair.StoreInspection.Finding;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code jumpmq store recover}: continues from one node after a cluster has lost its majority. */
+@Command(
+        name = "recover",
+        description = {
+            "Makes a stopped node, or one node's backup, the only member of a new cluster, after a majority is lost for good.",
+            "It first lists what each queue keeps, and asks. With several directories, it only tells which is the newest."
+        },
+        mixinStandardHelpOptions = true)
+final class StoreRecoverCommand implements Callable<Integer> {
+    private final Console console;
+
+    @Parameters(paramLabel = "DIRECTORY", arity = "1..*", description = "The data directory.")
+    private List<Path> directories = List.of();
+
+    @Option(names = "--yes", description = "Does not ask for confirmation.")
+    private boolean yes;
+
+    StoreRecoverCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+        try {
+            return directories.size() == 1 ? recover(directories.get(0)) : compare();
+        } catch (IOException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private int recover(Path directory) throws IOException {
+        try (StoreInspection store = StoreInspection.open(directory)) {
+            Optional<RecoveryPlan> plan = store.planRecovery();
+            if (plan.isEmpty()) {
+                console.print("The directory belongs to no cluster, so it needs no recovery; nothing was changed.\n");
+                return ExitCodes.OK;
+            }
+            show(directory, plan.get());
+            store.check()
+                    .findings()
+                    .forEach(damage -> console.print("  " + damage.file() + ": " + damage.what() + "\n"));
+            console.print(
+                    "Whatever the other nodes have confirmed without this one is missing too. They can never rejoin with"
+                            + " their data, so continue only if a majority is lost for good.\n");
+            if (!yes && !(console.interactive() && console.confirms("Do you want to continue from this node alone?"))) {
+                console.print("Nothing was changed. Run again with --yes to continue from this node alone.\n");
+                return ExitCodes.NO;
+            }
+            List<Finding> told = store.recover();
+            console.print("Recovery complete. The former catalog and log are kept with the suffix .damaged.\n");
+            told.forEach(more -> console.print(more.what() + "\n"));
+            return ExitCodes.OK;
+        }
+    }
+
+    private int compare() throws IOException {
+        Map<Path, RecoveryPlan> plans = new LinkedHashMap<>();
+        for (Path directory : directories) {
+            try (StoreInspection store = StoreInspection.open(directory)) {
+                plans.put(
+                        directory,
+                        store.planRecovery()
+                                .orElseThrow(() -> new UsageException(directory + " belongs to no cluster")));
+            }
+        }
+        plans.forEach(this::show);
+        Path newest = Collections.max(plans.entrySet(), Map.Entry.comparingByValue(RecoveryPlan.BY_AGE))
+                .getKey();
+        console.print(
+                "Nothing was changed. The newest is " + newest + "; run this command again with only that one.\n");
+        return ExitCodes.NO;
+    }
+
+    private void show(Path directory, RecoveryPlan plan) {
+        console.print(directory + " has the cluster's definitions up to change " + plan.appliedIndex() + ".\n");
+        for (RecoveryPlan.Queue queue : plan.queues()) {
+            String kept = String.format(Locale.ROOT, "keeps %,d messages", queue.messages());
+            console.print("  queue '" + queue.name() + "' in vhost '" + queue.vhost() + "' "
+                    + switch (queue.part()) {
+                        case COMPLETE -> kept;
+                        case BEHIND -> kept + ", and may lack confirmed ones: this replica was not in sync";
+                        case NONE -> "loses all its messages, which were on other nodes";
+                    }
+                    + "\n");
+        }
+    }
+}
