@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 public final class MessageSegments {
     private static final int FLUSHED_SIZE = Records.size(2);
 
+    /** The fraction (1/n) of a segment that is kept for the messages in flight when the disk alarm begins. */
+    private static final int IN_FLIGHT_SHARE = 4;
+
     /** Provides the files for new segments. */
     public interface Supply {
         /**
@@ -341,6 +344,11 @@ public final class MessageSegments {
     }
 
     // Compaction and unreadable messages.
+
+    /** Whether so little space is left for messages that publishers must stop, so that those in flight still fit. */
+    public boolean isShortOfRoom() {
+        return !writer.leavesRoomForCompaction((int) (segmentBytes / IN_FLIGHT_SHARE));
+    }
 
     /** As {@link #compact(long)}, while the disk has enough free space. */
     public @Nullable Segment compact() throws IOException {

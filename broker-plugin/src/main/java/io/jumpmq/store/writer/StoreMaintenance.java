@@ -24,8 +24,8 @@ final class StoreMaintenance {
     private volatile long diskLimitBytes;
     private volatile boolean catalogIsFull;
 
-    /** Whether messages wait, because compaction needs the remaining space. */
-    private volatile boolean defersMessages;
+    /** Whether compaction needs the space that further messages would take. */
+    private volatile boolean isShortOfRoom;
 
     private long checkedNanos;
     private volatile Runnable onAlarmChange = () -> {};
@@ -40,7 +40,7 @@ final class StoreMaintenance {
 
     /** Whether publishers must be blocked for lack of disk space. Thread-safe. */
     boolean isLowOnDisk() {
-        return catalogIsFull || defersMessages || context.files().isLowOnDisk(diskLimitBytes);
+        return catalogIsFull || isShortOfRoom || context.files().isLowOnDisk(diskLimitBytes);
     }
 
     /** Sets the action that runs after {@link #isLowOnDisk} has changed. Thread-safe. */
@@ -70,7 +70,7 @@ final class StoreMaintenance {
     /** @param hasDeferred whether messages wait for space in the log */
     void run(boolean hasDeferred) throws IOException {
         MessageSegments segments = context.segments();
-        defersMessages = hasDeferred && segments.isKeepingRoom();
+        isShortOfRoom = segments.isShortOfRoom() || (hasDeferred && segments.isKeepingRoom());
 
         SegmentFiles files = context.files();
         long now = context.nanoTime().getAsLong();

@@ -105,9 +105,9 @@ class RequestLimitsTest {
 
         client.connection.receiveUnsettled(client.add(new Method.TxCommit()).take());
 
-        assertThat(client.broker.backlog())
+        assertThat(client.broker.vhost().exchange("x0").counters().in())
                 .as("messages sent in the first turn")
-                .isLessThan(10);
+                .isBetween(1L, 10L);
         client.broker.settle();
         assertThat(client.ready("q")).isEqualTo(60);
         assertThat(client.errors()).isEmpty();

@@ -20,13 +20,13 @@ class FrameBombTest {
     }
 
     @Test
-    void arraysOfNullsAreCounted() {
+    void arraysWhoseElementsTakeNoBytesAreRefused() {
         ByteBuf list = Unpooled.buffer().writeByte(0xd0).writeInt(4 + 4 * ITEMS).writeInt(ITEMS);
         for (int i = 0; i < ITEMS; i++) {
             list.writeByte(0xe0).writeByte(2).writeByte(255).writeByte(0x40);
         }
 
-        assertRefused(list, "cannot decode the frame body");
+        assertRefused(list, "255 items cannot fit");
     }
 
     @Test
