@@ -95,7 +95,8 @@ final class StoreRecoverCommand implements Callable<Integer> {
     private void show(Path directory, RecoveryPlan plan) {
         console.print(directory + " has the cluster's definitions up to change " + plan.appliedIndex() + ".\n");
         for (RecoveryPlan.Queue queue : plan.queues()) {
-            String kept = String.format(Locale.ROOT, "keeps %,d messages", queue.messages());
+            String kept = String.format(
+                    Locale.ROOT, "keeps %,d message%s", queue.messages(), queue.messages() == 1 ? "" : "s");
             console.print("  queue '" + queue.name() + "' in vhost '" + queue.vhost() + "' "
                     + switch (queue.part()) {
                         case COMPLETE -> kept;

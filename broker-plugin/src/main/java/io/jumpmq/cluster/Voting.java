@@ -40,7 +40,8 @@ final class Voting {
     }
 
     /**
-     * Makes the next membership change, if this node leads. A leader that was removed, has a full disk or has stalled transfers leadership instead. So does a leader with a disk alarm and a lasting broken link; see {@link
+     * Makes the next membership change, if this node leads. A leader that was removed, has a full disk or has stalled
+     * transfers leadership instead. So does a leader with a disk alarm and a lasting broken link; see {@link
      * Liveness#shouldYieldTo}.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The next tick retries.

@@ -18,7 +18,8 @@ public final class NamePattern {
     static final int MAX_CHARACTERS = 4_096;
 
     /**
-     * The most steps for one name, including backtracking: character reads, and checkpoints of {@link PcreSyntax}. It limits patterns such as {@code (a+)+b} to a few
+     * The most steps for one name, including backtracking: character reads, and checkpoints of {@link PcreSyntax}. It
+     * limits patterns such as {@code (a+)+b} to a few
      * milliseconds.
      */
     static final int MAX_STEPS = 1_000_000;

@@ -33,7 +33,10 @@ public record TopicPermission(String write, String read, NamePattern writing, Na
         return name.replaceAll("[^\\p{L}\\p{N}_ /]", "\\\\$0");
     }
 
-    /** The first of a message's keys with which the user may not publish, or at which matching has taken too long; null if none. */
+    /**
+     * The first of a message's keys with which the user may not publish, or at which matching has taken too long; null
+     * if none.
+     */
     @Nullable String refusedAmong(List<String> keys) {
         NameSearch search = new NameSearch(writing);
         for (String key : keys) {

@@ -15,7 +15,8 @@ import net.bytebuddy.jar.asm.Opcodes;
 import net.bytebuddy.jar.asm.Type;
 
 /**
- * Loads its own copy of the project's classes, in which the main classes of one package count their <i>steps</i>: each entry into a
+ * Loads its own copy of the project's classes, in which the main classes of one package count their <i>steps</i>: each
+ * entry into a
  * method, and each backward jump. Unlike a time, that count is the same on every run. Loops inside the JDK count only as far
  * as they call counted code.
  */

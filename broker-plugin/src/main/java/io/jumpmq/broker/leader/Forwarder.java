@@ -77,7 +77,10 @@ final class Forwarder {
         }
     }
 
-    /** Holds the messages whose routing has failed. Each attempt may take the longest time allowed, so one is retried at a time. */
+    /**
+     * Holds the messages whose routing has failed. Each attempt may take the longest time allowed, so one is retried at
+     * a time.
+     */
     private record FailedRoute(Forwarder forwarder) implements Target {
         @Override
         public long id() {

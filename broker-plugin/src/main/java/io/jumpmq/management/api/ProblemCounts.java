@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the problems that a node finds without asking another: those of the queues that it leads, and its refusal of clients. */
+/**
+ * Counts the problems that a node finds without asking another: those of the queues that it leads, and its refusal of
+ * clients.
+ */
 public final class ProblemCounts {
     /** The kinds that it counts. The others need the reports of several nodes, or would be counted by each. */
     public static final List<ProblemKind> KINDS = List.copyOf(EnumSet.complementOf(EnumSet.of(

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Reclaims the disk space of deleted messages. Only the oldest segment is ever removed, so a deletion record never
  * disappears before the message that it deletes. If that segment still has live (undeleted) messages, it is removed
  * only when the log holds more deleted than live data; its live records are then first copied to the end of the log.
- * The log therefore takes at most twice the live data plus two segments. While the disk is full, less deleted data suffices. Unreadable records are copied unchanged.
+ * The log therefore takes at most twice the live data plus two segments. While the disk is full, less deleted data
+ * suffices. Unreadable records are copied unchanged.
  */
 final class Compaction {
     private static final int CARRY_BYTES = 1 << 20;

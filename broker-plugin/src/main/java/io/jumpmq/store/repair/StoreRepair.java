@@ -107,8 +107,8 @@ final class StoreRepair {
     List<Finding> recover(List<Finding> findings) throws IOException {
         LeavingMark.set(
                 disks.catalog(),
-                "start this node first and without --join: it founds a new cluster. Then start new nodes with empty"
-                        + " data directories and --join; quorum queues get new replicas by themselves");
+                "Start this node first and without --join: it founds a new cluster. Then start new nodes with empty"
+                        + " data directories and --join; quorum queues get new replicas by themselves.");
         messages(ofSegments(findings));
         return catalogAlone();
     }
@@ -242,7 +242,8 @@ final class StoreRepair {
     /**
      * Turns a cluster member into a standalone node with a new identity, if it has lost part of its catalog or Raft
      * log, or its catalog has diverged from the cluster's. It cannot safely remain a member, because its peers assume
-     * that it has the same data as they do. The node keeps its queues and replicas, and takes over the other nodes' queues without their messages.
+     * that it has the same data as they do. The node keeps its queues and replicas, and takes over the other nodes'
+     * queues without their messages.
      */
     private List<Finding> catalogAlone() throws IOException {
         disks.catalog().delete(LostDataMark.NAME);

@@ -16,7 +16,10 @@ public interface ForwardOutput {
 
     /** A destination of forwarded messages. Instances for the same destination are equal. */
     interface Target {
-        /** The usual {@link #minWindow}. It is above 1, so that a message which is too large for the target does not block the others. */
+        /**
+         * The usual {@link #minWindow}. It is above 1, so that a message which is too large for the target does not
+         * block the others.
+         */
         int MIN_WINDOW = 32;
 
         /** The smallest limit on its retries in flight. */
