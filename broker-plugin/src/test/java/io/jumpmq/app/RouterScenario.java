@@ -8,6 +8,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.cli.CommandLineRun;
 import java.io.IOException;
 import java.net.URI;
@@ -20,6 +21,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -117,17 +119,18 @@ abstract class RouterScenario {
      */
     void freezeCatalog() {
         CompletableFuture<Void> frozen = new CompletableFuture<>();
-        router.running()
-                .node()
-                .broker()
-                .commands()
-                .loop()
-                .submit(
-                        until -> {
-                            frozen.complete(null);
-                            until.join();
-                        },
-                        thaw);
+        Loop loop = router.running().node().broker().commands().loop();
+        loop.submit(
+                until -> {
+                    frozen.complete(null);
+                    while (!until.isDone()) {
+                        loop.countProgress(); // The watchdog must not take the router out of service.
+                        until.copy()
+                                .completeOnTimeout(null, 100, TimeUnit.MILLISECONDS)
+                                .join();
+                    }
+                },
+                thaw);
         frozen.join();
     }
 
