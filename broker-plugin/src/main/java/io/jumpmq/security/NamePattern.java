@@ -19,8 +19,7 @@ public final class NamePattern {
 
     /**
      * The most steps for one name, including backtracking: character reads, and checkpoints of {@link PcreSyntax}. It
-     * limits patterns such as {@code (a+)+b} to a few
-     * milliseconds.
+     * limits patterns such as {@code (a+)+b} to a few milliseconds.
      */
     static final int MAX_STEPS = 1_000_000;
 

@@ -7,8 +7,7 @@ import java.util.function.Predicate;
 
 /**
  * Closes the sockets beyond a limit as soon as a listener has accepted them. A check on the socket's own event loop
- * would come too
- * late, because any number of sockets can wait for a busy loop.
+ * would come too late, because any number of sockets can wait for a busy loop.
  */
 public final class SocketAdmission extends ChannelInboundHandlerAdapter {
 

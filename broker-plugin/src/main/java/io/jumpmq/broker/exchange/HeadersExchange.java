@@ -159,8 +159,7 @@ public final class HeadersExchange implements ExchangeType {
 
     /**
      * Compares two {@link #comparable} values, whatever their types: 5 equals 5 as an integer of any width, a float or
-     * a timestamp, and text
-     * equals its bytes.
+     * a timestamp, and text equals its bytes.
      */
     private static boolean sameValue(@Nullable Object one, @Nullable Object other) {
         boolean fractions = one instanceof Double || other instanceof Double;

@@ -35,10 +35,10 @@ public final class Loop {
     private static final int MAILBOX_CHUNK = 256;
 
     /** After this many {@linkplain #countWork steps}, work that can be split continues in another turn. */
-    private static final long STEPS_PER_TURN = 1_000_000;
+    public static final long STEPS_PER_TURN = 1_000_000;
 
     /** What a sent message counts in steps, for the work that it causes its receiver. */
-    private static final long STEPS_PER_MESSAGE = 64;
+    public static final long STEPS_PER_MESSAGE = 64;
 
     /** How often a long turn runs the action of {@link #duringLongTurns}. */
     private static final long LONG_TURN_MILLIS = 250;

@@ -2,7 +2,7 @@ package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.ExchangeRecord;
-import io.jumpmq.broker.exchange.RouteBuffer;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
@@ -24,12 +24,6 @@ final class TransactionMode implements ChannelMode {
      * delay the commit, and so that queue, indefinitely.
      */
     private static final long CLOSED_COMMIT_MILLIS = 1_000;
-
-    /** A commit routes and sends its messages in slices of about this many steps, each in a turn of its own. */
-    private static final long SLICE_STEPS = RouteBuffer.MAX_STEPS;
-
-    /** What it counts in steps to send a message to one queue. */
-    private static final int SEND_STEPS = 64;
 
     /** The memory that an uncommitted message takes for each further queue. */
     private static final int QUEUE_BYTES = 8;
@@ -116,15 +110,15 @@ final class TransactionMode implements ChannelMode {
         send(published, routes, commit);
     }
 
-    /** Routes the first messages. They must be sent in this turn, because a ring may move their keys afterwards. */
+    /** Routes as many messages as fit into a turn. They must be sent in this turn, because a ring may move their keys afterwards. */
     private List<QueuePort[]> routeSlice(List<Publish> unsent) {
-        long lastStep = channel.loop().turnSteps() + SLICE_STEPS;
+        long lastStep = channel.loop().turnSteps() + Loop.STEPS_PER_TURN;
         List<QueuePort[]> routes = new ArrayList<>();
         while (routes.size() < unsent.size() && channel.loop().turnSteps() < lastStep) {
             Publish one = unsent.get(routes.size());
             QueuePort[] queues = publishing.routeAtCommit(one.exchange, one.message, one.queues, one.routingVersion);
             routes.add(queues);
-            lastStep -= (long) SEND_STEPS * queues.length;
+            lastStep -= Loop.STEPS_PER_MESSAGE * queues.length;
         }
         return routes;
     }

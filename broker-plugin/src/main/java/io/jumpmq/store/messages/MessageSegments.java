@@ -158,8 +158,9 @@ public final class MessageSegments {
             }
         }
         int size = Records.messageSize(message, ShortString.MAX_BYTES);
-        isKeepingRoom = writer.hasRoom(size) && !writer.leavesRoomForCompaction(size);
-        return !isKeepingRoom && writer.hasRoom(size);
+        boolean hasRoom = writer.hasRoom(size);
+        isKeepingRoom = hasRoom && !writer.leavesRoomForCompaction(size);
+        return hasRoom && !isKeepingRoom;
     }
 
     /** Whether the last {@link #makeRoom} has failed because compaction needs the remaining space. */
@@ -348,11 +349,6 @@ public final class MessageSegments {
     /** Whether so little space is left for messages that publishers must stop, so that those in flight still fit. */
     public boolean isShortOfRoom() {
         return !writer.leavesRoomForCompaction((int) (segmentBytes / IN_FLIGHT_SHARE));
-    }
-
-    /** As {@link #compact(long)}, while the disk has enough free space. */
-    public @Nullable Segment compact() throws IOException {
-        return compact(0);
     }
 
     /** See {@link Compaction#run}. */

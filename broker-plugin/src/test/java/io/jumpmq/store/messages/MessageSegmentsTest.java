@@ -144,7 +144,7 @@ public class MessageSegmentsTest {
                     }
                 }
                 case 7 -> {
-                    Segment useless = log.compact();
+                    Segment useless = log.compact(0);
                     if (useless != null) {
                         log.discard(useless);
                     }
@@ -452,7 +452,7 @@ public class MessageSegmentsTest {
                 Commit commit = Objects.requireNonNull(log.write());
                 commit.flush();
                 log.flushed(commit);
-                Segment useless = log.compact();
+                Segment useless = log.compact(0);
                 if (useless != null) {
                     log.discard(useless);
                 }
@@ -503,9 +503,9 @@ public class MessageSegmentsTest {
 
         log.append(1, new Stored(0, message("noted"), Long.MAX_VALUE, 0, null));
 
-        assertThat(log.compact()).isNull();
+        assertThat(log.compact(0)).isNull();
         flushAll(log);
-        assertThat(log.compact()).isNotNull();
+        assertThat(log.compact(0)).isNotNull();
     }
 
     @Test
@@ -696,7 +696,7 @@ public class MessageSegmentsTest {
 
     private static void compact(MessageSegments log) throws IOException {
         for (int i = 0; i < 100; i++) {
-            Segment useless = log.compact();
+            Segment useless = log.compact(0);
             if (useless != null) {
                 log.discard(useless);
             }

@@ -125,7 +125,7 @@ class StoreDamageTest {
             }
             if (random.nextInt(8) == 0) {
                 flush();
-                Segment useless = log.compact();
+                Segment useless = log.compact(0);
                 if (useless != null) {
                     log.discard(useless);
                 }
@@ -209,7 +209,7 @@ class StoreDamageTest {
                 log.append(1, new Stored(20_000L + i, message("y".repeat(2000)), Long.MAX_VALUE, 0, null));
                 log.delete(1, 20_000L + i);
                 Life.flush(log);
-                Segment useless = log.compact();
+                Segment useless = log.compact(0);
                 if (useless != null) {
                     log.discard(useless);
                 }
