@@ -28,6 +28,9 @@ public final class NamePattern {
 
     private static final int SHOWN = 40;
 
+    /** A {@code .*} that no quantifier follows, also not behind a comment or an empty quotation. */
+    private static final Pattern LEADING_WILDCARD = Pattern.compile("\\.\\*(?![?+*{(]|\\\\[QE])");
+
     private final String text;
     private final Pattern pattern;
     private final int checkpointSteps;
@@ -65,11 +68,19 @@ public final class NamePattern {
         try {
             return new NamePattern(
                     text,
-                    Pattern.compile(translation.java(), flags | Pattern.UNIX_LINES),
+                    compile(text, translation, flags | Pattern.UNIX_LINES),
                     1 + translation.mostRepeats() / REPEATS_PER_STEP);
         } catch (PatternSyntaxException e) {
             throw new PatternSyntaxException(e.getDescription(), text, Math.min(e.getIndex(), text.length()));
         }
+    }
+
+    /** A search tries every position anyway, so a leading {@code .*} would only make its work quadratic. */
+    private static Pattern compile(String text, PcreSyntax.Translation translation, int flags) {
+        Pattern whole = Pattern.compile(translation.java(), flags);
+        return LEADING_WILDCARD.matcher(text).lookingAt()
+                ? Pattern.compile(PcreSyntax.toJava(text.substring(2)).java(), flags)
+                : whole;
     }
 
     static String shortened(String text) {
@@ -87,7 +98,7 @@ public final class NamePattern {
         private static final long serialVersionUID = 1L;
 
         TooCostlyException(NamePattern pattern) {
-            super("the pattern \"" + shortened(pattern.text()) + "\" takes too long to match: simplify it");
+            super(NameSearch.tooCostly(pattern));
         }
     }
 
@@ -115,11 +126,7 @@ public final class NamePattern {
 
     /** Whether the name matches. A match that exceeds the step limit fails, as it does at RabbitMQ's match limit. */
     public boolean fits(String name) {
-        try {
-            return search(name);
-        } catch (TooCostlyException e) {
-            return false;
-        }
+        return NameSearch.fits(this, name, steps -> {});
     }
 
     @Override

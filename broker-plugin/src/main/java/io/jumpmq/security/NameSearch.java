@@ -1,10 +1,14 @@
 package io.jumpmq.security;
 
+import java.util.function.IntConsumer;
+
 /**
  * Matches one pattern against many names, with a limit on all the work together. The limit of {@link NamePattern} alone
  * would allow milliseconds for each name. Not thread-safe.
  */
 public final class NameSearch {
+    /** The limit before any name has added to it. */
+    public static final long BASE_STEPS = 10L * NamePattern.MAX_STEPS;
 
     /**
      * What each character of a name adds to the limit. That is enough for a pattern such as {@code .*a.*b}, whose work
@@ -13,7 +17,7 @@ public final class NameSearch {
     private static final int STEPS_PER_CHARACTER = 1_000;
 
     private final NamePattern pattern;
-    private long stepsLeft = 10L * NamePattern.MAX_STEPS;
+    private long stepsLeft = BASE_STEPS;
 
     public NameSearch(NamePattern pattern) {
         this.pattern = pattern;
@@ -25,23 +29,26 @@ public final class NameSearch {
      * @throws NamePattern.TooCostlyException if this name, or all names so far, take too many steps
      */
     public boolean matches(String name) throws NamePattern.TooCostlyException {
-        stepsLeft += (long) STEPS_PER_CHARACTER * name.length();
+        stepsLeft += allowanceOf(name);
         return pattern.search(name, (int) Math.min(NamePattern.MAX_STEPS, stepsLeft), taken -> stepsLeft -= taken);
     }
 
-    /**
-     * As {@link NamePattern#fits}: a single name that takes too many steps does not match.
-     *
-     * @throws NamePattern.TooCostlyException if all names so far take too many steps
-     */
-    public boolean fits(String name) throws NamePattern.TooCostlyException {
+    /** What a name adds to the limit. */
+    public static long allowanceOf(String name) {
+        return (long) STEPS_PER_CHARACTER * name.length();
+    }
+
+    /** As {@link NamePattern#fits}, for a caller that keeps its own count of the steps. */
+    public static boolean fits(NamePattern pattern, String name, IntConsumer taken) {
         try {
-            return matches(name);
+            return pattern.search(name, NamePattern.MAX_STEPS, taken);
         } catch (NamePattern.TooCostlyException e) {
-            if (stepsLeft < 0) {
-                throw e;
-            }
             return false;
         }
+    }
+
+    /** The error message for a pattern that exceeds a limit. */
+    public static String tooCostly(NamePattern pattern) {
+        return "the pattern \"" + NamePattern.shortened(pattern.text()) + "\" takes too long to match: simplify it";
     }
 }

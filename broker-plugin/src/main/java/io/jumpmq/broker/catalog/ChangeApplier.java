@@ -42,7 +42,9 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         if (holding != null && holding.isHolding()) {
             exchange.holdIn(holding);
         }
-        exchange.adopt(EffectivePolicy.of(vhost.policies(), declared));
+        PolicyMatcher matcher = PolicyMatcher.of(declared);
+        exchange.adopt(EffectivePolicy.of(vhost.policies(), matcher));
+        exchange.policySteps = matcher.steps();
         vhost.exchanges.put(declared.name(), exchange);
         if (declared.name().equals(VirtualHost.DEFAULT_EXCHANGE)) {
             Change.ExchangeDeclared delivery = new Change.ExchangeDeclared(
@@ -70,7 +72,9 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     @Override
     public Boolean queueDeclared(Change.QueueDeclared declared) {
         VirtualHost vhost = vhost(declared.vhost(), declared);
-        QueueRecord queue = new QueueRecord(declared, EffectivePolicy.of(vhost.policies(), declared));
+        PolicyMatcher matcher = PolicyMatcher.of(declared);
+        QueueRecord queue = new QueueRecord(declared, EffectivePolicy.of(vhost.policies(), matcher));
+        queue.policySteps = matcher.steps();
         Change.Placement placement = placements.of(declared);
         if (placement != null) {
             queue.place(placement);
@@ -335,16 +339,14 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     @Override
     public Boolean policySet(Change.PolicySet set) {
         VirtualHost vhost = vhost(set.vhost(), set);
-        vhost.put(set.policy());
-        followPolicy(vhost, set.policy().name(), set.policy().operator());
+        followPolicy(vhost, vhost.put(set.policy()), set.policy());
         return true;
     }
 
     @Override
     public Boolean policyDeleted(Change.PolicyDeleted deleted) {
         VirtualHost vhost = vhost(deleted.vhost(), deleted);
-        vhost.removePolicy(deleted.name(), deleted.operator());
-        followPolicy(vhost, deleted.name(), deleted.operator());
+        followPolicy(vhost, vhost.removePolicy(deleted.name(), deleted.operator()), null);
         return true;
     }
 
@@ -505,19 +507,20 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         return kind == DestinationKind.QUEUE ? vhost.requireQueue(name) : vhost.requireExchange(name);
     }
 
-    /** Updates the effective policy of each queue and exchange, after one policy was set or deleted. */
-    private void followPolicy(VirtualHost vhost, String name, boolean operator) {
-        Policy next = vhost.policy(name, operator);
+    /** Updates the effective policy of each queue and exchange, after one policy was added, replaced or deleted. */
+    private void followPolicy(VirtualHost vhost, @Nullable Policy previous, @Nullable Policy next) {
         for (ExchangeRecord exchange : vhost.exchanges.values()) {
             progress.run();
-            exchange.adopt(
-                    EffectivePolicy.of(exchange.policy().candidatesAfter(name, operator, next), exchange.declared()));
+            PolicyMatcher matcher = PolicyMatcher.of(exchange.declared());
+            exchange.adopt(exchange.policy().after(previous, next, matcher));
+            exchange.policySteps += matcher.steps() - matcher.stepsOf(previous);
         }
         for (QueueRecord queue : vhost.queues.values()) {
             progress.run();
             QueueSettings before = queue.settings();
-            EffectivePolicy policy =
-                    EffectivePolicy.of(queue.policy().candidatesAfter(name, operator, next), queue.declared());
+            PolicyMatcher matcher = PolicyMatcher.of(queue.declared());
+            EffectivePolicy policy = queue.policy().after(previous, next, matcher);
+            queue.policySteps += matcher.steps() - matcher.stepsOf(previous);
             if (!policy.equals(queue.policy()) && catalog.adopt(queue, policy)) {
                 followSettings(vhost, queue, before);
             }

@@ -27,47 +27,40 @@ public record EffectivePolicy(
             Comparator.comparingInt(Policy::priority).reversed().thenComparing(Policy::name);
 
     public static EffectivePolicy of(Iterable<Policy> policies, Change.QueueDeclared queue) {
-        if (HoldingNames.exchangeOf(queue.name(), queue.arguments()) != null) {
-            return NONE;
-        }
-        boolean quorum = QueueArguments.isQuorum(queue.arguments());
-        return of(policies, quorum ? Policy.Target.QUORUM_QUEUES : Policy.Target.CLASSIC_QUEUES, queue.name());
+        return of(policies, PolicyMatcher.of(queue));
     }
 
-    /**
-     * Finds the policies of an exchange. None applies to the default exchange, even if a pattern matches its empty
-     * name.
-     */
     public static EffectivePolicy of(Iterable<Policy> policies, Change.ExchangeDeclared exchange) {
-        return exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
-                ? NONE
-                : of(policies, Policy.Target.EXCHANGES, exchange.name());
+        return of(policies, PolicyMatcher.of(exchange));
     }
 
-    private static EffectivePolicy of(Iterable<Policy> policies, Policy.Target kind, String name) {
-        Policy user = null;
-        Policy operator = null;
+    static EffectivePolicy of(Iterable<Policy> policies, PolicyMatcher matcher) {
         List<Policy> matching = new ArrayList<>();
         for (Policy policy : policies) {
-            if (policy.applies(kind, name)) {
+            if (matcher.isMatchedBy(policy)) {
                 matching.add(policy);
-                if (policy.operator()) {
-                    operator = first(operator, policy);
-                } else {
-                    user = first(user, policy);
-                }
             }
         }
+        return among(matching);
+    }
+
+    private static EffectivePolicy among(List<Policy> matching) {
         if (matching.isEmpty()) {
             return NONE;
         }
-        matching.remove(user);
-        matching.remove(operator);
-        return new EffectivePolicy(user, operator, merged(user, operator), List.copyOf(matching));
+        Policy user = first(matching, false);
+        Policy operator = first(matching, true);
+        List<Policy> displaced = new ArrayList<>(matching);
+        displaced.remove(user);
+        displaced.remove(operator);
+        return new EffectivePolicy(user, operator, merged(user, operator), List.copyOf(displaced));
     }
 
-    private static Policy first(@Nullable Policy best, Policy other) {
-        return best == null || ORDER.compare(other, best) < 0 ? other : best;
+    private static @Nullable Policy first(List<Policy> policies, boolean operator) {
+        return policies.stream()
+                .filter(policy -> policy.operator() == operator)
+                .min(ORDER)
+                .orElse(null);
     }
 
     /**
@@ -94,18 +87,18 @@ public record EffectivePolicy(
     }
 
     /**
-     * The policies that can match the object after one was set or deleted: those that match now, with that change. They are in
-     * the order of {@link VirtualHost#policies}.
+     * The effective policy after one policy was set or deleted. Only the new policy is matched.
      *
      * @param next null if the policy was deleted
      */
-    List<Policy> candidatesAfter(String name, boolean operator, @Nullable Policy next) {
+    EffectivePolicy after(@Nullable Policy previous, @Nullable Policy next, PolicyMatcher matcher) {
         Stream<Policy> others = Stream.concat(
                         Stream.of(policy, operatorPolicy).filter(Objects::nonNull), displaced.stream())
-                .filter(other -> other.operator() != operator || !other.name().equals(name));
-        return Stream.concat(others, Stream.ofNullable(next))
+                .filter(other -> !other.equals(previous));
+        // This is the order of VirtualHost.policies.
+        return among(Stream.concat(others, Stream.ofNullable(next).filter(matcher::isMatchedBy))
                 .sorted(Comparator.comparing(Policy::operator).thenComparing(Policy::name))
-                .toList();
+                .toList());
     }
 
     /** The policy that gives a key this value; null if neither does. */

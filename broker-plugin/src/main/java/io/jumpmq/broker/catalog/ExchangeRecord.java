@@ -41,6 +41,9 @@ public final class ExchangeRecord implements Destination {
     /** The bindings that have this exchange as their destination. Only the catalog's loop uses them. */
     final Set<SourcedBinding> incoming = new LinkedHashSet<>();
 
+    /** The steps that all policies take to match its name; see {@link PolicyCost}. Only the catalog's loop uses it. */
+    long policySteps;
+
     ExchangeRecord(Change.ExchangeDeclared declared, Router router, boolean isDelayed) {
         this.isDelayed = isDelayed;
         this.routingType = isDelayed ? DelayedExchange.routingType(declared) : declared.type();

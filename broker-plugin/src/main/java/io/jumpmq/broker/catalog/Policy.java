@@ -66,9 +66,13 @@ public record Policy(
                             + text + "'");
         }
 
-        /** Whether a policy with this target applies to the given kind of object. */
+        /** Whether a policy with this target applies to the given kind of object. {@link #QUEUES} stands for either type. */
         boolean includes(Target kind) {
-            return this == ALL || this == kind || (this == QUEUES && kind != EXCHANGES);
+            boolean isForOneType = this == CLASSIC_QUEUES || this == QUORUM_QUEUES;
+            return this == ALL
+                    || this == kind
+                    || (this == QUEUES && kind != EXCHANGES)
+                    || (isForOneType && kind == QUEUES);
         }
     }
 
@@ -200,9 +204,5 @@ public record Policy(
 
     static AmqpException invalid(String why) {
         return new AmqpException(ReplyCode.PRECONDITION_FAILED, "Validation failed: " + why);
-    }
-
-    boolean applies(Target kind, String resource) {
-        return target.includes(kind) && pattern.fits(resource);
     }
 }

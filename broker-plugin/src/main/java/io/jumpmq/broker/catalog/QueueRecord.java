@@ -52,6 +52,9 @@ public final class QueueRecord implements Destination {
     private volatile boolean isDeleted;
     private volatile long epoch;
 
+    /** The steps that all policies take to match its name; see {@link PolicyCost}. Only the catalog's loop uses it. */
+    long policySteps;
+
     QueueRecord(Change.QueueDeclared declared, EffectivePolicy policy) {
         this.declared = declared.with(
                 ARGUMENTS.intern(declared.arguments()), declared.elastic(), declared.tenants(), declared.texts());

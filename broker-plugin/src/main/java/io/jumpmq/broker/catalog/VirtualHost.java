@@ -187,12 +187,13 @@ public final class VirtualHost {
         return (operator ? operatorPolicies : policies).get(policy);
     }
 
-    void put(Policy policy) {
-        (policy.operator() ? operatorPolicies : policies).put(policy.name(), policy);
+    /** Returns the policy that it replaces, or null. */
+    @Nullable Policy put(Policy policy) {
+        return (policy.operator() ? operatorPolicies : policies).put(policy.name(), policy);
     }
 
-    void removePolicy(String policy, boolean operator) {
-        (operator ? operatorPolicies : policies).remove(policy);
+    @Nullable Policy removePolicy(String policy, boolean operator) {
+        return (operator ? operatorPolicies : policies).remove(policy);
     }
 
     /** Its shovels, in the order of their names. */

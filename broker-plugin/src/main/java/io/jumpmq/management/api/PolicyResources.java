@@ -2,11 +2,9 @@ package io.jumpmq.management.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
-import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RetirementPermissions;
 import io.jumpmq.broker.catalog.UnprotectedLimit;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -15,8 +13,6 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
-import io.jumpmq.security.NamePattern;
-import io.jumpmq.security.NameSearch;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -136,31 +132,11 @@ public final class PolicyResources {
         VirtualHost vhost = ManagedVhosts.require(call);
         boolean isNew = vhost.policy(call.at("name"), operator) == null;
         Command.SetPolicy command = command(vhost.name(), call.at("name"), call.json(), operator);
-        requireAffordable(vhost, command.policy());
+
         requireRetirements(call, operator, command.policy());
         call.carryOut(command);
         ReplicationLog.carriedOut(call, command);
         return Answer.put(isNew);
-    }
-
-    /**
-     * Refuses a pattern that takes too long to match the virtual host's names. Every node's catalog would repeat that work,
-     * now and at each start.
-     *
-     * @throws HttpError with the reason
-     */
-    private static void requireAffordable(VirtualHost vhost, Policy policy) {
-        NameSearch search = new NameSearch(policy.pattern());
-        try {
-            for (QueueRecord queue : vhost.queues()) {
-                search.fits(queue.name());
-            }
-            for (ExchangeRecord exchange : vhost.exchanges()) {
-                search.fits(exchange.name());
-            }
-        } catch (NamePattern.TooCostlyException e) {
-            throw HttpError.badRequest("Validation failed: " + e.getMessage());
-        }
     }
 
     /**

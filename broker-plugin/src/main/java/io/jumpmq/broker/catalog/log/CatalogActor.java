@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.InapplicableException;
+import io.jumpmq.broker.catalog.PolicyCost;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.TextValues;
@@ -300,6 +301,7 @@ public final class CatalogActor implements CatalogLog.Machine {
         while (count < asked.commands.size() && !AwaitArgument.isGiven(asked.commands.get(count))) {
             count++;
         }
+        count = new PolicyCost(catalog, loop::noteProgress).countAffordable(asked.commands.subList(0, count));
         // Commands with no-wait also wait for the other nodes, because the client takes any later reply on the
         // connection as proof that they are done.
         Scope scope = isAwaitedByAll(asked.user, asked.awaited) ? Scope.ALL : Scope.PROPAGATION;
@@ -369,7 +371,7 @@ public final class CatalogActor implements CatalogLog.Machine {
         carryOut(request.commands, request, () -> {
             AwaitArgument await = new AwaitArgument(request.commands, byDefault);
             CatalogLog.Batch batch = batch(await.commands(), request.user, request.awaited);
-            CatalogLog.Outcome refusal = refusalForRouters(batch.commands());
+            CatalogLog.Outcome refusal = refusalOf(batch);
             if (refusal == null) {
                 log.propose(batch, afterApplying(outcome -> onAnsweredHere(request, await.scope(), outcome)));
             } else {
@@ -378,17 +380,30 @@ public final class CatalogActor implements CatalogLog.Machine {
         });
     }
 
-    private CatalogLog.@Nullable Outcome refusalForRouters(List<Command> commands) {
+    /** Makes the checks that only the proposing node makes. */
+    private CatalogLog.@Nullable Outcome refusalOf(CatalogLog.Batch batch) {
+        loop.serve(() -> describe(batch));
+        PolicyCost cost = new PolicyCost(catalog, loop::noteProgress);
         Optional<OlderRouters.Running> router = olderRouter.get();
-        for (int i = 0; router.isPresent() && i < commands.size(); i++) {
-            Optional<String> feature = router.get().release().introducedBy(commands.get(i), catalog);
-            if (feature.isPresent()) {
-                String text = feature.get() + " is not supported by router '"
-                        + router.get().name() + "', which runs an older release: finish the upgrade first";
-                return new CatalogLog.Outcome.Refused(i, new AmqpException(ReplyCode.PRECONDITION_FAILED, text));
+        for (int i = 0; i < batch.commands().size(); i++) {
+            Command command = batch.commands().get(i);
+            try {
+                cost.add(command);
+                router.ifPresent(older -> requireKnown(older, command));
+            } catch (AmqpException e) {
+                return new CatalogLog.Outcome.Refused(i, e);
             }
         }
         return null;
+    }
+
+    private void requireKnown(OlderRouters.Running router, Command command) {
+        router.release().introducedBy(command, catalog).ifPresent(feature -> {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    feature + " is not supported by router '" + router.name()
+                            + "', which runs an older release: finish the upgrade first");
+        });
     }
 
     /**
