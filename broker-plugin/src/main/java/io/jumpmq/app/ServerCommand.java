@@ -137,6 +137,7 @@ final class ServerCommand implements Callable<Integer> {
         }
         List<String> listening = new ArrayList<>();
         broker.listeners().forEach(listener -> listening.add(listener.described(paths)));
+        LogSettings.flush();
         // Print the banner with one write. printf writes each part separately, and log lines of other threads could
         // land between them.
         System.out.print("JumpMQ is ready: " + String.join(", ", listening) + " ("
@@ -170,7 +171,7 @@ final class ServerCommand implements Callable<Integer> {
                     MACHINE_FAILED,
                     failure);
         } finally {
-            Runtime.getRuntime().halt(MACHINE_FAILED);
+            ServerProcess.halt(MACHINE_FAILED);
         }
     }
 
@@ -178,7 +179,7 @@ final class ServerCommand implements Callable<Integer> {
         if (failure instanceof VirtualMachineError) {
             giveUp(failure);
         }
-        Runtime.getRuntime().halt(STORE_FAILED);
+        ServerProcess.halt(STORE_FAILED);
     }
 
     /** The memory that messages may use, limited to what fits into the heap. */
@@ -199,6 +200,7 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     private static int refuse(String reason) {
+        LogSettings.flush();
         System.err.println("jumpmq: " + InertWriter.escape(reason).replace("\n", "\njumpmq: "));
         return REFUSED;
     }

@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.app.logging.LogSettings;
 import io.jumpmq.app.watchdog.BackgroundLog;
 import io.jumpmq.app.watchdog.Watchdog;
 import java.util.concurrent.CancellationException;
@@ -70,7 +71,16 @@ final class ServerProcess {
     static void haltHung(String reason) {
         BackgroundLog.writeLast(() -> LOG.error(
                 "Exiting with code {}: {}. Confirmed messages are on disk, so start the node again", HUNG, reason));
-        Runtime.getRuntime().halt(HUNG);
+        halt(HUNG);
+    }
+
+    /** Ends the process without a shutdown, once the last log lines are out. */
+    static void halt(int code) {
+        try {
+            LogSettings.flush();
+        } finally {
+            Runtime.getRuntime().halt(code);
+        }
     }
 
     private void stop() {
@@ -86,6 +96,6 @@ final class ServerProcess {
             Thread.currentThread().interrupt();
         }
         end.complete(0);
-        Runtime.getRuntime().halt(end.join()); // Otherwise the signal would determine the exit code.
+        halt(end.join()); // Otherwise the signal would determine the exit code.
     }
 }

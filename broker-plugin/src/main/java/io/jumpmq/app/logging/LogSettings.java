@@ -6,7 +6,6 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.filter.ThresholdFilter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
-import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.Encoder;
@@ -23,6 +22,7 @@ import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +31,7 @@ import org.slf4j.LoggerFactory;
 /** Configures the log's levels, formats and destinations from the settings. */
 public record LogSettings(Settings settings) {
     private static final String NO_FILE = "false";
+    private static final Duration FLUSH_LIMIT = Duration.ofSeconds(2);
 
     /**
      * Applies the settings, unless the property {@code logback.configurationFile} is set.
@@ -66,9 +67,7 @@ public record LogSettings(Settings settings) {
     List<Appender<ILoggingEvent>> appenders(LoggerContext context) {
         List<Appender<ILoggingEvent>> all = new ArrayList<>();
         if (settings.get(Options.LOG_CONSOLE)) {
-            ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
-            console.setTarget(settings.get(Options.LOG_CONSOLE_STREAM).equals("stdout") ? "System.out" : "System.err");
-            all.add(started(console, Options.LOG_TO_CONSOLE, context));
+            all.add(started(console(context), Options.LOG_TO_CONSOLE, context));
         }
         Path file = file().orElse(null);
         if (file != null) {
@@ -79,6 +78,30 @@ public record LogSettings(Settings settings) {
             }
         }
         return all;
+    }
+
+    @SuppressWarnings("SystemOut") // This is the log's way to it.
+    private OutputStreamAppender<ILoggingEvent> console(LoggerContext context) {
+        OutputStreamAppender<ILoggingEvent> console = new OutputStreamAppender<>();
+        console.setContext(context);
+
+        console.setOutputStream(QueuedOutput.start(
+                settings.get(Options.LOG_CONSOLE_STREAM).equals("stdout") ? System.out : System.err,
+                dropped -> context.getLogger("jumpmq.server")
+                        .warn(
+                                "The console's reader is too slow: dropped {} log lines from the console. Set log.file to keep all lines",
+                                dropped)));
+        return console;
+    }
+
+    /** Waits up to 2 s until the console has all lines so far. Call it before the process prints something else, or ends. */
+    public static void flush() {
+        for (Appender<ILoggingEvent> appender : appenders()) {
+            if (appender instanceof OutputStreamAppender<ILoggingEvent> stream
+                    && stream.getOutputStream() instanceof QueuedOutput queued) {
+                queued.awaitWritten(FLUSH_LIMIT);
+            }
+        }
     }
 
     /** The log file; empty if there is none. */
@@ -160,15 +183,19 @@ public record LogSettings(Settings settings) {
         };
     }
 
-    private Appender<ILoggingEvent> started(
-            OutputStreamAppender<ILoggingEvent> appender, LogOptions options, LoggerContext context) {
+    private Encoder<ILoggingEvent> encoder(LogOptions options, LoggerContext context) {
         Encoder<ILoggingEvent> encoder =
                 settings.get(options.formatter()).equals("json") ? new JsonLines() : new TextLines();
         encoder.setContext(context);
         encoder.start();
+        return encoder;
+    }
+
+    private Appender<ILoggingEvent> started(
+            OutputStreamAppender<ILoggingEvent> appender, LogOptions options, LoggerContext context) {
         appender.addFilter(threshold(settings.get(options.level())));
         appender.setContext(context);
-        appender.setEncoder(encoder);
+        appender.setEncoder(encoder(options, context));
         appender.start();
         return appender;
     }
