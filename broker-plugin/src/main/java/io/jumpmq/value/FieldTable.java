@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -273,6 +274,29 @@ public final class FieldTable {
     @Override
     public String toString() {
         return toMap().toString();
+    }
+
+    /** An arbitrary order, in which equal tables tie. */
+    public static int compare(FieldTable one, FieldTable other) {
+        return Arrays.equals(one.bytes, other.bytes)
+                ? 0
+                : orderText(normalized(one)).compareTo(orderText(normalized(other)));
+    }
+
+    private static String orderText(@Nullable Object normalized) {
+        if (normalized instanceof Map<?, ?> map) {
+            return map.entrySet().stream()
+                    .map(entry -> orderText(entry.getKey()) + orderText(entry.getValue()))
+                    .sorted()
+                    .toList()
+                    .toString();
+        } else if (normalized instanceof List<?> list) {
+            return list.stream().map(FieldTable::orderText).toList().toString();
+        }
+        String text = normalized instanceof LongString raw
+                ? HexFormat.of().formatHex(raw.bytes())
+                : String.valueOf(normalized);
+        return text.length() + ":" + text;
     }
 
     private static @Nullable Object normalized(@Nullable Object value) {

@@ -13,10 +13,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record BindingRecord(Destination destination, String key, FieldTable table)
         implements io.jumpmq.plugin.Binding, Comparable<BindingRecord> {
-    /** Compares only the keys. That keeps a hash set fast if a client chooses keys with the same hash code. */
+    /** Compares the keys and arguments. That keeps a hash set fast if a client chooses ones with the same hash code. */
     @Override
     public int compareTo(BindingRecord other) {
-        return key.compareTo(other.key);
+        int byKey = key.compareTo(other.key);
+        return byKey == 0 ? FieldTable.compare(table, other.table) : byKey;
     }
 
     @Override

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -38,6 +39,7 @@ final class CostlyInput {
         COPIES_TO_FANOUT,
         COLLIDING_KEYS,
         COLLIDING_BINDINGS,
+        COLLIDING_ARGUMENTS,
         HEADERS_TO_DEDUPLICATING_QUEUES,
         CONSUMER_PRIORITIES,
         DEATHS,
@@ -86,7 +88,8 @@ final class CostlyInput {
             case COPIES_TO_QUEUES -> copies("");
             case COPIES_TO_FANOUT -> copies("amq.fanout");
             case COLLIDING_KEYS -> collidingKeys();
-            case COLLIDING_BINDINGS -> collidingBindings();
+            case COLLIDING_BINDINGS -> collidingBindings(key -> bind("amq.direct", key, NONE));
+            case COLLIDING_ARGUMENTS -> collidingBindings(value -> bind("amq.headers", "", Map.of("h", value)));
             case HEADERS_TO_DEDUPLICATING_QUEUES -> headersToDeduplicatingQueues();
             case CONSUMER_PRIORITIES -> consumerPriorities();
             case DEATHS -> deaths();
@@ -179,13 +182,15 @@ final class CostlyInput {
                 i -> Integer.toBinaryString(i + (1 << 12)).replace("0", "Aa").replace("1", "BB"));
     }
 
-    private long collidingBindings() {
+    private long collidingBindings(Function<String, Command> binding) {
         client.queue("q", NONE).send();
-        Command[] binds = keysOfOneHash().stream()
-                .map(key -> new Command.Bind(
-                        VHOST, "amq.direct", DestinationKind.QUEUE, "q", key, FieldTable.EMPTY, TestIds.CLIENT))
-                .toArray(Command[]::new);
+        Command[] binds = keysOfOneHash().stream().map(binding).toArray(Command[]::new);
         return Steps.of(() -> client.administer(binds));
+    }
+
+    private static Command bind(String exchange, String key, Map<String, Object> arguments) {
+        return new Command.Bind(
+                VHOST, exchange, DestinationKind.QUEUE, "q", key, FieldTable.of(arguments), TestIds.CLIENT);
     }
 
     private long headersToDeduplicatingQueues() {
