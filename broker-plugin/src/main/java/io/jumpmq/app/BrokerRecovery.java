@@ -8,6 +8,7 @@ import io.jumpmq.app.plugins.Plugins;
 import io.jumpmq.app.startup.BlockingCall;
 import io.jumpmq.app.startup.ProductVersion;
 import io.jumpmq.app.startup.StartReport;
+import io.jumpmq.app.watchdog.StartWatchdog;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
@@ -31,6 +32,7 @@ import io.jumpmq.session.ConnectionLimit;
 import io.jumpmq.session.Connections;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.DiskStore;
+import io.jumpmq.store.disk.DiskStalls;
 import io.jumpmq.transport.EventLoops;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -59,7 +61,8 @@ final class BrokerRecovery {
             Supplier<List<Listener>> listening,
             LoginGuard guard,
             CompletableFuture<Throwable> defect,
-            StartReport report)
+            StartReport report,
+            StartWatchdog starting)
             throws IOException {
         try {
             DiskStore store = settings.dataDirectory == null
@@ -70,7 +73,7 @@ final class BrokerRecovery {
                             formats(settings),
                             settings.onStoreFailure,
                             report::at);
-            return recover(settings, plugins, store, listening, guard, defect, report);
+            return recover(settings, plugins, store, listening, guard, defect, report, starting);
         } catch (IOException | RuntimeException | Error e) {
             plugins.close();
             throw e;
@@ -84,7 +87,8 @@ final class BrokerRecovery {
             Supplier<List<Listener>> listening,
             LoginGuard guard,
             CompletableFuture<Throwable> defect,
-            StartReport report)
+            StartReport report,
+            StartWatchdog starting)
             throws IOException {
         report.at("starting the event loops");
         SteadyClock clock = settings.clock.get();
@@ -94,6 +98,7 @@ final class BrokerRecovery {
             }
             defect.complete(failure);
         });
+        starting.watch(loops.watched(), (store == null ? new DiskStalls() : store.stalls())::mayDelay);
         AtomicReference<@Nullable Broker> whole = new AtomicReference<>();
         Runnable pageOut = () -> {
             Broker running = whole.get();

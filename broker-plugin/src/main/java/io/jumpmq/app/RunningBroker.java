@@ -5,6 +5,7 @@ import io.jumpmq.app.plugins.MissingPlugins;
 import io.jumpmq.app.plugins.Plugins;
 import io.jumpmq.app.startup.StartReport;
 import io.jumpmq.app.watchdog.BackgroundLog;
+import io.jumpmq.app.watchdog.StartWatchdog;
 import io.jumpmq.app.watchdog.Watchdog;
 import io.jumpmq.broker.shovel.Shovels;
 import io.jumpmq.management.api.IgnoredSettingsLog;
@@ -122,6 +123,7 @@ final class RunningBroker implements AutoCloseable {
             LoginGuard guard,
             Consumer<Throwable> onDefect)
             throws IOException {
+        StartWatchdog starting = new StartWatchdog(settings.onHang);
         try (StartReport report = new StartReport()) {
             report.at("loading plugins");
             Plugins plugins = Plugins.load(settings.pluginsDirectory);
@@ -129,11 +131,15 @@ final class RunningBroker implements AutoCloseable {
                 report.at("opening the data directory " + settings.dataDirectory);
             }
             CompletableFuture<Throwable> defect = new CompletableFuture<>();
-            RunningBroker broker = BrokerRecovery.recover(settings, plugins, listening, guard, defect, report);
+            RunningBroker broker =
+                    BrokerRecovery.recover(settings, plugins, listening, guard, defect, report, starting);
             try {
                 broker.begin(defect, report);
+                broker.importDefinitions(settings, report);
+                starting.stop();
                 broker.open(settings, wanted, report);
             } catch (IOException | RuntimeException | Error e) {
+                starting.stop();
                 broker.close();
                 throw e;
             }
@@ -148,6 +154,8 @@ final class RunningBroker implements AutoCloseable {
                             : "data directory " + settings.dataDirectory,
                     broker.listeners.stream().map(Listener::described).collect(Collectors.joining(", ")));
             return broker;
+        } finally {
+            starting.stop();
         }
     }
 
@@ -164,8 +172,7 @@ final class RunningBroker implements AutoCloseable {
         }
     }
 
-    /** Imports the startup definitions and opens the listeners. */
-    private void open(JumpMq.Builder settings, List<Listener> wanted, StartReport report) throws IOException {
+    private void importDefinitions(JumpMq.Builder settings, StartReport report) {
         StartupImport startup = new StartupImport(node, List.copyOf(settings.definitions), settings.clusterName);
         if (cluster == null || cluster.caughtUp().isDone()) {
             report.at("importing definitions");
@@ -173,6 +180,9 @@ final class RunningBroker implements AutoCloseable {
         } else {
             startup.applyAfter(cluster.caughtUp());
         }
+    }
+
+    private void open(JumpMq.Builder settings, List<Listener> wanted, StartReport report) throws IOException {
         watchdog.start();
         report.at("starting the listeners");
         for (Listener listener : wanted) {

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,7 +28,7 @@ public final class Watchdog {
     public static final Duration STOP_LIMIT = Duration.ofSeconds(60);
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
-    private static final long PERIOD_MILLIS = 250;
+    static final long PERIOD_MILLIS = 250;
 
     /** What the watchdog does beyond changing the node's availability. */
     public interface Actions {
@@ -68,14 +69,18 @@ public final class Watchdog {
         this.cluster = cluster;
         this.pausesInMinority = pausesInMinority;
         this.actions = actions;
-        this.threads = new StuckThreads(
+        this.threads = stuckThreads(watched, disk::mayDelay);
+    }
+
+    static StuckThreads stuckThreads(List<WatchedThread> watched, Predicate<Thread> mayWaitForDisk) {
+        return new StuckThreads(
                 watched.stream()
-                        .map(one -> new TurnTimer(one, ThreadSample::of, disk::mayDelay))
+                        .map(one -> new TurnTimer(one, ThreadSample::of, mayWaitForDisk))
                         .toList(),
                 (text, stack) -> BackgroundLog.write(() -> LOG.warn("{}", text, stack)));
     }
 
-    private static Thread daemon(Runnable task, String name) {
+    static Thread daemon(Runnable task, String name) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);
         return thread;
@@ -128,7 +133,7 @@ public final class Watchdog {
     }
 
     /** The text goes to all clients and to probes without a login, so it does not say what the thread serves. */
-    private static String describe(List<WatchedThread> stuck, long millis) {
+    static String describe(List<WatchedThread> stuck, long millis) {
         return stuck.isEmpty() ? "" : stuck.get(0).name() + " has made no progress for over " + millis / 1_000 + " s";
     }
 

@@ -133,7 +133,7 @@ public final class CatalogActor implements CatalogLog.Machine {
      */
     public void recover(List<Change> changes, long highestQueue) {
         try {
-            catalog.applyAll(changes.stream().map(this::adopted).toList());
+            catalog.applyAll(changes.stream().map(this::adopted).toList(), loop::noteProgress);
         } catch (InapplicableException e) {
             throw new RecoveryException(e.index() + 1, e);
         }
