@@ -51,6 +51,52 @@ groups:
           summary: "Node {{ $labels.instance }} refuses new connections"
           description: "It has reached connection_max, or the limit on open files. 'jumpmq problems' says which. Look for an application that leaks connections."
           problems: connection_limit
+      - alert: JumpMqDeadLettersHaveNoConsumer
+        expr: max by (job, vhost, queue) (jumpmq_queue_problem{kind="no_consumers", severity="warning"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} keeps dead letters, and has no consumer"
+          description: "'jumpmq queues peek {{ $labels.queue }} --vhost {{ $labels.vhost }}' shows the oldest. Find out why it failed, and redrive it."
+          problems: no_consumers
+      - alert: JumpMqDiskIsLow
+        expr: |
+          predict_linear(rabbitmq_disk_space_available_bytes[10m], 1800) < rabbitmq_disk_space_available_limit_bytes
+            or rabbitmq_disk_space_available_bytes < rabbitmq_disk_space_available_limit_bytes + clamp_max(rabbitmq_disk_space_available_limit_bytes, 2 ^ 30)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The disk of {{ $labels.instance }} will soon reach disk_free_limit"
+          description: "Publishers are blocked then. Consume or purge the longest queues, or free disk space."
+          problems: disk_low
+      - alert: JumpMqCertificateExpires
+        expr: max by (job, instance) (jumpmq_problems{kind="certificate_expiring", severity="warning"}) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within 14 days"
+          description: "'jumpmq problems' names its file. Replace it with a renewed one."
+          problems: certificate_expiring
+      - alert: JumpMqCertificateHasExpired
+        expr: max by (job, instance) (jumpmq_problems{kind="certificate_expiring", severity="critical"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} has expired"
+          description: "New connections fail. 'jumpmq problems' names its file. Replace it with a renewed one."
+          problems: certificate_expiring
+      - alert: JumpMqClockDiffers
+        expr: abs(jumpmq_system_time_seconds - timestamp(jumpmq_system_time_seconds)) > 5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} from that of Prometheus"
+          description: "After a failover, TTLs and delays are wrong by the difference between the nodes. Synchronize the clocks."
+          problems: clock_differs
   - name: jumpmq-cluster
     rules:
       - alert: JumpMqTargetDown
@@ -354,12 +400,13 @@ groups:
           problems: queues_down
       - alert: JumpMqQueuesUnderReplicated
         expr: max by (job) (jumpmq_replication_under_replicated_queues unless on (job, instance) jumpmq_cluster_quorum == 0) > 0
-        for: 15m
+        for: 1m
         labels:
           severity: warning
         annotations:
           summary: "{{ $value }} quorum queues have fewer replicas in sync than requested"
           description: "Another failure may take them down. 'jumpmq ctl list_queues --vhost VHOST name under_replicated' names those of one virtual host: start or replace the missing node."
+          problems: under_replicated
       - alert: JumpMqFollowerLags
         # The lag of a dead follower grows forever, but confirms do not wait for it.
         expr: |

@@ -41,16 +41,16 @@ tests:
         exp_samples: [{labels: '{alertname="JumpMqKeyIsStuck"}', value: 1}]
       - expr: *firing
         eval_time: 13m
-  - name: a restart may leave queues under-replicated for a quarter of an hour
+  - name: a restart may leave queues under-replicated for a minute
     interval: 1m
     input_series:
       - series: jumpmq_replication_under_replicated_queues{job="mq", instance="n1"}
-        values: 12x20
+        values: 0 12 0 12x5
     promql_expr_test:
       - expr: *firing
-        eval_time: 14m
+        eval_time: 3m
       - expr: *firing
-        eval_time: 16m
+        eval_time: 5m
         exp_samples: [{labels: '{alertname="JumpMqQueuesUnderReplicated"}', value: 1}]
   - name: only the reachable follower that keeps lagging is named
     interval: 1m
@@ -192,7 +192,7 @@ tests:
       - expr: *firing
         eval_time: 35m
         exp_samples: [{labels: '{alertname="JumpMqHotKey"}', value: 1}]
-  - name: an elastic queue may lack members while that is no critical problem
+  - name: a queue without consumers is critical, unless it keeps dead letters
     interval: 1m
     input_series:
       - series: jumpmq_queue_problem{job="mq", instance="n1", vhost="/", queue="q", kind="no_consumers", severity="warning"}
@@ -202,6 +202,7 @@ tests:
     promql_expr_test:
       - expr: *firing
         eval_time: 10m
+        exp_samples: [{labels: '{alertname="JumpMqDeadLettersHaveNoConsumer"}', value: 1}]
       - expr: *firing
         eval_time: 17m
         exp_samples: [{labels: '{alertname="JumpMqElasticQueueHasNoMembers"}', value: 1}]
@@ -362,6 +363,48 @@ tests:
       - expr: *firing
         eval_time: 6m
         exp_samples: [{labels: '{alertname="JumpMqConnectionLimit"}', value: 1}]
+  - name: a disk that fills is reported before it is full, and a disk that stays half full is not
+    interval: 1m
+    input_series:
+      - series: rabbitmq_disk_space_available_bytes{job="mq", instance="n1"}
+        values: 6e10-1e9x50
+      - series: rabbitmq_disk_space_available_bytes{job="mq", instance="n2"}
+        values: 1e9x50
+      - series: rabbitmq_disk_space_available_limit_bytes{job="mq", instance="n1"}
+        values: 5e7x50
+      - series: rabbitmq_disk_space_available_limit_bytes{job="mq", instance="n2"}
+        values: 5e7x50
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 29m
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="JumpMqDiskIsLow"}', value: 1}]
+  - name: a clock that is a minute ahead is reported, and one that is right is not
+    interval: 1m
+    input_series:
+      - series: jumpmq_system_time_seconds{job="mq", instance="n1"}
+        values: 60+60x10
+      - series: jumpmq_system_time_seconds{job="mq", instance="n2"}
+        values: 1+60x10
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="JumpMqClockDiffers"}', value: 1}]
+  - name: a certificate is reported before and after it expires
+    interval: 1m
+    input_series:
+      - series: jumpmq_problems{job="mq", instance="n1", kind="certificate_expiring", severity="warning"}
+        values: 1x70 0x5
+      - series: jumpmq_problems{job="mq", instance="n1", kind="certificate_expiring", severity="critical"}
+        values: 0x70 1x5
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 65m
+        exp_samples: [{labels: '{alertname="JumpMqCertificateExpires"}', value: 1}]
+      - expr: *firing
+        eval_time: 72m
+        exp_samples: [{labels: '{alertname="JumpMqCertificateHasExpired"}', value: 1}]
   - name: a queue that is behind is reported unless its backlog shrinks
     interval: 1m
     input_series:

@@ -286,6 +286,7 @@ final class BrokerRecovery {
                         settings.rabbitMqVersion),
                 BasicFormat.INSTANCE,
                 plugins,
-                () -> listening.get().stream().map(Listener::managed).toList());
+                () -> listening.get().stream().map(Listener::managed).toList(),
+                () -> Listener.certificates(settings.cluster == null ? null : settings.cluster.tls()));
     }
 }

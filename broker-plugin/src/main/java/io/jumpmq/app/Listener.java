@@ -10,6 +10,9 @@ import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.UnresolvedAddressException;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,6 +88,16 @@ record Listener(
                 address.getPort(),
                 tls == null ? null : managed(tls.certificates()),
                 tls == null || tls.authorities() == null ? null : managed(tls.authorities()));
+    }
+
+    /** The chain of a TLS configuration, and then its CAs. */
+    static List<Node.Certificates> certificates(@Nullable Tls tls) {
+        return tls == null
+                ? List.of()
+                : Stream.of(tls.certificates(), tls.authorities())
+                        .filter(Objects::nonNull)
+                        .map(Listener::managed)
+                        .toList();
     }
 
     private static Node.Certificates managed(Tls.Chain chain) {

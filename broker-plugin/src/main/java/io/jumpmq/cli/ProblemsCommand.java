@@ -10,6 +10,7 @@ import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -29,13 +30,18 @@ import picocli.CommandLine.Option;
         exitCodeOnInvalidInput = ExitCodes.REFUSED, // Nagios reads 2 as critical, and 3 as unknown.
         mixinStandardHelpOptions = true)
 final class ProblemsCommand implements Callable<Integer> {
-    /** A node waits only a second for the others, and a monitor kills a check that takes a minute. */
+    /** A node waits only seconds for the others, and a monitor kills a check that takes a minute. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
 
     private final Console console;
 
     @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
     private Format format = Format.text;
+
+    @Option(
+            names = "--recent",
+            description = "Also list the problems that ended in the last 24 hours. They do not affect the exit code.")
+    private boolean showsRecent;
 
     @Mixin
     private final Connect connect = new Connect();
@@ -47,7 +53,10 @@ final class ProblemsCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         JsonNode list = fetch(ClusterCommands.client(connect).withReadTimeout(READ_TIMEOUT));
-        console.print(format == Format.json ? Json.pretty(list) : text(list));
+        console.print(
+                format == Format.json
+                        ? Json.pretty(list)
+                        : text(list) + (showsRecent ? recent(list.path("recent")) : ""));
         // A rate limit can hold messages back for good. If that failed the check, a monitor would not notice an outage.
         boolean isWell = list.path("problems")
                 .valueStream()
@@ -55,10 +64,14 @@ final class ProblemsCommand implements Callable<Integer> {
         return isWell ? ExitCodes.OK : ExitCodes.NO;
     }
 
-    private static JsonNode fetch(ManagementClient client) {
+    private JsonNode fetch(ManagementClient client) {
         try {
-            JsonNode list = client.get(ManagementClient.path("problems"));
+            JsonNode list = client.get(ManagementClient.path("problems") + (showsRecent ? "?recent=true" : ""));
             if (list.path("problems").isArray()) {
+                if (showsRecent && !list.has("recent")) {
+                    throw new RefusedException(client.base()
+                            + " keeps no recent problems: ask a node that is newer than JumpMQ 0.5.0 with --uri");
+                }
                 return list;
             }
         } catch (ManagementException e) {
@@ -94,18 +107,35 @@ final class ProblemsCommand implements Callable<Integer> {
     }
 
     private String row(JsonNode problem) {
-        String type = problem.path("type").asText();
-        String vhost = problem.path("vhost").asText("/");
         JsonNode age = problem.path("age_milliseconds");
-        String head = problem.path("severity").asText().toUpperCase(Locale.ROOT) + "  " + type + " '"
-                + problem.path("name").asText() + "'"
-                + (vhost.equals("/") || type.equals("vhost") ? "" : " in vhost '" + vhost + "'")
-                + (age.isNumber() ? ", for " + duration(Duration.ofMillis(age.asLong())) : "")
-                + " (" + problem.path("kind").asText() + ")";
-        return head.replaceAll("\\p{Cc}", "\uFFFD") + "\n  "
+        return head(problem, age.isNumber() ? ", for " + duration(Duration.ofMillis(age.asLong())) : "") + "\n  "
                 + problem.path("cause").asText() + "\n  "
                 + problem.path("advice").asText() + "\n    "
                 + forThisBroker(problem.path("command").asText()) + "\n";
+    }
+
+    private static String head(JsonNode problem, String when) {
+        String type = problem.path("type").asText();
+        String vhost = problem.path("vhost").asText("/");
+        String head = problem.path("severity").asText().toUpperCase(Locale.ROOT) + "  " + type + " '"
+                + problem.path("name").asText() + "'"
+                + (vhost.equals("/") || type.equals("vhost") ? "" : " in vhost '" + vhost + "'")
+                + when + " (" + problem.path("kind").asText() + ")";
+        return head.replaceAll("\\p{Cc}", "\uFFFD");
+    }
+
+    private static String recent(JsonNode problems) {
+        return problems.isEmpty()
+                ? "\nThe nodes remember no problem that ended in the last 24 hours.\n"
+                : "\nEnded in the last 24 hours:\n\n"
+                        + problems.valueStream().map(ProblemsCommand::endedRow).collect(Collectors.joining("\n"));
+    }
+
+    private static String endedRow(JsonNode problem) {
+        Instant start = Instant.ofEpochSecond(problem.path("started_at").asLong() / 1000);
+        Instant end = Instant.ofEpochSecond(problem.path("ended_at").asLong() / 1000);
+        return head(problem, ", from " + start + " to " + end) + "\n  "
+                + problem.path("cause").asText() + "\n";
     }
 
     /** Inserts this command's connection options after {@code jumpmq} and the two words of the verb. */

@@ -2,6 +2,8 @@ package io.jumpmq.management;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.management.api.ApiRoutes;
+import io.jumpmq.management.api.ProblemHistory;
+import io.jumpmq.management.api.ProblemRecorder;
 import io.jumpmq.management.definitions.DefinitionResources;
 import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.management.http.Answer;
@@ -115,10 +117,18 @@ public final class ManagementServer implements AutoCloseable {
 
     private volatile Site site;
     private volatile HttpHandler root;
+    /** Null while the broker is stopped. */
+    private volatile @Nullable ProblemRecorder recorder;
+
+    private final ProblemHistory history = new ProblemHistory();
     private final Control control;
     private final String prefix;
     private final Cors cors;
-    private final ScheduledExecutorService sampler;
+    private final ScheduledExecutorService sampler = timer("jumpmq-statistics");
+
+    /** The list of problems can wait for other nodes, so it has a thread of its own. */
+    private final ScheduledExecutorService problemSampler = timer("jumpmq-problems");
+
     private final HttpThreads threads;
     private final HttpMemory memory = HttpMemory.forTransfers();
     private final HttpMemory workMemory = HttpMemory.forWork();
@@ -146,8 +156,11 @@ public final class ManagementServer implements AutoCloseable {
         this.cors = cors;
         this.site = site(node, authenticator, null);
         this.root = handler(site);
-        this.sampler = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "jumpmq-statistics");
+    }
+
+    private static ScheduledExecutorService timer(String name) {
+        return Executors.newSingleThreadScheduledExecutor(task -> {
+            Thread thread = new Thread(task, name);
             thread.setDaemon(true);
             return thread;
         });
@@ -225,6 +238,8 @@ public final class ManagementServer implements AutoCloseable {
         AcceptingChannel<? extends StreamConnection> started = threads.listen(address, tls, memory, handler);
         if (servers.isEmpty()) {
             sampler.scheduleWithFixedDelay(this::sample, 0, Statistics.SAMPLE_SECONDS, TimeUnit.SECONDS);
+            problemSampler.scheduleWithFixedDelay(
+                    this::sampleProblems, Statistics.SAMPLE_SECONDS, Statistics.SAMPLE_SECONDS, TimeUnit.SECONDS);
         }
         servers.add(started);
         return HttpThreads.port(started);
@@ -254,9 +269,23 @@ public final class ManagementServer implements AutoCloseable {
         }
     }
 
+    private void sampleProblems() {
+        ProblemRecorder running = recorder;
+        try {
+            if (running != null) {
+                running.sampleIfDue();
+            }
+        } catch (RuntimeException | OutOfMemoryError e) {
+            if (running != null && running.equals(recorder) && !problemSampler.isShutdown()) {
+                LOG.warn("Failed to record the list of problems; will retry: {}", e.toString());
+            }
+        }
+    }
+
     @Override
     public void close() {
         sampler.shutdownNow();
+        problemSampler.shutdownNow();
         servers.forEach(IoUtils::safeClose);
         working.stop();
         parts.stop();
@@ -270,9 +299,11 @@ public final class ManagementServer implements AutoCloseable {
     private Routes routes(Site its) {
         Routes routes = new Routes(this::shell);
         if (its.stopped == null) {
-            ApiRoutes.addRunning(routes, its.node, its.statistics, its.conditions, control, parts, workMemory);
+            recorder = ApiRoutes.addRunning(
+                    routes, its.node, its.statistics, its.conditions, history, control, parts, workMemory);
             new DefinitionResources(new Definitions(its.node)).addTo(routes);
         } else {
+            recorder = null;
             ApiRoutes.addStopped(routes, its.node, control);
         }
         return routes;

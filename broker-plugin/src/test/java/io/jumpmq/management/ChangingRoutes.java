@@ -67,6 +67,7 @@ final class ChangingRoutes {
                     new NodeSettings("", 1, "3.10.8"),
                     BasicFormat.INSTANCE,
                     List.of(),
+                    List::of,
                     List::of);
             Authenticator authenticator =
                     new Authenticator(name -> null, Set.of(), Mechanisms.DEFAULT, new LoginGuard(() -> 0));

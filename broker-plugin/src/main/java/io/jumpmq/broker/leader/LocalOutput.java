@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.backlog.UnusedReason;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
@@ -38,6 +39,7 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     private final Forwarder forwarder;
 
     private final Runnable wake;
+    private final StoredTimes times;
     private final @Nullable DelayOutput delays;
     private final MessageQueue core;
     private final QueueDeletion deletion;
@@ -48,7 +50,8 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
      *
      * @param wake schedules a call of {@link MessageQueue#tick}
      */
-    LocalOutput(LeaderContext leader, QueueMemory memory, MessageLog log, Runnable wake) {
+    LocalOutput(LeaderContext leader, QueueMemory memory, MessageLog log, StoredTimes times, Runnable wake) {
+        this.times = times;
         this.context = leader.node();
         this.queue = leader.queue();
         this.loop = leader.loop();
@@ -68,6 +71,11 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
 
     QueueDeletion deletion() {
         return deletion;
+    }
+
+    @Override
+    public StoredTimes storedTimes() {
+        return times;
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.jumpmq.broker.leader;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.runtime.QueueActivity;
+import io.jumpmq.broker.runtime.QueueRegistry;
 
 /**
  * Follows up on each piece of a queue's work: it serves whatever waits for the queue's state to change, and updates the
@@ -11,7 +12,7 @@ import io.jumpmq.broker.runtime.QueueActivity;
 final class QueueUpkeep {
     private final Loop loop;
     private final QueueMailbox mailbox;
-    private final QueueActivity activity;
+    private final QueueRegistry queues;
     private final DeadlineTimer timer;
     private final long storeId;
     private final MessageQueue core;
@@ -34,7 +35,7 @@ final class QueueUpkeep {
             LocalPublishes publishes) {
         this.loop = leader.loop();
         this.mailbox = leader.mailbox();
-        this.activity = leader.node().queues().activity();
+        this.queues = leader.node().queues();
         this.timer = new DeadlineTimer(leader.loop(), mailbox, core);
         this.storeId = storeId;
         this.core = core;
@@ -47,6 +48,7 @@ final class QueueUpkeep {
 
     void afterWork() {
         if (mailbox.isOpen()) {
+            core.followClock(queues.clockOffsetMillis(), loop.nowMillis());
             retirement.update();
             gets.answer();
             if (core.suppliesShovels()) {
@@ -65,7 +67,7 @@ final class QueueUpkeep {
      * statistics; work that passes through the mailbox calls it automatically.
      */
     void noteActivity() {
-        activityEntry = activity.note(storeId, activityEntry);
+        activityEntry = queues.activity().note(storeId, activityEntry);
     }
 
     /** Returns the memory of a queue that was deleted or abandoned to the node. */

@@ -120,7 +120,8 @@ public final class KeyControl {
      */
     public boolean endPostponement(Found found, long nowMillis) {
         LogListener.Stored stored = found.message;
-        QueueEntry entry = stored != null && ChosenTimes.isAhead(stored, nowMillis) ? ready.remove(stored) : null;
+        QueueEntry entry =
+                stored != null && ChosenTimes.isAhead(stored, nowMillis, storage.times()) ? ready.remove(stored) : null;
         if (entry != null) {
             storage.annotate(entry, ChosenTimes.without(entry.message().header()));
             ready.restore(entry);

@@ -256,7 +256,7 @@ public final class MessageQueue {
     /** Looks for consumers that hang, or whose settings limit an elastic queue. It is called periodically. */
     public void reviewConsumers(long nowMillis) {
         deliveries.noteBacklog(nowMillis); // Covers purges, which are not given the time and so cannot call this.
-        keptDeadLetters.review(parts);
+        keptDeadLetters.review(parts, settings());
         parts.overdue().review(nowMillis);
         statistics().reviewConsumers(nowMillis);
     }
@@ -456,6 +456,14 @@ public final class MessageQueue {
      */
     public void update(QueueSettings next, long nowMillis) {
         lifecycle.update(next, nowMillis);
+    }
+
+    /** Follows the system clock, which is now this far ahead of the queue's. It does nothing if that has not changed. */
+    public void followClock(long offsetMillis, long nowMillis) {
+        if (offsetMillis != storage.times().offsetMillis() && !lifecycle.isClosed()) {
+            storage.times().follow(offsetMillis, storage.nextPosition(), storage.states());
+            update(settings(), nowMillis); // The pauses of tenants end by the system clock.
+        }
     }
 
     /**

@@ -197,7 +197,9 @@ final class QueueAssembly {
         return parts.retries().failures();
     }
 
+    /** By the system clock, because operators read it. */
     private @Nullable PausePeriod pausePeriod() {
-        return pause.period();
+        PausePeriod period = pause.period();
+        return period == null ? null : period.shifted(storage.times().offsetMillis());
     }
 }

@@ -57,7 +57,12 @@ record QueueRecovery(
             restore(recovered);
             then.run();
         };
-        replay.read(recovered.states(), states.andThen(ids::visit), this::stateLost, () -> ids.finish(replay, finish));
+        List<LogListener.Stored> records = new ArrayList<>();
+        replay.read(recovered.states(), records::add, this::stateLost, () -> {
+            storage.times().recover(records, recovered.end());
+            records.forEach(states.andThen(ids::visit));
+            ids.finish(replay, finish);
+        });
     }
 
     /** Restores the state of keys and tenants, and deletes that of earlier ones. */

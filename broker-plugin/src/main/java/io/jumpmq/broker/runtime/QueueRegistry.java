@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * share. Any thread may call its methods, unless stated otherwise.
  */
 public final class QueueRegistry {
+    /** A smaller difference between two readings of the clocks is no step. */
+    private static final long MIN_CLOCK_STEP_MILLIS = 1_000;
+
     private final QueueContext context;
     private final QueuePlacement placement;
     private final RunningQueue.Factory leaders;
@@ -54,6 +57,7 @@ public final class QueueRegistry {
     /** The queues that the next {@link #reviewConsumers} must visit even if they stay idle until then. */
     private List<Long> underReview = List.of();
 
+    private volatile long clockOffsetMillis;
     private volatile long newestQueue;
     private volatile boolean isExpirySuspended;
     private volatile boolean isForwarding = true;
@@ -285,6 +289,28 @@ public final class QueueRegistry {
             }
         }
         return reviewed;
+    }
+
+    /** How far the system clock is ahead of the steady clock, as of the last {@link #followClock}. */
+    public long clockOffsetMillis() {
+        return clockOffsetMillis;
+    }
+
+    /**
+     * Tells the queues if the system clock has been set. Call it about once a second, from one thread at a time.
+     *
+     * @return by how much it was set forward since the last call; 0 if it was not set
+     */
+    public long followClock() {
+        Loop loop = context.commands().loop();
+        long offset = loop.wallMillis() - loop.clockMillis();
+        long step = offset - clockOffsetMillis;
+        if (Math.abs(step) < MIN_CLOCK_STEP_MILLIS) {
+            return 0;
+        }
+        clockOffsetMillis = offset;
+        local.values().forEach(RunningQueue::wake);
+        return step;
     }
 
     /** Makes all local queues page out as many messages as they can, because memory is short. */

@@ -62,4 +62,7 @@ public interface RunningQueue extends QueueLeader {
 
     /** Pages out as many messages as possible, because memory is short. */
     void pageOut();
+
+    /** Makes the queue look at its deadlines and at the node's state, such as its memory or its clock. Any thread may call it. */
+    void wake();
 }

@@ -18,12 +18,14 @@ public final class ApiRoutes {
      *
      * @param parts runs the requests that other nodes forward to this one
      * @param memory the memory budget for those requests
+     * @return what keeps the history up to date
      */
-    public static void addRunning(
+    public static ProblemRecorder addRunning(
             Routes routes,
             Node node,
             Statistics statistics,
             NodeConditions conditions,
+            ProblemHistory history,
             Control control,
             RequestScheduler parts,
             HttpMemory memory) {
@@ -68,9 +70,11 @@ public final class ApiRoutes {
         new RingDrainResources(node, gathering).addTo(routes);
         new ControlResources(control, node).addTo(routes.withoutQuorum());
         new NodeResources(node, gathering, control, conditions).addTo(routes);
-        new ProblemResources(node, gathering, conditions).addTo(routes);
+        ProblemResources problems = new ProblemResources(node, gathering, conditions, history, memory);
+        problems.addTo(routes);
         new ClusterResources(node, control, queues).addTo(routes.withoutQuorum());
         new RouterResources(node).addTo(routes);
+        return problems.recorder();
     }
 
     /** Adds the routes that remain while the broker is stopped. */

@@ -22,7 +22,7 @@ final class Problem {
 
     /** Orders rows by severity. Within one, nodes come first because they often cause the rest, and then the oldest. */
     static final Comparator<Map<String, @Nullable Object>> ORDER = Comparator.comparingInt(
-                    (Map<String, @Nullable Object> row) -> SEVERITIES.indexOf(String.valueOf(row.get("severity"))))
+                    (Map<String, @Nullable Object> row) -> rank(String.valueOf(row.get("severity"))))
             .thenComparing(row -> !"node".equals(row.get("type")))
             .thenComparingLong(row -> -Listing.number(row, "age_milliseconds"))
             .thenComparing(row -> String.valueOf(row.get("name")));
@@ -37,6 +37,11 @@ final class Problem {
         row.put("type", type);
         row.put("vhost", vhost);
         row.put("name", name);
+    }
+
+    /** 0 for the most serious. */
+    static int rank(String severity) {
+        return SEVERITIES.indexOf(severity);
     }
 
     /** Puts a row's kind and severity into the document of its queue. */

@@ -9,18 +9,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the problems that a node finds without asking another: those of the queues that it leads, and its refusal of
- * clients.
+ * Counts the problems that a node finds without asking another: those of the queues that it leads, its refusal of
+ * clients, and its certificates.
  */
 public final class ProblemCounts {
     /** The kinds that it counts. The others need the reports of several nodes, or would be counted by each. */
     public static final List<ProblemKind> KINDS = List.copyOf(EnumSet.complementOf(EnumSet.of(
             ProblemKind.NODE_ABSENT,
             ProblemKind.NODE_UNANSWERED,
-            ProblemKind.NODE_OUTDATED,
             ProblemKind.MEMORY_ALARM,
             ProblemKind.DISK_ALARM,
+            ProblemKind.DISK_LOW,
+            ProblemKind.CLOCK_DIFFERS,
             ProblemKind.QUEUES_DOWN,
+            ProblemKind.UNDER_REPLICATED,
             ProblemKind.ABANDONED,
             ProblemKind.STRANDED,
             ProblemKind.UNBOUND,
@@ -49,8 +51,7 @@ public final class ProblemCounts {
                         String.valueOf(row.get("severity"))))
                 .distinct()
                 .toList();
-        ProblemResources.addOutOfService(rows, node, null);
-        ProblemResources.addConnectionLimit(rows, node);
+        rows.addAll(new NodeProblems(node).own(null));
         this.counts = rows.stream()
                 .collect(Collectors.groupingBy(
                         row -> List.of(String.valueOf(row.get("kind")), String.valueOf(row.get("severity"))),

@@ -11,13 +11,16 @@ import java.util.Set;
  */
 public enum ProblemKind {
     NODE_ABSENT(Severity.CRITICAL),
-    NODE_UNANSWERED(Severity.CRITICAL),
-    NODE_OUTDATED(Severity.WARNING),
+    NODE_UNANSWERED(Severity.WARNING, Severity.CRITICAL),
     OUT_OF_SERVICE(Severity.WARNING, Severity.CRITICAL),
     CONNECTION_LIMIT(Severity.CRITICAL),
     MEMORY_ALARM(Severity.CRITICAL),
     DISK_ALARM(Severity.CRITICAL),
+    DISK_LOW(Severity.WARNING),
+    CLOCK_DIFFERS(Severity.WARNING),
+    CERTIFICATE_EXPIRING(Severity.INFO, Severity.CRITICAL),
     QUEUES_DOWN(Severity.CRITICAL),
+    UNDER_REPLICATED(Severity.WARNING),
     STOPPED(Severity.CRITICAL),
     OUTAGE(Severity.CRITICAL),
     RECOVERING(Severity.INFO),
@@ -63,7 +66,7 @@ public enum ProblemKind {
     public enum Severity {
         /** Messages do not flow, or the broker cannot tell whether they do. */
         CRITICAL,
-        /** Some messages are late. */
+        /** Some messages are late, or messages will stop or be at risk unless an operator acts. */
         WARNING,
         /** Messages wait for a reason that an operator has chosen, or that passes by itself. */
         INFO;

@@ -59,6 +59,13 @@ final class ProblemScan {
         QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
         return leader == null
                 ? List.of()
-                : new QueueProblems(vhost, queue, leader, mayRead, nowMillis).rows(isUnserved);
+                : new QueueProblems(
+                                vhost,
+                                queue,
+                                leader,
+                                mayRead,
+                                nowMillis,
+                                node.broker().queues().clockOffsetMillis())
+                        .rows(isUnserved);
     }
 }

@@ -47,7 +47,7 @@ final class ScatterGather {
     private static final String REASON = "X-Reason";
 
     /** How long {@link #promptly} waits for other nodes. */
-    private static final long PROMPT_MILLIS = 1_000;
+    private static final long PROMPT_MILLIS = 3_000;
 
     private final Node node;
     private final Cluster cluster;
@@ -103,7 +103,7 @@ final class ScatterGather {
 
     /**
      * Gathers several registered parts from all nodes at once, for a response that a silent node must not hold up. A
-     * node's part has no document if it takes over a second.
+     * node's part has no document if it takes over three seconds.
      *
      * @return the nodes' parts by name; none for a name that was not asked for
      */

@@ -49,7 +49,7 @@ final class TenantResources {
         QueueSelection.requireReadable(call);
         TenantSettings settings = TenantOverride.requireTenants(queue);
         Map<String, Map<String, Object>> overrides = TenantFields.overridesOf(queue);
-        long now = node.clock().nowMillis();
+        long now = node.clock().wallMillis();
         String only = call.query("tenant");
         int count = only != null ? 0 : (int) call.number("count", DEFAULT_COUNT, 1, MAX_COUNT);
         List<String> named = only != null
@@ -92,7 +92,7 @@ final class TenantResources {
     private Answer pause(Call call) {
         Fields body = call.json().only("tenant", PauseResources.DURATION);
         long millis = PauseResources.durationMillis(body);
-        long until = millis == Long.MAX_VALUE ? millis : node.clock().nowMillis() + millis;
+        long until = millis == Long.MAX_VALUE ? millis : node.clock().wallMillis() + millis;
         carryOut(
                 call,
                 List.of(new TenantOverride(
@@ -104,7 +104,7 @@ final class TenantResources {
         String tenant = TenantFields.required(call.json().only("tenant"));
         TenantSettings before = TenantOverride.requireTenants(QueueSelection.named(call));
         boolean wasPaused =
-                before.rulesOf(tenant).pausedUntilMillis() > node.clock().nowMillis();
+                before.rulesOf(tenant).pausedUntilMillis() > node.clock().wallMillis();
         List<TenantOverride> resumed =
                 List.of(new TenantOverride(tenant, TenantOverride.Rule.PAUSE, TenantOverride.UNSET));
         if (node.broker().catalog().cluster().allKnow(ClusterRecord.DELIVERY_REQUESTS)) {
@@ -141,7 +141,7 @@ final class TenantResources {
         leaders.requireUpgraded("overriding or pausing a tenant");
         QueueRecord queue = QueueSelection.named(call);
         Command command = new Command.OverrideTenants(
-                queue.vhost(), queue.name(), overrides, node.clock().nowMillis());
+                queue.vhost(), queue.name(), overrides, node.clock().wallMillis());
         leaders.carryOut(
                 command, route, handler, call.withoutQuery().withoutBody().asking(Map.of("tenant", tenant)));
         call.awaitAllIfAsked(); // This comes last, or its 202 would hide a leader that is down.

@@ -137,7 +137,7 @@ final class QueueImport {
         List<TenantOverride> overrides = TenantFields.overrides(fields.object("tenant_overrides"));
         if (!overrides.isEmpty()) {
             element.also(new Command.OverrideTenants(
-                    queue.vhost(), queue.name(), overrides, plan.node().clock().nowMillis()));
+                    queue.vhost(), queue.name(), overrides, plan.node().clock().wallMillis()));
         }
     }
 }

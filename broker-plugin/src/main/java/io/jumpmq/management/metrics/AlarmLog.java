@@ -61,7 +61,18 @@ public final class AlarmLog implements AutoCloseable {
                 node.clock().nowMillis());
     }
 
+    private void followClock() {
+        long stepMillis = node.broker().queues().followClock();
+        if (stepMillis != 0) {
+            LOG.warn(
+                    "The system clock was set {} by {} s. Running timeouts, TTLs and pauses keep their length; delayed messages and pauses of tenants follow the clock",
+                    stepMillis > 0 ? "forward" : "back",
+                    Math.round(Math.abs(stepMillis) / 1000.0));
+        }
+    }
+
     private synchronized void look() {
+        followClock();
         drops.report(node.clock().nowMillis());
         Set<Congestion> alarms = node.broker().backpressure().alarms();
         tell(alarms, Congestion.MEMORY, "used by messages", "vm_memory_high_watermark");

@@ -84,6 +84,7 @@ final class NodeMetrics {
                 "disk_space_available_limit_bytes",
                 "Free disk space limit, below which publishers are blocked",
                 node.broker().store().diskLimitBytes());
+
         families.gauge("erlang_uptime_seconds", "Node uptime", node.uptimeMillis() / 1000.0);
         Set<Congestion> alarms = node.broker().backpressure().alarms();
         families.gauge(

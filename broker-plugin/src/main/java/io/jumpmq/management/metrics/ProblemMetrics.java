@@ -16,6 +16,10 @@ final class ProblemMetrics {
     }
 
     void addTo(MetricFamilies families) {
+        families.gauge(
+                "system_time_seconds",
+                "The system clock, in seconds since 1970",
+                node.clock().wallMillis() / 1000.0);
         ProblemCounts counts = new ProblemCounts(node);
         counts.ofQueues().stream()
                 .limit(MAX_SERIES)

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param format the format of messages that are published over HTTP
  * @param plugins the loaded plugins, in the order of loading
  * @param listeners supplies the open ports
+ * @param linkCertificates supplies the chain of the links to other nodes, and then their CAs; none without TLS
  */
 public record Node(
         String name,
@@ -44,7 +45,8 @@ public record Node(
         NodeSettings settings,
         MessageFormat format,
         List<Plugin> plugins,
-        Supplier<List<Listener>> listeners) {
+        Supplier<List<Listener>> listeners,
+        Supplier<List<Certificates>> linkCertificates) {
 
     /** The global parameter that holds the cluster's name. */
     public static final String CLUSTER_NAME = "cluster_name";
@@ -79,7 +81,8 @@ public record Node(
                 settings,
                 format,
                 plugins,
-                listeners);
+                listeners,
+                linkCertificates);
     }
 
     /** The queues of a virtual host that run on this node. Each node reports only its own queues. */

@@ -92,6 +92,15 @@ public final class ReplicaHealth {
         return available(queue) < requested(queue);
     }
 
+    /** How many replicas the queue asks for, as far as the cluster has nodes for them. */
+    public int expected(QueueRecord queue) {
+        return Math.min(requested(queue), members.size());
+    }
+
+    public boolean lacksReplicas(QueueRecord queue) {
+        return available(queue) < expected(queue);
+    }
+
     /** Whether too few replicas are available to confirm a message. */
     public boolean isBelowMinimum(QueueRecord queue) {
         return available(queue) < replicas(queue).minimum();

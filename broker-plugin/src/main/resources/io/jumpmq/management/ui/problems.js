@@ -1,7 +1,7 @@
 // The Overview's list of problems, each with its next step.
 
 import { h, patch } from "./dom.js";
-import { count, duration } from "./format.js";
+import { count, dateTime, duration } from "./format.js";
 import { helpFor } from "./help.js";
 import { actionButton, badge, card, confirm, field, notice, shortTable, textInput, unbroken } from "./parts.js";
 import { pauseAfterAsking } from "./pause.js";
@@ -118,11 +118,29 @@ function problemsCard(view, { problems, omitted }) {
     );
 }
 
+function recentCard(view, recent) {
+    const columns = [
+        { title: "Problem", cell: row => subject(view, row) },
+        { title: "Cause", cell: row => row.cause },
+        { title: "Began", cell: row => dateTime(row.started_at) },
+        { title: "Lasted", numeric: true, cell: row => duration(row.ended_at - row.started_at) },
+    ];
+    const key = row => JSON.stringify([row.type, row.vhost, row.name, row.kind, row.ended_at]);
+    return card(
+        `Ended in the last 24 hours (${count(recent.length)})`,
+        h("div", { class: "recent-problems" }, shortTable({ caption: "Problems that have ended, the latest first", columns, rows: recent, key })),
+    );
+}
+
 /** Fetches the problems, shows them in `host`, and returns them. If the request fails, the old list goes, since it may be wrong by now. */
 export async function showProblems(view, host) {
     try {
-        const list = await view.get(["problems"]);
-        patch(host, list.problems.length === 0 ? h("p", { class: "verdict" }, badge("No problems", "good")) : problemsCard(view, list));
+        const list = await view.get(["problems"], { recent: true });
+        patch(
+            host,
+            list.problems.length === 0 ? h("p", { class: "verdict" }, badge("No problems", "good")) : problemsCard(view, list),
+            list.recent.length > 0 && recentCard(view, list.recent),
+        );
         return list.problems;
     } catch (error) {
         patch(host);

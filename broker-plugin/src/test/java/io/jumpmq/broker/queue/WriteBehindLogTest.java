@@ -8,6 +8,7 @@ import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.log.WriteBehind;
 import io.jumpmq.broker.queue.log.WriteBehindLog;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -45,7 +46,7 @@ class WriteBehindLogTest {
         }
     };
     private final WriteBehind shared = new WriteBehind(new Loop(0, new Clock()), 0);
-    private final WriteBehindLog log = new WriteBehindLog(disk, shared);
+    private final WriteBehindLog log = new WriteBehindLog(disk, shared, new StoredTimes());
     private final QueueUnderTest test = new QueueUnderTest(Rules.plain().quorum(), log);
     private final QueueConsumer consumer = test.consume("c", 0);
     private final List<String> confirmed = new ArrayList<>();

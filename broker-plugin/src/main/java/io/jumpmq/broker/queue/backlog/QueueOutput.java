@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.backlog;
 
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.metrics.QueueEvent;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,11 @@ public interface QueueOutput extends ForwardOutput {
      */
     default @Nullable DelayOutput delays() {
         return null;
+    }
+
+    /** Converts the times in the queue's log. It is called once, when the queue is created. */
+    default StoredTimes storedTimes() {
+        return new StoredTimes();
     }
 
     /** The limits on the queue's internal structures. They must not change while the queue exists. */

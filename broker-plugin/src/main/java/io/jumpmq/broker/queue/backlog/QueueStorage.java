@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.log.PendingConfirm;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.DeathReason;
@@ -57,7 +58,7 @@ public final class QueueStorage {
         this.isDurable = settings.durable();
         this.isQuorum = settings.quorum();
         this.hasPriorities = settings.maxPriority() > 0;
-        this.states = new StateRecords(log, isDurable, this::newPosition);
+        this.states = new StateRecords(log, isDurable, this::newPosition, output.storedTimes());
     }
 
     public MessageLog log() {
@@ -66,6 +67,10 @@ public final class QueueStorage {
 
     public StateRecords states() {
         return states;
+    }
+
+    public StoredTimes times() {
+        return states.times();
     }
 
     public PendingAnnotations annotations() {
@@ -404,6 +409,7 @@ public final class QueueStorage {
     /** Counts a loaded message as in memory again. */
     void loaded(QueueEntry entry, LogListener.Stored stored, Sum.PagedOut part) {
         entry.markLoaded(stored, isPersistent(stored.message()));
+        times().fromLog(entry);
         afterLoad.accept(entry);
         countHeaders(entry);
         countPagedOut(-1, -entry.bodyBytes(), entry.persistent(), part);

@@ -130,7 +130,7 @@ public final class Deliveries implements Claimable {
     }
 
     private Delivery handOut(QueueEntry entry, @Nullable QueueConsumer consumer, boolean noAck, long nowMillis) {
-        if (ChosenTimes.isAhead(entry, nowMillis)) { // An operator has ended the wait.
+        if (ChosenTimes.isAhead(entry, nowMillis, storage.times())) { // An operator has ended the wait.
             storage.annotate(entry, ChosenTimes.without(entry.message().header()));
         }
         if (entry.redelivered()) {
@@ -363,7 +363,7 @@ public final class Deliveries implements Claimable {
         if (held != null) {
             feed.finished(held, nowMillis);
             if (dueMillis > nowMillis) {
-                annotate(held, ChosenTimes.with(held.message().header(), dueMillis));
+                annotate(held, ChosenTimes.with(held.message().header(), held.position(), dueMillis, storage.times()));
             }
         }
         QueueEntry entry = take(delivery);

@@ -125,9 +125,6 @@ public interface Feed {
     /** Settles a delivery whose attempt number came from {@link #holdBucket}. Ignores any other delivery. */
     default void releaseBucket(Delivery delivery) {}
 
-    /** Starts to load the oldest message, if it is paged out. */
-    default void loadOldest() {}
-
     /** Restores the table of the buckets' owners that an earlier leader has saved. */
     default void restoreTable(byte[] table) {}
 

@@ -324,12 +324,6 @@ public final class ElasticFeed implements Feed {
                         || buckets.unsorted().maySort());
     }
 
-    @Override
-    public void loadOldest() {
-        loads.supplyOldest(true);
-        startLoad();
-    }
-
     // Gets.
 
     @Override

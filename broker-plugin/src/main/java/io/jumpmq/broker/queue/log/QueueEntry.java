@@ -169,6 +169,24 @@ public class QueueEntry {
         return expiresAtMillis;
     }
 
+    void setExpiry(long millis) {
+        expiresAtMillis = millis;
+    }
+
+    /** A copy with another expiry, which only a log may use. */
+    QueueEntry withExpiry(long millis) {
+        int bucket = storedBucket();
+        QueueEntry copy = new Stamped(message, position, millis, priority, stamp()) {
+            @Override
+            protected int storedBucket() {
+                return bucket;
+            }
+        };
+        copy.takeOver(this);
+        copy.death = death;
+        return copy;
+    }
+
     /** Postpones the expiry to at least this time. */
     public void postponeExpiry(long millis) {
         expiresAtMillis = Math.max(expiresAtMillis, millis);
@@ -334,16 +352,16 @@ public class QueueEntry {
         return message.bodyBytes();
     }
 
-    static final class Stamped extends QueueEntry {
-        private final Stamp stamp;
+    static class Stamped extends QueueEntry {
+        private final @Nullable Stamp stamp;
 
-        Stamped(Message message, long position, long expiresAtMillis, int priority, Stamp stamp) {
+        Stamped(Message message, long position, long expiresAtMillis, int priority, @Nullable Stamp stamp) {
             super(message, position, expiresAtMillis, priority);
             this.stamp = stamp;
         }
 
         @Override
-        public Stamp stamp() {
+        public @Nullable Stamp stamp() {
             return stamp;
         }
     }

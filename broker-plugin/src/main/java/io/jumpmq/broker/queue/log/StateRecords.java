@@ -28,6 +28,7 @@ public final class StateRecords {
     private record Replaced(Collection<Long> positions, long by) {}
 
     private final MessageLog log;
+    private final StoredTimes times;
     private final boolean isDurable;
     private final LongSupplier newPosition;
 
@@ -39,10 +40,15 @@ public final class StateRecords {
 
     private final ArrayDeque<Replaced> replaced = new ArrayDeque<>(0);
 
-    public StateRecords(MessageLog log, boolean isDurable, LongSupplier newPosition) {
+    public StateRecords(MessageLog log, boolean isDurable, LongSupplier newPosition, StoredTimes times) {
+        this.times = times;
         this.log = log;
         this.isDurable = isDurable;
         this.newPosition = newPosition;
+    }
+
+    public StoredTimes times() {
+        return times;
     }
 
     /** Whether the queue survives a restart. */
@@ -87,7 +93,8 @@ public final class StateRecords {
     public long append(StateSlot slot, byte[] value, boolean persistent, Collection<Long> replaces) {
         long position = newPosition.getAsLong();
         records.put(position, slot.number);
-        if (log.append(new Entry(StateFormat.wrap(slot.number, value), position), persistent) || !persistent) {
+        Message record = StateFormat.wrap(slot.number, times.toLog(slot, position, value));
+        if (log.append(new Entry(record, position), persistent) || !persistent) {
             replaces.forEach(this::delete);
         } else if (!replaces.isEmpty()) {
             replaced.add(new Replaced(replaces, position));

@@ -24,6 +24,7 @@ public final class WriteBehindLog implements MessageLog {
 
     private final MessageLog log;
     private final WriteBehind shared;
+    private final StoredTimes times;
 
     /**
      * The messages whose writes are delayed, by position. They are all newer than the messages in the wrapped log. The
@@ -69,8 +70,10 @@ public final class WriteBehindLog implements MessageLog {
      * Wraps a log.
      *
      * @param shared the shared state of the queue's loop
+     * @param times converts each entry's expiry at the moment of its write
      */
-    public WriteBehindLog(MessageLog log, WriteBehind shared) {
+    public WriteBehindLog(MessageLog log, WriteBehind shared, StoredTimes times) {
+        this.times = times;
         this.log = log;
         this.shared = shared;
     }
@@ -79,7 +82,7 @@ public final class WriteBehindLog implements MessageLog {
     public boolean append(QueueEntry entry, boolean persistent) {
         int unconfirmed = entry.confirm() == null ? 0 : entry.confirm().unconfirmed();
         if (unconfirmed == 0 || isStopped || !log.loads()) {
-            return caughtUp().append(entry, persistent);
+            return caughtUp().append(times.toLog(entry), persistent);
         }
         long now = shared.now();
         timeStay(entry, now);
@@ -93,7 +96,7 @@ public final class WriteBehindLog implements MessageLog {
             untilDurable.start(entry, now);
             shared.writing(now);
         }
-        return caughtUp().append(entry, persistent);
+        return caughtUp().append(times.toLog(entry), persistent);
     }
 
     private void timeStay(QueueEntry entry, long now) {
@@ -173,7 +176,7 @@ public final class WriteBehindLog implements MessageLog {
             Held first = held.remove();
             shared.release(first.bytes);
             if (first.entry.logged()) {
-                log.append(first.entry, true);
+                log.append(times.toLog(first.entry), true);
             }
         }
         return log;
@@ -196,7 +199,7 @@ public final class WriteBehindLog implements MessageLog {
 
     @Override
     public void annotated(QueueEntry entry, boolean persistent) {
-        caughtUp().annotated(entry, persistent);
+        caughtUp().annotated(times.toLog(entry), persistent);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.value.FieldTable;
@@ -11,7 +12,7 @@ import io.jumpmq.value.FieldTable;
  * and replicates it, and it costs no memory while the message is paged out.
  */
 public final class ChosenTimes {
-    static final long NONE = -1;
+    static final long NONE = Long.MIN_VALUE;
 
     /** In milliseconds since the epoch. It counts only if this queue has changed the message's headers. */
     private static final String HEADER = "x-postponed-until";
@@ -19,7 +20,7 @@ public final class ChosenTimes {
     private ChosenTimes() {}
 
     /**
-     * The time that an AMQP 1.0 consumer chooses by its annotations; {@link #NONE} if there is none. The annotation stays
+     * The system clock's time that an AMQP 1.0 consumer chooses by its annotations; {@link #NONE} if there is none. The annotation stays
      * on the message, so only a new value is a choice.
      */
     static long annotated(QueueEntry entry, MessageHeader annotated) {
@@ -32,33 +33,34 @@ public final class ChosenTimes {
         return headers != null && headers.get(RetrySettings.DELIVERY_TIME) instanceof Long millis ? millis : NONE;
     }
 
-    public static MessageHeader with(MessageHeader header, long millis) {
-        return header.with(HEADER, millis);
+    public static MessageHeader with(MessageHeader header, long position, long millis, StoredTimes times) {
+        return header.with(HEADER, times.toHeader(position, millis));
     }
 
     public static MessageHeader without(MessageHeader header) {
         return header.without(HEADER);
     }
 
-    public static boolean isAhead(LogListener.Stored stored, long nowMillis) {
-        return stored.annotated() && of(stored.message().header(), nowMillis) != NONE;
+    public static boolean isAhead(LogListener.Stored stored, long nowMillis, StoredTimes times) {
+        return stored.annotated() && of(stored.message().header(), stored.position(), nowMillis, times) != NONE;
     }
 
-    public static boolean isAhead(QueueEntry entry, long nowMillis) {
-        return of(entry, nowMillis) != NONE;
+    public static boolean isAhead(QueueEntry entry, long nowMillis, StoredTimes times) {
+        return of(entry, nowMillis, times) != NONE;
     }
 
     /**
      * The time that was chosen for a message; {@link #NONE} if there is none. As in RabbitMQ, a time that has passed is
      * no choice: retries without a delay would use up the delivery limit at once.
      */
-    static long of(QueueEntry entry, long nowMillis) {
-        return entry.annotated() ? of(entry.message().header(), nowMillis) : NONE;
+    static long of(QueueEntry entry, long nowMillis, StoredTimes times) {
+        return entry.annotated() ? of(entry.message().header(), entry.position(), nowMillis, times) : NONE;
     }
 
-    private static long of(MessageHeader header, long nowMillis) {
-        return header.brokerHeader(HEADER) instanceof Number millis && millis.longValue() > nowMillis
-                ? millis.longValue()
+    private static long of(MessageHeader header, long position, long nowMillis, StoredTimes times) {
+        long millis = header.brokerHeader(HEADER) instanceof Number stored
+                ? times.fromHeader(position, stored.longValue())
                 : NONE;
+        return millis > nowMillis ? millis : NONE;
     }
 }

@@ -6,6 +6,11 @@ package io.jumpmq.broker.queue.stats;
  * @param untilMillis when the queue resumes by itself; {@link Long#MAX_VALUE} if only an operator resumes it
  */
 public record PausePeriod(long sinceMillis, long untilMillis) {
+    /** The same period by a clock that is this far ahead. */
+    public PausePeriod shifted(long millis) {
+        return new PausePeriod(sinceMillis + millis, hasEnd() ? untilMillis + millis : untilMillis);
+    }
+
     public boolean hasEnd() {
         return untilMillis != Long.MAX_VALUE;
     }

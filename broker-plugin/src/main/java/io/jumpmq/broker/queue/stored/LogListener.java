@@ -104,16 +104,12 @@ public interface LogListener {
 
         /** A copy that does not keep the message's body in memory; see {@link Message#withoutBody}. */
         public Stored withoutBody() {
+            return with(message.withoutBody());
+        }
+
+        public Stored with(Message other) {
             return new Stored(
-                    position,
-                    message.withoutBody(),
-                    expiresAtMillis,
-                    deliveryCount,
-                    death,
-                    persistent,
-                    annotated,
-                    stamp,
-                    bucket);
+                    position, other, expiresAtMillis, deliveryCount, death, persistent, annotated, stamp, bucket);
         }
     }
 

@@ -1,6 +1,8 @@
 package io.jumpmq.broker.queue.tenant;
 
 import io.jumpmq.broker.queue.log.StateRecords;
+import io.jumpmq.broker.queue.log.StoredTimes;
+import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -35,6 +37,7 @@ public final class Tenants<T extends Tenant> {
 
     private final Function<String, T> create;
     private final TenantRecords records;
+    private final StoredTimes times;
     private final int numbers;
     private final int remembered;
 
@@ -61,12 +64,22 @@ public final class Tenants<T extends Tenant> {
         this.remembered = remembered;
         this.settings = settings;
         this.create = create;
+        this.times = states.times();
         this.records = new TenantRecords(states);
     }
 
     public void adopt(TenantSettings next) {
         settings = next;
-        byName.values().forEach(tenant -> tenant.adopt(next.rulesOf(tenant.name())));
+        byName.values().forEach(tenant -> tenant.adopt(rulesOf(tenant.name())));
+    }
+
+    /** The catalog has the end of a pause by the system clock, and a tenant needs it by the queue's. */
+    private TenantRules rulesOf(String tenant) {
+        TenantRules rules = settings.rulesOf(tenant);
+        long untilMillis = StoredTimes.shifted(rules.pausedUntilMillis(), -times.offsetMillis());
+        return untilMillis == rules.pausedUntilMillis()
+                ? rules
+                : new TenantRules(rules.weight(), rules.limits(), rules.maxLength(), untilMillis);
     }
 
     /** The tenants with messages, and some idle ones. No other method may be called during an iteration. */
@@ -90,7 +103,7 @@ public final class Tenants<T extends Tenant> {
 
     private T add(String name) {
         T tenant = create.apply(name);
-        tenant.adopt(settings.rulesOf(name));
+        tenant.adopt(rulesOf(name));
         byName.put(name, tenant);
         footprint += bytesOf(tenant);
         return tenant;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.message.StateFormat;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.log.VolatileLog;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.HexFormat;
@@ -15,7 +16,8 @@ import org.junit.jupiter.api.Test;
 class TenantRecordsTest {
     @Test
     void onlyTheLastRecordOfAPageCounts() {
-        TenantRecords records = new TenantRecords(new StateRecords(VolatileLog.INSTANCE, true, () -> 0));
+        TenantRecords records =
+                new TenantRecords(new StateRecords(VolatileLog.INSTANCE, true, () -> 0, new StoredTimes()));
 
         records.recovered(record(0, "0000" + "00000161" + "00010162"));
         records.recovered(record(1, "0001" + "00200163"));

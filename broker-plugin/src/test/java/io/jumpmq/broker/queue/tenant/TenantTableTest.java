@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.limit.BackOff;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.broker.queue.settings.TenantRules;
@@ -175,7 +176,7 @@ class TenantTableTest {
 
     /** Starts a table from the stored records, as a new leader does. */
     private Tenants<FakeTenant> start(int numbers, int remembered) {
-        StateRecords states = new StateRecords(log(), true, () -> nextPosition++);
+        StateRecords states = new StateRecords(log(), true, () -> nextPosition++, new StoredTimes());
         Tenants<FakeTenant> table = new Tenants<>(settings(Map.of()), states, numbers, remembered, FakeTenant::new);
         for (Stored record : List.copyOf(stored.values())) {
             states.recovered(record);

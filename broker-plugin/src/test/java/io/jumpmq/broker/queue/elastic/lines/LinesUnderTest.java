@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.log.VolatileLog;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -45,7 +46,7 @@ final class LinesUnderTest {
         member = newMember();
         tenants = new Tenants<>(
                 new TenantSettings("tenant", 0, TenantRules.DEFAULT, Map.of()),
-                new StateRecords(VolatileLog.INSTANCE, true, () -> 0),
+                new StateRecords(VolatileLog.INSTANCE, true, () -> 0, new StoredTimes()),
                 100,
                 100,
                 name -> buckets.newTenant(name, false));
