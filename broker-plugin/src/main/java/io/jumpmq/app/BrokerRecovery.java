@@ -138,7 +138,7 @@ final class BrokerRecovery {
         broker.commands().awaitAll(settings.cluster != null && settings.cluster.awaitsAll());
         broker.commands().spreadQueues(settings.cluster != null && settings.cluster.spreadsQueues());
         try {
-            recover(settings, broker, store, report);
+            recover(settings, broker, store, cluster, report);
         } catch (IOException | RuntimeException | Error e) {
             abandon(loops, store);
             throw e;
@@ -190,12 +190,17 @@ final class BrokerRecovery {
                 ProductVersion.get(),
                 loops,
                 store,
-                settings.dataDirectory.toFile()::getUsableSpace,
+                settings.dataDirectory,
                 formats(settings),
                 settings.givenUp);
     }
 
-    private static void recover(JumpMq.Builder settings, Broker broker, @Nullable DiskStore store, StartReport report)
+    private static void recover(
+            JumpMq.Builder settings,
+            Broker broker,
+            @Nullable DiskStore store,
+            @Nullable Membership cluster,
+            StartReport report)
             throws IOException {
         int changes = store == null ? 0 : store.recoveredChanges().size();
         report.at(() -> "loading the catalog: " + changes + " changes, "
@@ -217,6 +222,9 @@ final class BrokerRecovery {
         } catch (RecoveryException e) {
             throw Objects.requireNonNull(store, "nothing was recorded")
                     .refused(e.number() - 1, String.valueOf(e.getMessage()));
+        }
+        if (cluster instanceof ClusterMembership member) {
+            member.requireOwnPlace(broker.catalog().cluster());
         }
         if (settings.cluster != null && changes > 0) {
             report.at("checking the versions of the other cluster nodes");

@@ -204,10 +204,20 @@ final class StoreCommands {
                 "Run it before the first start on a snapshot or a file copy. 'store backup' marks its copies itself."
             },
             mixinStandardHelpOptions = true)
-    int markRestored(@Parameters(paramLabel = "DIRECTORY", description = "The data directory.") Path directory) {
+    int markRestored(
+            @Option(
+                            names = "--new-address",
+                            description =
+                                    "Let the directory replace its node at another host or cluster port. That node must be gone for good.")
+                    boolean hasNewAddress,
+            @Parameters(paramLabel = "DIRECTORY", description = "The data directory.") Path directory) {
         return with(directory, store -> {
+            boolean isMember = store.markRestored();
+            if (isMember && hasNewAddress) {
+                store.allowNewAddress();
+            }
             console.print(
-                    store.markRestored()
+                    isMember
                             ? "The directory is marked as restored. Start the node as usual.\n"
                             : "The directory belongs to a standalone node, which needs no mark; nothing was changed.\n");
             return ExitCodes.OK;

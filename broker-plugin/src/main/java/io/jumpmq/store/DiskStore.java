@@ -222,6 +222,11 @@ public final class DiskStore {
         return recorder;
     }
 
+    /** See {@link RaftDirectory#isBackupForItsAddress}. */
+    public boolean isBackupForItsAddress() throws IOException {
+        return raft.isBackupForItsAddress();
+    }
+
     /** Opens the Raft log. Call this at most once, after {@link #start}. */
     public DiskRaftStore.Opened openRaftStore(RaftStoreSerializer serializer) throws IOException {
         return raft.open(incarnation.node(), serializer, context.journal().step());

@@ -228,7 +228,7 @@ class ClusterDisksIT {
         nodes.add(copy.start());
         assertThat(copy.awaitEnd()).as(copy.log()).isEqualTo(2);
         assertThat(copy.log())
-                .contains("this data directory is a copy of its data")
+                .contains("runs on a copy of the other's data directory")
                 .doesNotContain("is ready");
         assertThat(original.status("PUT", "queues/%2F/taken", "{\"durable\":true}"))
                 .isEqualTo(201);

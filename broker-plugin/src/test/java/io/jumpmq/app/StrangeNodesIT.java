@@ -104,7 +104,7 @@ class StrangeNodesIT {
         NodeProcess second = node("n2", folder).join(first).awaitReady();
         copy(folder.resolve("n2"), folder.resolve("n3"));
         NodeProcess copy = node("n3", folder).start();
-        expectOnce("runs on a copy of its data directory", first, copy);
+        expectOnce("runs on a copy of the other's data directory", first, copy);
         assertThat(second.status("PUT", "queues/%2F/agreed", "{}")).isEqualTo(201);
     }
 

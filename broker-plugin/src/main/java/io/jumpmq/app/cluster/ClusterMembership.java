@@ -3,6 +3,7 @@ package io.jumpmq.app.cluster;
 import io.jumpmq.app.startup.BlockingCall;
 import io.jumpmq.app.startup.StartReport;
 import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
@@ -30,6 +31,7 @@ import io.jumpmq.store.raft.DiskRaftStore;
 import io.jumpmq.transport.EventLoops;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.UUID;
@@ -39,7 +41,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,6 +70,7 @@ public final class ClusterMembership implements Membership {
     private final CompletableFuture<?> givenUp;
     private final Loop catalogLoop;
     private final DiskStore store;
+    private final Path directory;
     private final Member self;
     private final ClusterSockets sockets;
     private final NettyLinks links;
@@ -98,7 +100,7 @@ public final class ClusterMembership implements Membership {
             String version,
             EventLoops loops,
             DiskStore store,
-            LongSupplier diskFreeBytes,
+            Path directory,
             List<MessageFormat> formats,
             CompletableFuture<?> givenUp)
             throws IOException {
@@ -106,6 +108,7 @@ public final class ClusterMembership implements Membership {
         this.givenUp = givenUp;
         this.catalogLoop = loops.catalogLoop();
         this.store = store;
+        this.directory = directory;
         Incarnation incarnation = store.incarnation();
         sockets = new ClusterSockets(loops);
         feed = new CatalogFeed(store.catalogRecorder());
@@ -123,8 +126,29 @@ public final class ClusterMembership implements Membership {
         node.follow(feed::applied);
         queues = new ClusterQueues(incarnation, loops.loops(), formats, new DeferredLinks(links, begun));
         node.controller()
-                .measureDisk(() -> diskFreeBytes.getAsLong() - store.messages().diskLimitBytes());
+                .measureDisk(() ->
+                        directory.toFile().getUsableSpace() - store.messages().diskLimitBytes());
         rediscovery = new Rediscovery(settings.discovery(), node);
+    }
+
+    /**
+     * Keeps a copy of a node from taking that node's place. Call it when the catalog is recovered, before {@link #begin}.
+     *
+     * @throws ExcludedException if the directory is a backup at another address, and no operator has allowed that
+     */
+    public void requireOwnPlace(ClusterRecord cluster) throws IOException {
+        Member original = cluster.member(self.id());
+        if (original == null || cluster.size() == 1) {
+            return;
+        }
+        boolean hasMoved = !original.host().equals(self.host()) || original.port() != self.port();
+        boolean isBackup = store.isBackupForItsAddress();
+        if (hasMoved && isBackup) {
+            throw ExcludedException.backupElsewhere(directory.toString(), original, self);
+        }
+        if (hasMoved || isBackup) {
+            links.expectCopy();
+        }
     }
 
     private @Nullable UUID clusterId() {
@@ -265,7 +289,7 @@ public final class ClusterMembership implements Membership {
     @SuppressWarnings("FutureReturnValueIgnored") // The futures may never complete.
     private void whenExcludedFor(Consumer<ExcludedException> listener) {
         node.forgotten().thenRun(() -> listener.accept(ExcludedException.forgotten()));
-        links.isCopy().thenRun(() -> listener.accept(ExcludedException.copy()));
+        links.isCopy().thenRun(() -> listener.accept(ExcludedException.copy(directory.toString())));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.jumpmq.app.cluster;
 
+import io.jumpmq.broker.cluster.Member;
 import java.io.IOException;
 import java.io.Serial;
 
@@ -20,9 +21,25 @@ public final class ExcludedException extends IOException {
                 "this node was removed from its cluster (forgotten): start it with an empty --data-dir to join again");
     }
 
-    static ExcludedException copy() {
+    /** Which directory is the copy cannot be known, so the advice destroys neither. */
+    static ExcludedException copy(String directory) {
         return new ExcludedException(
-                "another process is already running as this node, and this data directory is a copy of its data: use"
-                        + " an empty --data-dir to join as a new node");
+                "another process is already running as this node, so one of the two runs on a copy of"
+                        + " the other's data directory. If " + directory + " is the copy, " + rehearsal(directory)
+                        + ". If it is the original, stop the other process, run 'jumpmq store mark-restored "
+                        + directory
+                        + "', and start this node again");
+    }
+
+    static ExcludedException backupElsewhere(String directory, Member original, Member self) {
+        return new ExcludedException(directory + " is a copy of the data of node '" + original.name() + "' at "
+                + original.host() + ":" + original.port() + ", and would take its place from " + self.host() + ":"
+                + self.port() + ". To rehearse a restore, " + rehearsal(directory)
+                + ". If that node is gone for good, run 'jumpmq store mark-restored --new-address " + directory
+                + "', and start this one again");
+    }
+
+    private static String rehearsal(String directory) {
+        return "run 'jumpmq store recover " + directory + "', and start it without the cluster options";
     }
 }

@@ -11,9 +11,15 @@ final class CopySuspicion {
     static final int PROOF_MILLIS = 3 * Links.SILENCE_MILLIS;
 
     private final CompletableFuture<Void> proven = new CompletableFuture<>();
+    private int proofMillis = PROOF_MILLIS;
     private boolean isOpen;
     private long firstMillis;
     private long lastMillis;
+
+    /** Lets the first refusal count as proof. Otherwise a copy would be admitted if its original restarted meanwhile. */
+    synchronized void expectCopy() {
+        proofMillis = 0;
+    }
 
     /** A node has refused this process because another process has its identity. */
     synchronized void refused(long nowMillis) {
@@ -22,7 +28,7 @@ final class CopySuspicion {
             firstMillis = nowMillis;
         }
         lastMillis = nowMillis;
-        if (nowMillis - firstMillis >= PROOF_MILLIS) {
+        if (nowMillis - firstMillis >= proofMillis) {
             proven.complete(null);
         }
     }

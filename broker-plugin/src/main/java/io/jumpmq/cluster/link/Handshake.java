@@ -124,7 +124,7 @@ final class Handshake {
                             ? "node " + self + " connected to itself: use the address of another node"
                             : "nodes '" + self.name() + "' and '" + peer.name() + "' have the same identity, "
                                     + self.node()
-                                    + ": one runs on a copy of the other's data directory and needs an empty one");
+                                    + ": one runs on a copy of the other's data directory. Stop the copy");
         }
         boolean isJoining = self.cluster() == null || peer.cluster() == null;
         if (isJoining ? service != Service.MEMBERS : !Objects.equals(peer.cluster(), self.cluster())) {

@@ -33,8 +33,8 @@ final class LivePeers {
         if (now.peer.process() != peer.process()) {
             throw new LinkException(
                     Refusal.CLONE,
-                    "another process is running as node " + now.peer + ": '" + peer.name()
-                            + "' runs on a copy of its data directory and needs an empty one, unless its machine has just lost power: then the old link times out in a few seconds");
+                    "another process is running as node " + now.peer + ", so '" + peer.name()
+                            + "' is refused: one of the two runs on a copy of the other's data directory. Stop the copy. If the machine has just lost power, the old link times out in a few seconds");
         }
         linked.accept(peer.node());
         return now.links == 1;

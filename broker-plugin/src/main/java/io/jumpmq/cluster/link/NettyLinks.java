@@ -262,6 +262,11 @@ public final class NettyLinks implements Links, AutoCloseable {
         return suspicion.isOpenAt(sockets.loops().get(0).nowMillis());
     }
 
+    /** Says that the data directory is a backup or has moved, so that one refusal as a duplicate completes {@link #isCopy}. */
+    public void expectCopy() {
+        suspicion.expectCopy();
+    }
+
     /** Completes if this process runs on a copy of a live node's data directory. It must then stop. */
     public CompletableFuture<Void> isCopy() {
         return suspicion.proven();

@@ -53,6 +53,7 @@ public final class DiskRaftStore implements RaftStore {
     private final DualSlotFile manifest;
     private final DualSlotFile watermark;
     private final RestoreMark restoreMark;
+    private final NewAddressMark newAddressMark;
 
     /** The newest payload of each record type for which only the newest record counts, such as the vote. */
     private final TreeMap<Byte, byte[]> latest;
@@ -104,6 +105,7 @@ public final class DiskRaftStore implements RaftStore {
         this.manifest = Manifest.open(disk);
         this.watermark = Watermark.open(disk);
         this.restoreMark = new RestoreMark(disk);
+        this.newAddressMark = new NewAddressMark(disk);
         this.latest = found.latest;
         this.snapshotIndex = found.snapshotIndex;
         found.entries.forEach((index, bytes) ->
@@ -209,6 +211,7 @@ public final class DiskRaftStore implements RaftStore {
     public void caughtUp() {
         try {
             restoreMark.clear();
+            newAddressMark.clear();
         } catch (NotWrittenException e) {
             LOG.warn("Cannot remove consensus/{}: {}", RestoreMark.NAME, e.getMessage());
         } catch (IOException e) {

@@ -34,6 +34,11 @@ public final class RaftDirectory {
         return opened;
     }
 
+    /** Whether the directory is a backup that no operator has allowed to run at another address. */
+    public boolean isBackupForItsAddress() throws IOException {
+        return new RestoreMark(disk).isSet() && !new NewAddressMark(disk).isSet();
+    }
+
     /** Whether entries of this many bytes can be appended; always true outside a cluster. */
     public boolean hasRoom(long bytes) {
         DiskRaftStore opened = store;

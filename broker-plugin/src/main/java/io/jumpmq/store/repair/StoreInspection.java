@@ -16,6 +16,7 @@ import io.jumpmq.store.format.SegmentScan;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.QueueIndex;
 import io.jumpmq.store.messages.SegmentSummary;
+import io.jumpmq.store.raft.NewAddressMark;
 import io.jumpmq.store.raft.RestoreMark;
 import java.io.Closeable;
 import java.io.IOException;
@@ -202,6 +203,11 @@ public final class StoreInspection implements AutoCloseable {
             RestoreMark.set(disks.consensus());
         }
         return isMember;
+    }
+
+    /** Allows a directory that is {@linkplain #markRestored marked as restored} to replace its node at another address. */
+    public void allowNewAddress() throws IOException {
+        NewAddressMark.set(disks.consensus());
     }
 
     @Override

@@ -129,7 +129,7 @@ class HandshakeTest {
                 ONE.cluster(), new Incarnation(ONE.node(), 4), ONE.process() + 1, "copy", ONE.version());
         called.peers.enter(ONE);
         talk(with(copy), with(TWO), Service.CONSENSUS, TWO.node());
-        expectRefusal(Refusal.CLONE, "'copy' runs on a copy of its data directory");
+        expectRefusal(Refusal.CLONE, "'copy' is refused: one of the two runs on a copy");
 
         called.peers.leave(ONE);
         Conversation next = new Conversation(2);
