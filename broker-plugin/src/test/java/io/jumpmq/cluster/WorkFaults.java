@@ -59,7 +59,15 @@ final class WorkFaults {
             case 3 -> cluster.faults.breakLanes(node, other);
             case 4 -> cluster.faults.stall(node, dice.below(8_000));
             case 5 -> stallLoop(node, dice.pick(node.broker().loops()), dice.below(300));
-            default -> node.broker().stallDisk(dice.below(300));
+            default -> stallDisk(node, dice.below(300));
+        }
+    }
+
+    /** With half of these stalls, the node's clock is set too. */
+    private void stallDisk(ClusteredNode node, int millis) {
+        node.broker().stallDisk(millis);
+        if (millis % 2 == 0) {
+            nodes.missetClock(node, 1_000 + 10L * millis);
         }
     }
 

@@ -10,10 +10,12 @@ import io.jumpmq.broker.shovel.Shovels;
 import io.jumpmq.management.api.ListedProblem;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.simulation.SimulatedNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +31,7 @@ final class WorkNodes {
     private final WorkLedger jobs;
     private final Map<Broker, Shovels> shovels = new HashMap<>();
     private final Map<DropReason, Long> dropsOfCrashedNodes = new EnumMap<>(DropReason.class);
+    private final Map<SimulatedNode, Long> clockErrors = new LinkedHashMap<>();
     private ClusteredNode drained;
     private long nextReviewMillis;
 
@@ -88,7 +91,16 @@ final class WorkNodes {
         if (cluster.nowMillis() >= nextReviewMillis) {
             nextReviewMillis = cluster.nowMillis() + REVIEW_MILLIS;
             running().forEach(node -> broker(node).queues().reviewConsumers());
+            clockErrors.forEach((node, millis) -> node.setSystemClock(-millis));
+            clockErrors.clear();
         }
+    }
+
+    /** Sets a node's system clock forward until the next review corrects it. */
+    void missetClock(ClusteredNode node, long millis) {
+        cluster.trace("set the clock of " + node.name() + " forward by " + millis + " ms");
+        clockErrors.merge(node.broker(), millis, Long::sum);
+        node.broker().setSystemClock(millis);
     }
 
     /** The problems that the running nodes report for the queues that they lead. */

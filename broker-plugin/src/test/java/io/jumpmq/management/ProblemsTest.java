@@ -135,6 +135,44 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
+    void aClassicDeadLetterQueueIsAWarningButOneWhoseMessagesWaitForARetryIsNot() throws Exception {
+        declare("waiting", Map.of("x-message-ttl", 600_000));
+        declare("retried", Map.of("x-dead-letter-routing-key", "waiting"));
+        declare("work", Map.of());
+        for (String queue : List.of("retried", "work")) {
+            publish("", queue, Map.of(), "m");
+            channel.basicReject(channel.basicGet(queue, false).getEnvelope().getDeliveryTag(), false);
+        }
+
+        assertThat(awaitRow("no_consumers").path("severity").asText()).isEqualTo("warning");
+        assertThat(rows(api)).extracting(row -> row.path("name").asText()).containsExactly("dead");
+        consume("dead", 1);
+        awaitNone();
+    }
+
+    @Test
+    void aProblemThatHasEndedIsRecentForThoseWhoSeeItsVirtualHost() {
+        api.put("vhosts/night", "{}").expect(201);
+        try {
+            api.put("permissions/night/guest", "{\"configure\":\".*\",\"read\":\".*\",\"write\":\".*\"}");
+            api.put("queues/night/owl", "{\"durable\":true}").expect(201);
+            api.put("queues/night/owl/pause", "{}").expect(204);
+            assertThat(run("problems", "--recent").out()).containsOnlyOnce("queue 'owl'");
+            api.put("queues/night/owl/resume", "{}").expect(204);
+
+            assertThat(run("problems", "--recent").out())
+                    .containsPattern(
+                            "Ended in the last 24 hours:\n(?s:.*)INFO  queue 'owl' in vhost 'night', from \\S+Z to \\S+Z \\(paused\\)");
+            assertThat(run("problems").out()).isEqualTo("No problems.\n");
+            assertThat(outsider().get("problems?recent=true").text())
+                    .contains("recent")
+                    .doesNotContain("owl");
+        } finally {
+            api.delete("vhosts/night");
+        }
+    }
+
+    @Test
     void aQueueThatWaitsForARingDoesNotKeepUp() throws Exception {
         channel.exchangeDeclare("ordered", "x-consistent-hash", false, true, Map.of("x-ordered", true));
         declare("old", Map.of());

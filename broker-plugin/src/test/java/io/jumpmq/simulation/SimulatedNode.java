@@ -193,6 +193,12 @@ public final class SimulatedNode {
         return simulation.nowMillis();
     }
 
+    /** Sets the system clock forward or back, and lets the queues follow, as a real node does within a second. */
+    public void setSystemClock(long millis) {
+        loopActors.forEach(actor -> actor.setSystemClock(millis));
+        broker.queues().followClock();
+    }
+
     /** Makes the system clock jump. The steady clock follows only forward jumps, as when a machine wakes from sleep. */
     public void jumpClock(long millis) {
         loopActors.forEach(actor -> actor.jumpClock(millis));

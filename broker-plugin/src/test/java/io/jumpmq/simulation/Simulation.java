@@ -139,6 +139,10 @@ public final class Simulation {
             actors.remove(this);
         }
 
+        void setSystemClock(long millis) {
+            wallOffsetMillis += millis;
+        }
+
         void jumpClock(long millis) {
             steadyOffsetMillis += Math.max(0, millis);
             wallOffsetMillis += millis;

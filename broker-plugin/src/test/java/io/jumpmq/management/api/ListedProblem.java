@@ -11,7 +11,7 @@ public record ListedProblem(
         String queue, String kind, @Nullable String tenant, String cause) {
     /** The rows that a queue's leader reports to a user who may read the queue. */
     public static List<ListedProblem> of(VirtualHost vhost, QueueRecord queue, QueueLeader leader, long nowMillis) {
-        return new QueueProblems(vhost, queue, leader, () -> true, nowMillis)
+        return new QueueProblems(vhost, queue, leader, () -> true, nowMillis, 0)
                 .rows(false).stream()
                         .map(row -> new ListedProblem(
                                 queue.name(),

@@ -1,0 +1,152 @@
+package io.jumpmq.cluster.failover;
+
+import static io.jumpmq.cluster.ThreeBrokers.LEADER;
+import static io.jumpmq.cluster.ThreeBrokers.STABLE;
+import static io.jumpmq.cluster.ThreeBrokers.THIRD;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The leader's clock is two hours behind, and is corrected before or after the queue stores a time. Then the leader fails. */
+@ParameterizedClass
+@ValueSource(booleans = {true, false})
+class ClockStepTest extends FailoverScenario {
+    private static final long ERROR_MILLIS = 2 * 3_600_000;
+    private static final int MILLIS = 60_000;
+
+    private final boolean isCorrectedFirst;
+
+    ClockStepTest(boolean isCorrectedFirst) {
+        this.isCorrectedFirst = isCorrectedFirst;
+    }
+
+    @BeforeEach
+    void setOtherClocksRight() {
+        cluster.node(STABLE).jumpClock(ERROR_MILLIS);
+        cluster.node(THIRD).jumpClock(ERROR_MILLIS);
+        cluster.run(10_000);
+    }
+
+    private void correctClock() {
+        cluster.node(LEADER).setSystemClock(ERROR_MILLIS);
+        cluster.run(500);
+    }
+
+    private void failOverAfter(Map<String, Object> arguments, Runnable storing) {
+        cluster.declareQuorum(Q, arguments);
+        if (isCorrectedFirst) {
+            correctClock();
+        }
+        storing.run();
+        cluster.run(500);
+        if (!isCorrectedFirst) {
+            correctClock();
+        }
+        cluster.crash(LEADER);
+        cluster.awaitFailover(Q);
+    }
+
+    private void assertDeliveredAfterAMinute(RecordingClient consumer, int before) {
+        cluster.run(MILLIS / 2);
+        assertThat(consumer.deliveries).as("after half of the time").hasSize(before);
+        cluster.run(MILLIS);
+        assertThat(consumer.deliveries).hasSize(before + 1);
+    }
+
+    private long ready() {
+        return connect().call(PASSIVE_DECLARE, Method.QueueDeclareOk.class).messageCount();
+    }
+
+    @Test
+    void aTtlKeepsItsLength() {
+        failOverAfter(Map.of("x-message-ttl", MILLIS), () -> fill(3));
+
+        cluster.run(MILLIS / 2);
+        assertThat(ready()).isEqualTo(3);
+        cluster.run(MILLIS);
+        assertThat(ready()).isZero();
+    }
+
+    @Test
+    void aPagedOutMessageOutlivesTheStepOnTheSameLeader() {
+        cluster.declareQuorum(Q, Map.of("x-message-ttl", MILLIS));
+        fill(3);
+        cluster.node(LEADER).pageOut();
+        cluster.run(500);
+
+        cluster.node(LEADER).setSystemClock(isCorrectedFirst ? ERROR_MILLIS : -ERROR_MILLIS);
+
+        assertThat(drain(Q)).hasSize(3);
+    }
+
+    @Test
+    void aPauseKeepsItsLength() {
+        failOverAfter(Map.of(), () -> {
+            fill(1);
+            SimulatedNode leader = cluster.node(LEADER);
+            Loop loop = leader.loops().get(0);
+            long site = cluster.queue(LEADER, Q).site().id();
+            loop.run(() -> leader.broker().queues().localQueue(site).pauseDeliveries(loop, MILLIS, reply -> {}));
+        });
+
+        assertDeliveredAfterAMinute(connect().consume(Q, 0, true), 0);
+    }
+
+    @Test
+    void aPostponementKeepsItsLength() {
+        assertRequestKeepsItsLength("postpone");
+    }
+
+    @Test
+    void aBackOffKeepsItsLength() {
+        assertRequestKeepsItsLength("back-off");
+    }
+
+    private void assertRequestKeepsItsLength(String verb) {
+        RecordingClient worker = connect();
+        failOverAfter(
+                Map.of(
+                        "x-elastic",
+                        true,
+                        "x-delayed-retry-type",
+                        "all",
+                        "x-delayed-retry-min",
+                        1_000,
+                        "x-delayed-retry-max",
+                        10 * MILLIS),
+                () -> {
+                    fill(1);
+                    worker.consume(Q, 1, false).awaitDeliveries(1);
+                    FieldTable request = FieldTable.of(Map.of("tag", 1L, "ms", MILLIS));
+                    worker.peer.publish(1, "amq.delivery", verb, MessageProperties.ofHeaders(request), "");
+                });
+
+        assertDeliveredAfterAMinute(worker, 1);
+    }
+
+    @Test
+    void aDeduplicationWindowKeepsItsLength() {
+        MessageProperties withId =
+                SimulatedClient.PERSISTENT.with(FieldTable.of(Map.of("x-deduplication-header", "id")));
+        Runnable publish =
+                () -> connect().confirming().publish(Q, List.of("m"), withId).awaitConfirms();
+        failOverAfter(Map.of("x-deduplication-window", MILLIS), publish);
+
+        publish.run();
+        assertThat(ready()).isOne();
+        cluster.run(MILLIS);
+        publish.run();
+        assertThat(ready()).isEqualTo(2);
+    }
+}
