@@ -134,7 +134,7 @@ final class ClusterCommands {
             name = "forget",
             description = {
                 "Removes a permanently lost node from the cluster. Lists the queues that will be deleted and asks first.",
-                "Afterwards, delete the node's data directory so that it cannot restart with stale data."
+                "If its disk turns up later, 'jumpmq store recover' gives access to the messages on it."
             },
             mixinStandardHelpOptions = true)
     int forget(

@@ -16,16 +16,17 @@ public final class ExcludedException extends IOException {
         super(message);
     }
 
-    static ExcludedException forgotten() {
+    public static ExcludedException forgotten(String directory) {
         return new ExcludedException(
-                "this node was removed from its cluster (forgotten): start it with an empty --data-dir to join again");
+                "this node was removed from its cluster (forgotten), or has left it: start it with an empty --data-dir to join again."
+                        + " To get the messages in " + directory + ", " + standalone(directory));
     }
 
     /** Which directory is the copy cannot be known, so the advice destroys neither. */
     static ExcludedException copy(String directory) {
         return new ExcludedException(
                 "another process is already running as this node, so one of the two runs on a copy of"
-                        + " the other's data directory. If " + directory + " is the copy, " + rehearsal(directory)
+                        + " the other's data directory. If " + directory + " is the copy, " + standalone(directory)
                         + ". If it is the original, stop the other process, run 'jumpmq store mark-restored "
                         + directory
                         + "', and start this node again");
@@ -34,12 +35,12 @@ public final class ExcludedException extends IOException {
     static ExcludedException backupElsewhere(String directory, Member original, Member self) {
         return new ExcludedException(directory + " is a copy of the data of node '" + original.name() + "' at "
                 + original.host() + ":" + original.port() + ", and would take its place from " + self.host() + ":"
-                + self.port() + ". To rehearse a restore, " + rehearsal(directory)
+                + self.port() + ". To rehearse a restore, " + standalone(directory)
                 + ". If that node is gone for good, run 'jumpmq store mark-restored --new-address " + directory
                 + "', and start this one again");
     }
 
-    private static String rehearsal(String directory) {
+    private static String standalone(String directory) {
         return "run 'jumpmq store recover " + directory + "', and start it without the cluster options";
     }
 }

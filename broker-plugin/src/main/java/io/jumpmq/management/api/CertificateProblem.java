@@ -77,8 +77,6 @@ final class CertificateProblem {
                 + (severity == Severity.CRITICAL ? " expired at " : " expires at ") + found.end() + ".";
         return new Problem("node", null, node)
                 .is(ProblemKind.CERTIFICATE_EXPIRING, severity, null, cause)
-                .next(
-                        "Replace the file with a renewed one. The node loads it without a restart.",
-                        "jumpmq ctl check_certificate_expiration --within 14 --unit days");
+                .next("Replace the file with a renewed one. The node loads it without a restart.", "jumpmq ctl status");
     }
 }

@@ -54,6 +54,9 @@ public final class PluginJars {
                             if (binding.key().equals("unbindable")) {
                                 throw new IllegalStateException("a defect on purpose");
                             }
+                            while (binding.key().equals("endless")) {
+                                java.util.concurrent.locks.LockSupport.parkNanos(100_000_000);
+                            }
                         }
 
                         @Override

@@ -1,0 +1,79 @@
+package io.jumpmq.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+
+/** Drills for a copy of a cluster node's data directory. */
+class CopyDrillsIT extends DrillScenario {
+    private NodeProcess original;
+    private NodeProcess copy;
+
+    @BeforeEach
+    void startClusterWithJobs() throws Exception {
+        NodeProcess.startThree(folder, nodes);
+        original = nodes.get(2);
+        declare(original, Q, Map.of());
+        publish(original, 50, 10);
+        copy = add("copy");
+    }
+
+    private void backUp() throws Exception {
+        paste("jumpmq store backup " + copy.directory() + " --uri=" + original.uri());
+    }
+
+    @Drill(refusals = "would take its place")
+    @Tag("slow")
+    void aRehearsalLeavesTheOriginalItsPlace() throws Exception {
+        backUp();
+        publish(original, 30, 10);
+        original.stop();
+
+        String refusal = awaitRefusal(copy.start(), "would take its place");
+        paste(quoted(refusal, "store recover"));
+        assertThat(jobs.channel(copy.startAlone().awaitReady()).messageCount(Q)).isEqualTo(50);
+
+        jobs.work(original.start().awaitReady(), Q);
+        finish(original);
+    }
+
+    @Drill(refusals = "would take its place")
+    @Tag("sweep")
+    void aBackupReplacesALostNodeAtAnOperatorsWord() throws Exception {
+        backUp();
+        original.kill();
+
+        paste(quoted(awaitRefusal(copy.start(), "would take its place"), "store mark-restored"));
+
+        jobs.work(copy.start().awaitReady(), Q);
+        finish(nodes.get(0));
+    }
+
+    @Drill(refusals = "runs on a copy of")
+    @Tag("sweep")
+    void theOriginalTakesItsPlaceBackFromAnUnmarkedCopy() throws Exception {
+        original.stop();
+        assertThat(new ProcessBuilder(
+                                "cp",
+                                "-a",
+                                original.directory().toString(),
+                                copy.directory().toString())
+                        .start()
+                        .waitFor())
+                .isZero();
+        publish(original.start().awaitReady(), 30, 10);
+        awaitRefusal(copy.start(), "runs on a copy of");
+        original.stop();
+        copy.start().awaitReady();
+
+        String refusal = awaitRefusal(original.start(), "runs on a copy of");
+        assertThat(refusal).contains("stop the other process").doesNotContain("empty");
+        copy.stop();
+        paste(quoted(refusal, "store mark-restored"));
+
+        jobs.work(original.start().awaitReady(), Q);
+        finish(original);
+    }
+}
