@@ -2,6 +2,7 @@ package io.jumpmq.app;
 
 import io.jumpmq.app.cluster.ClusterMembership;
 import io.jumpmq.app.cluster.ContactProbe;
+import io.jumpmq.app.cluster.ExcludedException;
 import io.jumpmq.app.cluster.Membership;
 import io.jumpmq.app.cluster.RouterMembership;
 import io.jumpmq.app.plugins.Plugins;
@@ -228,7 +229,7 @@ final class BrokerRecovery {
         }
         if (settings.cluster != null && changes > 0) {
             report.at("checking the versions of the other cluster nodes");
-            ContactProbe.requireNoSnapshot(
+            ContactProbe.requireRecentPeers(
                     settings.cluster,
                     settings.nodeName,
                     broker.incarnation().node(),
@@ -255,8 +256,8 @@ final class BrokerRecovery {
             return false;
         }
         if (catalog.cluster().hasLost(self)) {
-            throw new IllegalArgumentException(settings.dataDirectory
-                    + " belongs to a node that left its cluster or was removed from it: use an empty --data-dir");
+            throw new IllegalArgumentException(ExcludedException.forgotten(String.valueOf(settings.dataDirectory))
+                    .getMessage());
         }
         boolean isToJoin = !isMember && !settings.cluster.discovery().mayFound();
         if (isToJoin && !catalog.vhosts().isEmpty()) {

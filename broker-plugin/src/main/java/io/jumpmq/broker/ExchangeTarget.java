@@ -1,6 +1,5 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Routing;
@@ -10,7 +9,6 @@ import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.dedup.Exemption;
-import io.jumpmq.broker.queue.dedup.MessageId;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -21,7 +19,6 @@ import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.broker.transfer.Transfer.Sending;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.value.AmqpException;
-import io.jumpmq.value.ReplyCode;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -86,7 +83,7 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
         firehose.from().countWork(found.steps());
         Route route = Route.of(broker.catalog().routingVersion(), found);
         Message keyed = withOwnKey(message, delivery.message(), found.queues());
-        return new QueueTarget.Routed(isCopy ? exempt(keyed, route, found.queues()) : keyed, route.targets());
+        return new QueueTarget.Routed(isCopy ? exempt(keyed, found.queues()) : keyed, route.targets());
     }
 
     /**
@@ -112,19 +109,8 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
         return message.exchange().equals(VirtualHost.DEFAULT_EXCHANGE) && vhost.queue(message.routingKeyText()) != null;
     }
 
-    private Message exempt(Message message, Route route, RouteBuffer<QueueRecord> targets) {
-        if (!anyMatch(targets, ExchangeTarget::mayDeduplicate)) {
-            return message;
-        } else if (broker.catalog().cluster().allKnow(ClusterRecord.EXEMPTIONS)) {
-            return Exemption.grant(message);
-        }
-        QueuePort[] ports = Route.queuesOf(route.targets());
-        if (publisher.idSources(ports).stream().anyMatch(source -> MessageId.of(message.header(), source) != null)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "a node of an earlier release could discard it as a duplicate: finish the upgrade first");
-        }
-        return message;
+    private static Message exempt(Message message, RouteBuffer<QueueRecord> targets) {
+        return anyMatch(targets, ExchangeTarget::mayDeduplicate) ? Exemption.grant(message) : message;
     }
 
     /** A delayed exchange's queue counts, because it routes the message again later. */

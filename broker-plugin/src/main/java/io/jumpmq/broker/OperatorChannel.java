@@ -169,17 +169,6 @@ public final class OperatorChannel {
         return done;
     }
 
-    /**
-     * Moves messages from a queue whose leader may run release 0.3.0 or older, and then cannot run the move. A later
-     * move can overtake this one.
-     */
-    public CompletableFuture<Move.Outcome> move(QueueRecord queue, Move move) {
-        CompletableFuture<Move.Outcome> done = new CompletableFuture<>();
-        Firehose firehose = firehose(move.vhost(), move.user());
-        onOwnerLoop(done, () -> new OperatorMove(firehose, queue, queue.port(), null, move, done).start());
-        return done;
-    }
-
     /** Completes the future once the queue has processed the settlements that were sent to it. */
     private <R> void end(Source queue, R result, CompletableFuture<R> done) {
         queue.port.stat(ownerLoop, stat -> done.complete(result));

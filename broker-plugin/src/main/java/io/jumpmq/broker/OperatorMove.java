@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OperatorMove implements Transfer.Listener {
     private final QueueRecord queue;
-    private final @Nullable MovePermit permit;
+    private final MovePermit permit;
     private final Move move;
     private final CompletableFuture<Move.Outcome> done;
     private final ChannelCounters counters;
@@ -33,13 +33,12 @@ final class OperatorMove implements Transfer.Listener {
      * Creates a move on the loop of {@code firehose}.
      *
      * @param source supplies the messages of {@code queue}
-     * @param permit null if the move does not run on the queue's leader
      */
     OperatorMove(
             Firehose firehose,
             QueueRecord queue,
             QueuePort source,
-            @Nullable MovePermit permit,
+            MovePermit permit,
             Move move,
             CompletableFuture<Move.Outcome> done) {
         Loop loop = firehose.from();
@@ -66,7 +65,7 @@ final class OperatorMove implements Transfer.Listener {
     }
 
     private boolean isLeaderChanging() {
-        return permit != null && !permit.isValid();
+        return !permit.isValid();
     }
 
     @Override
@@ -84,9 +83,7 @@ final class OperatorMove implements Transfer.Listener {
                     + " check its stuck keys and tenants";
         }
         boolean isInterrupted = (problem != null || stopped != null) && isLeaderChanging();
-        if (permit != null) {
-            permit.release();
-        }
+        permit.release();
         if (isInterrupted) {
             done.complete(new Move.Outcome(moved, Move.Outcome.LEADER_CHANGING.stopped()));
         } else if (problem == null) {

@@ -2,12 +2,10 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.decision.ElasticUpgrade;
 import io.jumpmq.broker.catalog.decision.OptionUpgrade;
-import io.jumpmq.broker.catalog.decision.OrderingRules;
 import io.jumpmq.broker.catalog.decision.RingUpgrade;
-import io.jumpmq.broker.catalog.decision.UnlimitedDeliveries;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.CatalogRecorder;
 import io.jumpmq.broker.catalog.log.RefusedCommandException;
@@ -270,13 +268,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private @Nullable Outcome outcomeAtOnce(Batch batch) {
         for (int i = 0; i < batch.commands().size(); i++) {
             try { // Refuse what older nodes cannot read, because they would stop following the log.
-                catalog().cluster().requireProposable(batch.commands().get(i));
-                ElasticUpgrade.requireProposable(batch.commands().get(i), catalog());
-                OrderingRules.requireProposable(batch.commands().get(i), catalog());
-                RingUpgrade.requireProposable(batch.commands().get(i), catalog());
-                OptionUpgrade.requireProposable(batch.commands().get(i), catalog());
-                UnlimitedDeliveries.requireKnown(
-                        batch.commands().get(i), catalog().cluster());
+                requireProposable(batch.commands().get(i));
             } catch (AmqpException e) {
                 return new Outcome.Refused(i, e);
             }
@@ -285,7 +277,21 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         if (refusal != null) {
             return confirmIfRedeclared(batch) ? new Outcome.Committed(List.of()) : refusal;
         }
+        if (!batch.user().isEmpty() && !catalog().cluster().allKnow(ClusterRecord.OLDEST_PEER)) {
+            return new Outcome.Refused(
+                    0,
+                    new AmqpException(
+                            ReplyCode.PRECONDITION_FAILED, "the cluster is finishing its upgrade: try again"));
+        }
         return isDiskFull() && !takesAway(batch, false) ? Outcome.noRoom() : null;
+    }
+
+    private void requireProposable(Command command) {
+        if (command instanceof Command.OfReplicas || command instanceof Command.MoveQueue) {
+            catalog().cluster().requireReplication();
+        }
+        RingUpgrade.requireProposable(command, catalog());
+        OptionUpgrade.requireProposable(command, catalog().cluster());
     }
 
     /** The refusal that a proposal gets now, unless it would change nothing; null if proposals are possible. */

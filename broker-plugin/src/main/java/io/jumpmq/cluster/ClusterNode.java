@@ -282,9 +282,14 @@ public final class ClusterNode {
         CompletableFuture<?> reported =
                 log.onLoop(() -> new RestartReport(wiring.incarnation, log, store, restore.isActive()).send());
         return reported.thenCompose(unused -> {
-            store.clearLostData();
-            return broker.commands().releaseEarlierIncarnations();
-        });
+                    store.clearLostData();
+                    return broker.commands().releaseEarlierIncarnations();
+                })
+                .thenRun(() -> {
+                    if (!log.catalog().cluster().allKnow(ClusterRecord.OLDEST_PEER)) {
+                        throw new IllegalStateException("the records of the members are not upgraded yet");
+                    }
+                });
     }
 
     /**
@@ -492,7 +497,7 @@ public final class ClusterNode {
         status.tick(others);
         voting.tick();
         status.updateView();
-        updateOwnRecord(cluster);
+        updateMembers(cluster);
         evictions.update();
         if (owners != null) {
             owners.releaseClosed();
@@ -517,19 +522,32 @@ public final class ClusterNode {
      * Proposes this node's member record again if its address, name, release or catalog version has changed. It also
      * does so when the cluster is ready to begin replicating queues, because replication is switched on as a side
      * effect of that {@code AdmitMember} command.
+     *
+     * <p>A member that is recorded with a release before 0.4.0 can return only after an upgrade. Its record is raised
+     * without it, so that its absence holds back no feature.
      */
-    private void updateOwnRecord(ClusterRecord cluster) {
+    private void updateMembers(ClusterRecord cluster) {
         Member recorded = cluster.member(self);
-        boolean isOutdated = !wiring.self.equals(recorded)
-                || cluster.versionOf(self) < ClusterRecord.CATALOG_VERSION
-                || log.catalog().isReplicationDue();
-        if (recorded != null && isOutdated && status.view().hasQuorum()) {
-            log.propose(new Command.AdmitMember(wiring.self, ClusterRecord.CATALOG_VERSION), true, outcome -> {
-                AmqpException failure = outcome.failure();
-                if (failure != null) {
-                    LOG.warn("Cannot update this node's member record to {}: {}", wiring.self, failure.getMessage());
-                }
-            });
+        if (recorded == null || !status.view().hasQuorum()) {
+            return;
         }
+        if (!wiring.self.equals(recorded)
+                || cluster.versionOf(self) < ClusterRecord.CATALOG_VERSION
+                || log.catalog().isReplicationDue()) {
+            record(wiring.self, ClusterRecord.CATALOG_VERSION);
+        } else {
+            cluster.members().stream()
+                    .filter(member -> cluster.versionOf(member.id()) < ClusterRecord.OLDEST_PEER)
+                    .forEach(member -> record(member, ClusterRecord.OLDEST_PEER));
+        }
+    }
+
+    private void record(Member member, int catalogVersion) {
+        log.propose(new Command.AdmitMember(member, catalogVersion), true, outcome -> {
+            AmqpException failure = outcome.failure();
+            if (failure != null && member.id().equals(self)) {
+                LOG.warn("Cannot update this node's member record to {}: {}", member, failure.getMessage());
+            }
+        });
     }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +28,7 @@ class RollingUpgradeIT {
     private static final String ELASTIC = "{\"arguments\": {\"x-queue-type\": \"elastic\"}, \"durable\": true}";
     private static final String WITH_TENANTS =
             "{\"arguments\": {\"x-elastic\": true, \"x-tenant-word\": 1}, \"durable\": true}";
-    private static final List<String> RELEASES = List.of("0.2.0", "0.3.0", "0.4.0", "0.5.0");
+    private static final List<String> RELEASES = List.of("0.4.0", "0.5.0");
     private static final int KEYS = 20;
 
     private final Path release = Path.of(System.getProperty("upgrade.from")).toAbsolutePath();
@@ -64,19 +63,12 @@ class RollingUpgradeIT {
             node.stop();
             node.use(null).start().awaitReady();
             if (node.equals(nodes.get(0))) {
-                if (RELEASES.indexOf(version) < RELEASES.indexOf("0.4.0")) { // An older leader would forget the pause.
-                    assertThat(node.status("PUT", "queues/%2F/" + quorum.get(0) + "/pause", "{}"))
-                            .isEqualTo(400);
-                } else {
-                    assertPausesWork(node, nodes.get(1));
-                    assertPausesWork(nodes.get(1), node);
-                }
+
+                assertPausesWork(node, nodes.get(1));
+                assertPausesWork(nodes.get(1), node);
             }
         }
         awaitService(nodes.get(0), loads);
-        if (version.equals("0.2.0")) {
-            assertRouterIsProtected(nodes.get(0), router);
-        }
         router.stop();
         router.use(null).startAsRouter(nodes.get(0)).awaitReady();
         awaitService(router, loads);
@@ -102,20 +94,6 @@ class RollingUpgradeIT {
         assertThat(leader.get(queue + "/tenants").findValuesAsText("tenant")).containsExactly("acme");
         assertThat(through.status("POST", queue + "/tenants/resume", tenant)).isEqualTo(200);
         assertThat(leader.get(queue + "/tenants").required("tenants")).isEmpty();
-    }
-
-    /**
-     * Asserts that declaring an elastic queue is refused while a router of 0.2.0, which could not read one, is still
-     * running.
-     */
-    private static void assertRouterIsProtected(NodeProcess node, NodeProcess router) {
-        NodeProcess.await("a refusal that names the router", () -> {
-            HttpResponse<String> answer = node.ask("PUT", "queues/%2F/elastic", ELASTIC);
-            assertThat(answer == null || answer.statusCode() / 100 != 2)
-                    .as("the queue is refused")
-                    .isTrue();
-            return answer != null && answer.body().contains("router '" + router.name + "'");
-        });
     }
 
     /**

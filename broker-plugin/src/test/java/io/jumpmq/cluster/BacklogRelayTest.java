@@ -5,7 +5,6 @@ import static io.jumpmq.simulation.SimulatedNode.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.metrics.QueueEvent;
 import java.io.IOException;
 import java.util.Map;
@@ -263,20 +262,5 @@ class BacklogRelayTest extends BacklogScenario {
         cancel();
 
         assertThat(ackAll(own)).containsExactly("x1", "x2");
-    }
-
-    @Test
-    void nothingIsRelayedOrMovedWhileANodeRunsAReleaseThatCannotRelay() throws IOException {
-        start("x1");
-        moveTo("c");
-        command(RingCommands.retire("a"));
-        RingClient own = consume("a");
-        addNodeOlderThan(RetirementRules.COMPLETE_VERSION);
-        RingClient consumer = consume("c");
-
-        own.close();
-
-        assertThat(obstacle()).contains("an earlier change of the ordered ring has not finished");
-        assertThat(consumer.held()).isEmpty();
     }
 }

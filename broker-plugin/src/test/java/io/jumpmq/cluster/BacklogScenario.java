@@ -5,7 +5,6 @@ import static io.jumpmq.cluster.RingClient.RING;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
-import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.QueueLeader;
@@ -14,7 +13,6 @@ import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.metrics.DropReason;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -62,12 +60,6 @@ abstract class BacklogScenario extends SimulatedRing {
     void declareDown() {
         NodeId self = node.broker().incarnation().node();
         apply(new Change.AvailabilityChanged(new NodeAvailability(1, List.of(self), List.of(), List.of())));
-    }
-
-    /** Tells the node that its cluster has a member that does not know this catalog version. */
-    void addNodeOlderThan(int catalogVersion) {
-        Member member = new Member(new NodeId(new UUID(0, 2)), "n2", "127.0.0.1", 1, "1");
-        apply(new Change.MemberPut(member, catalogVersion - 1));
     }
 
     private void apply(Change change) {

@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.Move;
 import io.jumpmq.broker.OperatorChannel;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
-import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
@@ -96,26 +94,6 @@ class OperatorMoveTest extends BacklogScenario {
     }
 
     @Test
-    void aMoveThatLosesItsQueueReportsWhatHasMovedAndFailsIfNothingHas() throws IOException {
-        start(Map.of(), Map.of());
-        QueueRecord source = node.vhost().queue("a");
-        Move move = new Move(node.vhost(), node.vhost().requireExchange(""), "b", 10, "guest", message -> null);
-        OperatorChannel operator = new OperatorChannel(node.broker());
-        node.stallDisk(500);
-        CompletableFuture<Move.Outcome> begun = operator.move(source, move);
-        run(100);
-
-        onLoop(loop -> leader().resign());
-        run(500);
-        CompletableFuture<Move.Outcome> later = operator.move(source, move);
-        run(100);
-
-        assertThat(begun.getNow(null).moved()).isOne();
-        assertThat(begun.getNow(null).stopped()).contains("cannot be reached");
-        assertThat(later).isCompletedExceptionally();
-    }
-
-    @Test
     void aLeaderThatResignsAsksForTheMoveToBeRepeated() throws IOException {
         start(Map.of(), Map.of());
         node.stallDisk(500);
@@ -150,18 +128,6 @@ class OperatorMoveTest extends BacklogScenario {
         assertThat(move(exchange, "b", 10)).isCompletedWithValue(new Move.Outcome(1, null));
 
         assertThat(drain("b")).containsExactly("m");
-    }
-
-    @Test
-    void itStopsIfANodeOfAnOlderReleaseCouldDiscardAMessageAsADuplicate() throws IOException {
-        declare(0, Map.of(), DEDUPLICATING);
-        publishAll("without an id");
-        publisher.publishWithId("k", "id");
-        addNodeOlderThan(ClusterRecord.EXEMPTIONS);
-
-        assertThat(move("b", 10).getNow(null).stopped()).endsWith("finish the upgrade first");
-
-        assertThat(drain("a")).containsExactly("id");
     }
 
     @Test

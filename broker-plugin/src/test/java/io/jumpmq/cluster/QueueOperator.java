@@ -280,14 +280,17 @@ final class QueueOperator {
 
     void moveToRing(ClusteredNode node, String name) {
         QueueRecord queue = record(node, name);
-        if (queue != null) {
+        QueueLeader leader = queue == null
+                ? null
+                : broker(node).queues().localQueue(queue.site().id());
+        if (leader != null) {
             cluster.trace("move messages of " + name);
             VirtualHost vhost = node.broker().vhost();
             Move move = new Move(vhost, vhost.requireExchange(RingClient.RING), null, 5, "guest", message -> {
                 jobs.moved(new String(message.body(), UTF_8));
                 return null;
             });
-            var unused = new OperatorChannel(broker(node)).move(queue, move);
+            var unused = new OperatorChannel(broker(node)).move(queue, leader, move);
         }
     }
 }

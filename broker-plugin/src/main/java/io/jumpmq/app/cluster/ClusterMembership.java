@@ -288,7 +288,7 @@ public final class ClusterMembership implements Membership {
 
     @SuppressWarnings("FutureReturnValueIgnored") // The futures may never complete.
     private void whenExcludedFor(Consumer<ExcludedException> listener) {
-        node.forgotten().thenRun(() -> listener.accept(ExcludedException.forgotten()));
+        node.forgotten().thenRun(() -> listener.accept(ExcludedException.forgotten(directory.toString())));
         links.isCopy().thenRun(() -> listener.accept(ExcludedException.copy(directory.toString())));
     }
 

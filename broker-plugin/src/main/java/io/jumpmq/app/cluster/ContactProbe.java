@@ -28,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  * the broker may be stopped or belong to another cluster.
  */
 public final class ContactProbe implements LaneHandler {
-    /** The catalog version of release 0.2.0. */
-    private static final int OLDEST_PEER = 5;
 
     private final CompletableFuture<NodeId> peer = new CompletableFuture<>();
 
@@ -57,16 +55,16 @@ public final class ContactProbe implements LaneHandler {
     }
 
     /**
-     * Checks that no other node of the cluster runs a development snapshot from before release 0.2.0. A node that does
+     * Checks that no other node of the cluster runs a release before 0.4.0. A node that does
      * not answer passes this check; if it is too old, its link is refused later.
      *
      * @param cluster the cluster as this node's data directory records it
-     * @throws IllegalArgumentException if a node runs such a snapshot
+     * @throws IllegalArgumentException if a node runs such a release
      */
-    public static void requireNoSnapshot(ClusterSettings settings, String name, NodeId self, ClusterRecord cluster)
+    public static void requireRecentPeers(ClusterSettings settings, String name, NodeId self, ClusterRecord cluster)
             throws IOException {
         Change.ClusterFounded founded = cluster.founded();
-        if (founded != null && cluster.allKnow(OLDEST_PEER)) {
+        if (founded != null && cluster.allKnow(ClusterRecord.OLDEST_PEER)) {
             return;
         }
         List<InetSocketAddress> contacts =

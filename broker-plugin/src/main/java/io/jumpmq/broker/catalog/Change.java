@@ -242,7 +242,7 @@ public sealed interface Change {
      * Replaces all that operators have set for the members and the tenants of an elastic queue.
      *
      * @param id the queue's id, which distinguishes these overrides from those of an earlier queue of the same name
-     * @param tenants a router of release 0.3.0 ignores this field, which routing does not need
+     *
      */
     record OverridesSet(String vhost, String name, long id, List<MemberWeight> weights, List<TenantOverride> tenants)
             implements Change {

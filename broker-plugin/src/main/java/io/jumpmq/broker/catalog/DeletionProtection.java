@@ -22,12 +22,8 @@ public final class DeletionProtection {
         }
     }
 
-    public static boolean isSupported(ClusterRecord cluster) {
-        return cluster.allKnow(VERSION);
-    }
-
     public static void requireSupported(ClusterRecord cluster) {
-        if (!isSupported(cluster)) {
+        if (!cluster.allKnow(VERSION)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "deletion protection is not supported by all nodes of the cluster: finish the upgrade first");

@@ -36,14 +36,6 @@ public final class PlacementTag {
         }
     }
 
-    static void requireProposable(Policy policy, ClusterRecord cluster) {
-        if (isIn(policy) && !cluster.allKnow(ClusterRecord.ZONES)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    POLICY_KEY + " is not supported by all nodes of the cluster: finish the upgrade first");
-        }
-    }
-
     /**
      * Refuses to admit a node that does not support placement tags if a policy sets one. Comparing catalog versions is
      * not enough: a cluster founded from a standalone node starts at a low version, but keeps that node's policies.

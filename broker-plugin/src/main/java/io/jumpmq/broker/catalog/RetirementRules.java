@@ -221,20 +221,6 @@ public final class RetirementRules {
     }
 
     /**
-     * Refuses a retirement command, or a policy with the key {@code retire-after}, before it enters the cluster's log,
-     * if an older member could not read it.
-     */
-    public static void requireProposable(Command command, ClusterRecord cluster) {
-        boolean isNew = command instanceof Command.OfRetirement
-                || (command instanceof Command.SetPolicy set && isNamedIn(set.policy()));
-        if (isNew && !cluster.allKnow(VERSION)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "retiring a queue is not supported by all nodes of the cluster: finish the upgrade first");
-        }
-    }
-
-    /**
      * Whether a node of this catalog version must not join, because it would misread a retirement or a policy with the
      * key {@code retire-after}.
      */
@@ -248,7 +234,7 @@ public final class RetirementRules {
     }
 
     /** Whether a policy has the key {@code retire-after}. */
-    public static boolean isNamedIn(Policy policy) {
+    private static boolean isNamedIn(Policy policy) {
         return policy.definition().containsKey(RingSettings.RETIRE_AFTER);
     }
 

@@ -212,7 +212,7 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
         return new ShovelKeys(value).newerPart();
     }
 
-    static void requireSupported(ClusterRecord cluster) {
+    private static void requireSupported(ClusterRecord cluster) {
         if (!cluster.allKnow(VERSION)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,

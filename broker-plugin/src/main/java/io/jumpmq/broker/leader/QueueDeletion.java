@@ -1,7 +1,6 @@
 package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -292,7 +291,7 @@ final class QueueDeletion {
                 .map(RingWait::exchange)
                 .distinct()
                 .forEach(ring -> context.queues().report(queue, new QueueEvent.DeliveriesOvertaken(ring)));
-        if (!ringWaits.isEmpty() && context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
+        if (!ringWaits.isEmpty()) {
             Command record = new Command.RecordLostOrder(queue.vhost(), ringWaits, LostOrder.Cause.DELETED);
             context.commands().submit(ownerLoop, record, "", false, outcome -> {});
         }

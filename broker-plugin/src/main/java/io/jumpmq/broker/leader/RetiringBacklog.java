@@ -2,7 +2,6 @@ package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.Retirement;
-import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.queue.MessageQueue;
@@ -77,7 +76,7 @@ final class RetiringBacklog {
 
     private Way wayOf(Retirement retirement, ConsistentHashRouter ring) {
         if (isAwaited()) {
-            return core.figures().consumers() == 0 && mayRelay() ? Way.RELAY : Way.CONSUMERS;
+            return core.figures().consumers() == 0 ? Way.RELAY : Way.CONSUMERS;
         }
         // A queue that has left the emptied ring with a wait may still have moved messages, which must be processed
         // first.
@@ -93,10 +92,6 @@ final class RetiringBacklog {
                 .max()
                 .stream()
                 .anyMatch(barrier -> barrier > core.oldestPosition());
-    }
-
-    private boolean mayRelay() {
-        return leader.node().commands().catalog().cluster().allKnow(RetirementRules.COMPLETE_VERSION);
     }
 
     /** See {@link BacklogDrain#fetch}. */

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.leader;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.RingWaits;
@@ -106,7 +105,7 @@ final class RingGate {
             gate.moveTo(next, core.oldestPosition(), loop.nowMillis());
             hasMoved = true;
         }
-        if (hasMoved && context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
+        if (hasMoved) {
             hasMoved = false;
             core.states().save(StateSlot.GATE, gate.encode());
         }

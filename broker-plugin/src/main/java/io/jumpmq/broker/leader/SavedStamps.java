@@ -1,6 +1,5 @@
 package io.jumpmq.broker.leader;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
@@ -98,9 +97,7 @@ final class SavedStamps {
 
     private void save() {
         ReplicaSet set = queue.replicas();
-        if (set != null
-                && set.replicas().size() > 1
-                && context.commands().catalog().cluster().allKnow(ClusterRecord.SAVED_STAMPS)) {
+        if (set != null && set.replicas().size() > 1) {
             core.states().saveTransient(StateSlot.STAMPS, encode(updatedEntries()));
         }
         unsaved.clear();

@@ -1,7 +1,6 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -97,9 +96,7 @@ public final class RingWaitTimeouts {
                 .mapToLong(RingWait::epoch)
                 .reduce(first.epoch(), Math::max);
         boolean isUnreachable = obstacle == Obstacle.UNREACHABLE;
-        Command command = context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)
-                ? new Command.TimeOutWaits(vhost.name(), losing.id(), last, isUnreachable, endsChain)
-                : new Command.EndWaits(vhost.name(), losing.id(), last);
+        Command command = new Command.TimeOutWaits(vhost.name(), losing.id(), last, isUnreachable, endsChain);
         propose(command, changes -> {
             QueueEvent event = endsChain
                     ? new QueueEvent.ChainTimedOut(first.exchange(), first.queue(), isUnreachable)

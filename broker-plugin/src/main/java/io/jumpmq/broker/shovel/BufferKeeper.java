@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Restores the {@linkplain ShovelBuffer buffers} of this node's shovels, whatever their destinations do. It covers what
- * the catalog does not do by itself: a buffer that a revert or a retirement has taken off its ring, a login with a token, and a cluster
- * with older nodes. If it fails, the shovel's worker tries again and reports the reason. Use it on the catalog's loop.
+ * the catalog does not do by itself: a buffer that a revert or a retirement has taken off its ring, and a login with a token. If it fails, the shovel's worker tries again and reports the reason. Use it on the catalog's loop.
  */
 final class BufferKeeper {
     private final Broker broker;

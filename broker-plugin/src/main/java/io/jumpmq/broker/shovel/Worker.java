@@ -241,7 +241,7 @@ final class Worker implements Transfer.Listener {
     }
 
     private void recordOffset(long offset, Consumer<Boolean> done) {
-        if (isDeleted || !Shovel.recordsOffsets(broker.catalog().cluster())) {
+        if (isDeleted) {
             done.accept(false);
         } else {
             Command record = new Command.RecordShovelOffset(shovel, offset);

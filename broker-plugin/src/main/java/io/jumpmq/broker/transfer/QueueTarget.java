@@ -1,8 +1,6 @@
 package io.jumpmq.broker.transfer;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.ClusterRecord;
-import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.fence.RouteSource;
@@ -138,7 +136,7 @@ public final class QueueTarget implements Transfer.Target {
             return Sending.SENT;
         }
         QueuePort[] queues = Route.queuesOf(targets);
-        if (mustWaitForOlderNode(queues) || (pacing != null && !pacing.admit(routed.message(), queues))) {
+        if (pacing != null && !pacing.admit(routed.message(), queues)) {
             return Sending.BLOCKED;
         }
         if (!failedQueues.isEmpty()) {
@@ -149,23 +147,6 @@ public final class QueueTarget implements Transfer.Target {
         sender.sending(routed.message(), queues);
         new Attempt(targets, answer).publish(routed.message(), index, availability);
         return Sending.SENT;
-    }
-
-    /**
-     * Whether a message must wait because a node of release 0.3.0 or older may lead its queue. Such a leader can refuse
-     * one message and accept the next.
-     */
-    private boolean mustWaitForOlderNode(QueuePort[] queues) {
-        if (inFlight.isEmpty() || catalog.cluster().allKnow(ClusterRecord.ORDERED_TRANSFERS)) {
-            return false;
-        }
-        for (QueuePort port : queues) {
-            QueueRecord queue = vhost.queue(port.name());
-            if (queue == null || queue.settings().mayRefuse()) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** Whether the loop's turn is used up. If so, the transfer resumes in a turn of its own. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param followsLog false while the sender cannot apply the log or act on it, so that it must lead no queue
  * @param leader the catalog's leader; null if the sender knows none
  * @param extensionMillis how much the receiver should extend the sender's heartbeat timeout, because the sender has
- *     stalled lately. Release 0.2.0 neither sends nor reads this
+ *     stalled lately
  */
 public record Heartbeat(
         List<Incarnation> lost,
@@ -38,11 +38,7 @@ public record Heartbeat(
     public static Heartbeat read(ByteBuf in) {
         List<Incarnation> lost = Wire.readList(in, from -> new Incarnation(readNode(from), from.readLong()));
         return new Heartbeat(
-                lost,
-                in.readLong(),
-                in.readBoolean(),
-                in.readBoolean() ? readNode(in) : null,
-                in.isReadable() ? in.readLong() : 0);
+                lost, in.readLong(), in.readBoolean(), in.readBoolean() ? readNode(in) : null, in.readLong());
     }
 
     private static NodeId readNode(ByteBuf in) {

@@ -10,6 +10,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,11 +25,8 @@ final class Handshake {
     static final int MAX_FRAME_BYTES = 4 << 10;
     static final int NONCE_BYTES = 32;
 
-    /**
-     * The version string that all releases before 0.2.0 report. This release no longer supports their protocols for
-     * access to remote queues.
-     */
-    private static final String SNAPSHOT = "0.1.0-SNAPSHOT";
+    /** The versions before 0.4.0, which cannot share a cluster with this release. */
+    private static final Pattern TOO_OLD = Pattern.compile("0\\.[123]\\..*");
 
     /** The role of the node that proves that it knows the secret: the connecting or the accepting node. */
     enum Part {
@@ -138,12 +136,14 @@ final class Handshake {
                                             + " If one cluster has replaced the other, 'jumpmq store recover' gives access to"
                                             + " the messages of a former node"));
         }
-        if (peer.version().equals(SNAPSHOT)) {
+        if (TOO_OLD.matcher(peer.version()).matches()) {
             throw new LinkException(
                     Refusal.INCOMPATIBLE_VERSION,
-                    "'" + peer.name() + "' runs JumpMQ " + SNAPSHOT + ", which cannot share a cluster with version "
+                    "'" + peer.name() + "' runs JumpMQ " + peer.version()
+                            + ", which cannot share a cluster with version "
                             + self.version() + " on '" + self.name()
-                            + "': stop all nodes and routers and upgrade them together, or upgrade each one to 0.2.0 first");
+                            + "': stop all nodes and routers and upgrade them together, or first upgrade each one to "
+                            + (peer.version().startsWith("0.1.") ? "0.2.0, and then to " : "") + "0.5.0");
         }
     }
 

@@ -40,14 +40,10 @@ record Numbers<E extends Enum<E>>(List<E> values) {
      */
     static final int CONCURRENCY = 4;
 
-    /** The protocol version of release 0.2.0, the oldest that can connect. */
-    static final int OLDEST_PROTOCOL = 4;
+    /** The protocol version of release 0.4.0, the oldest that can connect. */
+    static final int OLDEST_PROTOCOL = 6;
 
-    /**
-     * The current protocol version. Version 5 adds three codes for departures. A leader of that
-     * version blames every delivery with the first code, and never one with the second. Version 6 adds {@code TIMEOUT}, {@code BUSY_DEPARTURE}, the
-     * availability version to the publishes of transfers, and {@link Order#RELAY}. Version 7 adds {@link Order#REQUEST}.
-     */
+    /** The current protocol version, which adds {@link Order#REQUEST}. */
     static final int PROTOCOL = 7;
 
     // The values of an answer's first byte.
@@ -68,7 +64,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.PURGE,
             Order.STAT,
             Order.TOUCH,
-            Order.FIGURES,
+            Order.RETIRED,
             Order.REPLY,
             Order.ANNOTATE,
             Order.IS_AWAITED,
@@ -88,7 +84,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.REQUEST));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
-            Report.HAVE,
+            Report.RETIRED,
             Report.RETIRED,
             Report.CONGESTION,
             Report.DELIVERY,

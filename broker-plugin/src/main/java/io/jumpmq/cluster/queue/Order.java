@@ -22,8 +22,6 @@ enum Order {
     REPLY,
     /** Asks whether a direct reply address has a consumer. */
     IS_AWAITED,
-    /** Asks for a queue's statistics once. Only release 0.2.0 sends it, on a lane that has just opened. */
-    FIGURES,
     /**
      * Like {@link #CLOSE}, for consumers that the broker has disconnected, as when a link breaks or a node shuts down.
      */

@@ -129,7 +129,7 @@ final class OriginLane implements LaneHandler {
 
     void publish(long queue, NumberedPublish publish) {
         mayLag = true;
-        publishes.write(begin(Order.ENQUEUE, queue), publish, peerVersion);
+        publishes.write(begin(Order.ENQUEUE, queue), publish);
         outbox.end();
     }
 
@@ -328,19 +328,9 @@ final class OriginLane implements LaneHandler {
 
     void settle(long queue, Settlement how, List<Delivery> settled) {
         ByteBuf out = begin(Order.SETTLE, 0);
-        Numbers.SETTLEMENTS.write(out, forPeer(how));
+        Numbers.SETTLEMENTS.write(out, how);
         writeDeliveries(out, queue, settled);
         outbox.end();
-    }
-
-    /** Replaces a kind of settlement that the leader's version does not know with the nearest one that it does. */
-    private Settlement forPeer(Settlement how) {
-        return switch (how) {
-            case DEPARTURE, SHARED_DEPARTURE -> peerVersion >= 5 ? how : Settlement.RELEASE;
-            case BUSY_DEPARTURE -> peerVersion >= 6 ? how : forPeer(Settlement.DEPARTURE);
-            case TIMEOUT -> peerVersion >= 6 ? how : Settlement.NACK;
-            case ACK, REJECT, REQUEUE, RELEASE, DEFER, NACK, RETURN -> how;
-        };
     }
 
     private void endRound() {
@@ -425,7 +415,7 @@ final class OriginLane implements LaneHandler {
     public void opened(Lane opened) {
         if (link.opened(this)) {
             lane = opened;
-            // The version must precede all requests, because a leader of release 0.2.0 uses it to choose its encodings.
+
             opened.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
             consumers.forEach(this::sendConcurrency);
             outbox.open(opened);
@@ -447,7 +437,7 @@ final class OriginLane implements LaneHandler {
             long subject = in.readLong();
             switch (report) {
                 case OUTCOMES -> OutcomeRun.read(in, ledgers.get(subject));
-                case HAVE -> in.skipBytes(Long.BYTES);
+
                 case CONGESTION -> link.onAlarm(Wire.readString(in));
                 case ANSWER -> requests.complete(subject, in);
                 case FIGURES -> peer.figures(subject, FiguresCodec.read(in));

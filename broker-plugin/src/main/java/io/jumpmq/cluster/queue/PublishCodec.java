@@ -27,12 +27,11 @@ final class PublishCodec {
 
     private PublishCodec() {}
 
-    /** @param protocol the protocol version of the receiving node */
-    static void write(ByteBuf out, NumberedPublish publish, MessageWriter messages, int protocol) {
+    static void write(ByteBuf out, NumberedPublish publish, MessageWriter messages) {
         Publication publication = publish.publication();
         RouteVersion route = publication.route();
         boolean isRouted = !route.equals(RouteVersion.NONE);
-        boolean isFenced = route.availability() != RouteVersion.CURRENT && protocol >= 6;
+        boolean isFenced = route.availability() != RouteVersion.CURRENT;
         out.writeLong(publish.number())
                 .writeByte((publish.resent() ? RESENT : 0)
                         | (isRouted ? ROUTED : 0)

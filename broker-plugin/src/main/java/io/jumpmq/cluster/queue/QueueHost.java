@@ -137,7 +137,8 @@ final class QueueHost implements LaneHandler {
     public boolean extended(int extension, ByteBuf content) {
         switch (extension) {
             case Numbers.HELLO -> {
-                // The origin's version does not matter, because a leader sends nothing that release 0.2.0 cannot read.
+                // The origin's version does not matter, because a leader sends nothing that an older origin cannot
+                // read.
             }
             case Numbers.CONCURRENCY -> deliveries.expectConsumer(content.readLong(), content.readUnsignedShort());
             default -> {
@@ -329,7 +330,7 @@ final class QueueHost implements LaneHandler {
             case REPLY -> publishes.reply(in);
             case IS_AWAITED -> publishes.isAwaited(in);
             case TOUCH -> queue(id).touch(loop);
-            case FIGURES -> figures.send(id);
+
             case WATCH -> figures.watch(id);
             case UNWATCH -> figures.unwatch(id);
             case RESUME -> resume(id, in);

@@ -7,11 +7,6 @@ package io.jumpmq.cluster.queue;
 enum Report {
     /** Stands for the codes that are no longer in use. */
     RETIRED,
-    /**
-     * Reports how many publishes have arrived. Only release 0.2.0 sends it. It is skipped, because {@link
-     * Numbers#RECEIVED} has the same information.
-     */
-    HAVE,
     /** The text of the node's resource alarm; empty when it ends. */
     CONGESTION,
     SUBSCRIBED,

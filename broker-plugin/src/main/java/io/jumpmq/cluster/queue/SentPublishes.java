@@ -31,9 +31,9 @@ final class SentPublishes {
         this.loop = loop;
     }
 
-    void write(ByteBuf out, NumberedPublish publish, int protocol) {
+    void write(ByteBuf out, NumberedPublish publish) {
         int start = out.writerIndex();
-        PublishCodec.write(out, publish, writer, protocol);
+        PublishCodec.write(out, publish, writer);
         count(out.writerIndex() - start);
         sentNumber++;
     }

@@ -46,17 +46,12 @@ final class WatchedFigures {
 
     void watch(long queue) {
         sent.put(queue, Unpooled.EMPTY_BUFFER);
-        send(queue);
+        sendIfChanged(queue, Unpooled.EMPTY_BUFFER);
         schedule();
     }
 
     void unwatch(long queue) {
         sent.remove(queue);
-    }
-
-    /** Answers an {@link Order#FIGURES}. */
-    void send(long queue) {
-        sendIfChanged(queue, Unpooled.EMPTY_BUFFER);
     }
 
     void close() {

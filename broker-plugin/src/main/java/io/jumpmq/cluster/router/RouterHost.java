@@ -3,7 +3,6 @@ package io.jumpmq.cluster.router;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Load;
 import io.jumpmq.broker.Routers;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
@@ -21,7 +20,6 @@ import io.jumpmq.gossip.Member;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,11 +87,8 @@ public final class RouterHost implements Routers, AutoCloseable {
         ByteBuf out = Unpooled.buffer();
         if (request[0] == UplinkCodec.REPORTS) {
             Wire.writeList(out, reports(), Report::write);
-        } else if (broker.catalog().cluster().allKnow(ClusterRecord.REPLICATION)) {
-            Wire.writeList(Wire.writeUuid(out, clusterId), cluster.members(), UplinkCodec.NODE::write);
         } else {
-            return CompletableFuture.failedFuture(
-                    new IOException("some nodes run an older release: finish their upgrade"));
+            Wire.writeList(Wire.writeUuid(out, clusterId), cluster.members(), UplinkCodec.NODE::write);
         }
         return CompletableFuture.completedFuture(ByteBufUtil.getBytes(out));
     }

@@ -25,7 +25,6 @@ import java.util.function.Supplier;
  * retries, resumes or skips them. A {@link KeySearch} narrows the list, a retry and a resume. A skip names each message, so that it takes none that the operator has not seen.
  */
 final class BulkKeyResources {
-    private static final String FEATURE = "acting on all stuck keys";
 
     /** The most messages that one request skips. */
     private static final int MAX_SKIPPED = 100;
@@ -45,11 +44,11 @@ final class BulkKeyResources {
             String name = "stuck/" + action.name().toLowerCase(Locale.ROOT);
             routes.get(
                             KeyResources.KEYS + name,
-                            leaders.recentRoute(name + "/preview", FEATURE, (call, queue) -> list(call, queue, action)))
+                            leaders.route(name + "/preview", (call, queue) -> list(call, queue, action)))
                     .post(
                             KeyResources.KEYS + name,
                             QueueSelection::requireChangeable,
-                            leaders.recentRoute(name, FEATURE, (call, queue) -> act(call, queue, action)));
+                            leaders.route(name, (call, queue) -> act(call, queue, action)));
         }
     }
 

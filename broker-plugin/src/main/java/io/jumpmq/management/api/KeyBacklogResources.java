@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * keeps no state, and messages that are published meanwhile are left out.
  */
 final class KeyBacklogResources {
-    private static final String FEATURE = "acting on a key's whole backlog";
     private static final long ABSENT = -1;
     private static final int DEFAULT_COUNT = 100;
     private static final int MAX_COUNT = 1_000;
@@ -41,15 +40,15 @@ final class KeyBacklogResources {
     }
 
     void addTo(Routes routes) {
-        routes.get(KeyResources.KEYS + "messages", leaders.recentRoute("keys/messages", FEATURE, this::messages))
+        routes.get(KeyResources.KEYS + "messages", leaders.route("keys/messages", this::messages))
                 .post(
                         KeyResources.KEYS + "purge",
                         QueueSelection::requireReadable,
-                        leaders.recentRoute("keys/purge", FEATURE, this::purgeKey))
+                        leaders.route("keys/purge", this::purgeKey))
                 .post(
                         TenantResources.TENANTS + "/purge",
                         QueueSelection::requireReadable,
-                        leaders.recentRoute("tenants/purge", "purging a tenant", this::purgeTenant));
+                        leaders.route("tenants/purge", this::purgeTenant));
     }
 
     private Answer messages(Call call, QueueRecord queue) {

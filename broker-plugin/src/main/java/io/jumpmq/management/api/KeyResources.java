@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /queues/VHOST/NAME/keys}: lists stuck keys, and retries, pauses, resumes and skips one. */
@@ -43,22 +42,13 @@ final class KeyResources {
     }
 
     void addTo(Routes routes) {
-        Function<Call, Answer> stuck = leaders.route("keys/stuck", this::stuck);
-        routes.get(KEYS + "stuck", call -> {
-            if (call.query(KeySearch.NAME) != null || call.query("offset") != null) {
-                leaders.requireUpgraded("searching and paging stuck keys");
-            }
-            return stuck.apply(call);
-        });
+        routes.get(KEYS + "stuck", leaders.route("keys/stuck", this::stuck));
         for (Action action : Action.values()) {
             String verb = action.name().toLowerCase(Locale.ROOT);
-            Function<Call, Answer> onLeader = leaders.route("keys/" + verb, (call, queue) -> act(call, queue, action));
-            routes.post(KEYS + verb, QueueSelection::requireChangeable, call -> {
-                if (action == Action.PAUSE && call.json().has(PauseResources.DURATION)) {
-                    leaders.requireUpgraded("a pause with a duration");
-                }
-                return onLeader.apply(call);
-            });
+            routes.post(
+                    KEYS + verb,
+                    QueueSelection::requireChangeable,
+                    leaders.route("keys/" + verb, (call, queue) -> act(call, queue, action)));
         }
     }
 

@@ -39,9 +39,6 @@ final class LeaderRequests {
     /** A batch's time limit, well below the time that a forwarding node waits for the response. */
     private static final long BATCH_MILLIS = 1_000;
 
-    /** The first catalog version whose nodes can pause a queue, and act on many keys or messages at once. */
-    static final int QUEUE_OPERATIONS = 7;
-
     private final Node node;
     private final ScatterGather gathering;
 
@@ -83,20 +80,6 @@ final class LeaderRequests {
         };
     }
 
-    /**
-     * As {@link #route}, for a handler that nodes of release 0.3.0 lack. The request is refused while the cluster has
-     * such a node, since that node may lead the queue now or later.
-     *
-     * @param feature names the request in the refusal
-     */
-    Function<Call, Answer> recentRoute(String name, String feature, BiFunction<Call, QueueRecord, Answer> handler) {
-        Function<Call, Answer> route = route(name, handler);
-        return call -> {
-            requireUpgraded(feature);
-            return route.apply(call);
-        };
-    }
-
     /** Refuses a feature while the queue's leader runs a release that does not know this catalog version. */
     void requireLeaderKnows(int catalogVersion, String feature, Call call) {
         ClusterRecord cluster = node.broker().catalog().cluster();
@@ -106,14 +89,6 @@ final class LeaderRequests {
                 && !leader.equals(node.cluster().self())) {
             throw HttpError.badRequest(
                     feature + " is not supported by the node that leads the queue: finish the upgrade first");
-        }
-    }
-
-    /** Refuses a feature while the cluster has a node of release 0.3.0 or earlier. */
-    void requireUpgraded(String feature) {
-        if (!node.broker().catalog().cluster().allKnow(QUEUE_OPERATIONS)) {
-            throw HttpError.badRequest(
-                    feature + " is not supported by all nodes of the cluster: finish the upgrade first");
         }
     }
 

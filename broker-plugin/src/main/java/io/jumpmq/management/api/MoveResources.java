@@ -3,7 +3,6 @@ package io.jumpmq.management.api;
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.Move;
 import io.jumpmq.broker.OperatorChannel;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingWait;
@@ -21,7 +20,6 @@ import io.jumpmq.value.ShortString;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -47,25 +45,20 @@ final class MoveResources {
                 "/queues/{vhost}/{name}/move",
                 call -> call.require(call.vhost(), Operation.READ, "queue", call.at("name")),
                 call -> {
-                    QueueRecord queue = QueueResources.queue(call, call.vhost(), Operation.READ);
+                    QueueResources.queue(call, call.vhost(), Operation.READ);
                     parse(call); // Refuse a bad request here, where the user's permissions are current.
-                    return call.broker().catalog().cluster().allKnow(ClusterRecord.ORDERED_TRANSFERS)
-                            ? onLeader.apply(call)
-                            : run(call, queue, move -> channel.move(queue, move));
+                    return onLeader.apply(call);
                 });
     }
 
     private Answer runOnLeader(Call call, QueueRecord queue) {
         QueueLeader leader = leaders.leaderOf(queue);
-        return run(call, queue, move -> channel.move(queue, leader, move));
-    }
 
-    private static Answer run(Call call, QueueRecord queue, Function<Move, CompletableFuture<Move.Outcome>> start) {
         Move move = parse(call);
         List<RingWait> awaited = move.vhost().ringWaits().awaitedOf(queue.id());
-        Move.Outcome outcome = Call.await(start.apply(move));
+        Move.Outcome outcome = Call.await(channel.move(queue, leader, move));
         if (outcome.equals(Move.Outcome.UNROUTABLE)) { // This node may not have heard of the queue or its binding yet.
-            outcome = Call.await(start.apply(parse(call.caughtUp())));
+            outcome = Call.await(channel.move(queue, leader, parse(call.caughtUp())));
         }
         if (outcome.equals(Move.Outcome.BUSY)) {
             throw new HttpError(409, "busy", "another move of " + queue + " is in progress: try again when it ends");

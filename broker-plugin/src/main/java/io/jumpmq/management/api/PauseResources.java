@@ -24,8 +24,8 @@ final class PauseResources {
     }
 
     void addTo(Routes routes) {
-        Function<Call, Answer> pause = leaders.recentRoute("pause", "pausing a queue", this::pause);
-        Function<Call, Answer> resume = leaders.recentRoute("resume", "resuming a queue", this::resume);
+        Function<Call, Answer> pause = leaders.route("pause", this::pause);
+        Function<Call, Answer> resume = leaders.route("resume", this::resume);
         routes.put("/queues/{vhost}/{name}/pause", QueueSelection::requireChangeable, pause)
                 .put("/queues/{vhost}/{name}/resume", QueueSelection::requireChangeable, resume);
     }

@@ -1,6 +1,5 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -166,12 +165,11 @@ final class RingOrderResources {
                         + " moved keys may be processed out of order",
                 call.user().name(),
                 queue);
-        if (call.broker().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
-            // The messages have moved, so the request succeeds even if the catalog cannot record this.
-            var unused = call.broker()
-                    .commands()
-                    .administer(List.of(new Command.RecordLostOrder(queue.vhost(), awaited, LostOrder.Cause.MOVED)));
-        }
+
+        // The messages have moved, so the request succeeds even if the catalog cannot record this.
+        var unused = call.broker()
+                .commands()
+                .administer(List.of(new Command.RecordLostOrder(queue.vhost(), awaited, LostOrder.Cause.MOVED)));
     }
 
     /**

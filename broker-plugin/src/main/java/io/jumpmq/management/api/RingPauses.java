@@ -1,7 +1,6 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -131,9 +130,6 @@ final class RingPauses {
             }
         }
         keys.sort(Comparator.comparing(key -> !Boolean.TRUE.equals(key.get("left_behind"))));
-        if (!node.broker().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
-            return new Survey(keys, List.of()); // A node of an earlier release does not report which queues answered.
-        }
         ReplicaHealth health = new ReplicaHealth(node);
         return new Survey(
                 keys,

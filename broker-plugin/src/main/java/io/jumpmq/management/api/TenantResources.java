@@ -38,7 +38,7 @@ final class TenantResources {
 
     void addTo(Routes routes) {
         leaders.route(END_BACK_OFF, this::endBackOff);
-        routes.get(TENANTS, leaders.recentRoute(LISTING, "listing tenants", this::list))
+        routes.get(TENANTS, leaders.route(LISTING, this::list))
                 .put(TENANTS + "/overrides", QueueSelection::requireChangeable, this::override)
                 .post(TENANTS + "/pause", QueueSelection::requireChangeable, this::pause)
                 .post(TENANTS + "/resume", QueueSelection::requireChangeable, this::resume);
@@ -127,8 +127,7 @@ final class TenantResources {
     }
 
     /**
-     * Stores overrides in the catalog, and waits until the queue's leader has applied them. A router must check the
-     * upgrade itself, because an older node could not even read its command.
+     * Stores overrides in the catalog, and waits until the queue's leader has applied them.
      *
      * @param route the request about a tenant that the leader then answers
      */
@@ -138,7 +137,7 @@ final class TenantResources {
             String route,
             BiFunction<Call, QueueRecord, Answer> handler,
             String tenant) {
-        leaders.requireUpgraded("overriding or pausing a tenant");
+
         QueueRecord queue = QueueSelection.named(call);
         Command command = new Command.OverrideTenants(
                 queue.vhost(), queue.name(), overrides, node.clock().wallMillis());

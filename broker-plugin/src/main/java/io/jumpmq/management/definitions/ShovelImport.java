@@ -22,8 +22,6 @@ final class ShovelImport {
     private static final String DISCARDS = ShovelSettings.MANDATORY
             + " is set to false, so that the shovel discards unroutable messages, as in RabbitMQ; set it to true to"
             + " make the shovel wait for a route";
-    private static final String WAITS = "an unroutable message makes the shovel wait, unlike in RabbitMQ: set "
-            + ShovelSettings.MANDATORY + " to false when all nodes are upgraded";
 
     private final ImportPlan plan;
     private final VhostImport vhosts;
@@ -54,8 +52,7 @@ final class ShovelImport {
         try {
             String user = fields.text(RuntimeParameters.DECLARED_BY, "");
             Shovel given = new Shovel(vhost, element.name(), user, ShovelParameters.value(fields));
-            boolean wouldWait = isRabbitMqExport && given.waitsByDefault();
-            boolean discards = wouldWait && catalog.cluster().allKnow(Shovel.LASTING_BUFFERS);
+            boolean discards = isRabbitMqExport && given.waitsByDefault();
             Shovel shovel = discards ? given.discarding() : given;
             List<String> key = List.of(vhost, shovel.name());
             shovel.requireAcceptable(catalog.cluster(), shovels.size() - (shovels.contains(key) ? 1 : 0));
@@ -65,8 +62,8 @@ final class ShovelImport {
             shovels.add(key);
             plan.afterwards(() -> ShovelParameters.warnings(plan.node(), shovel).forEach(element::warn));
             element.add(new Command.SetShovel(shovel));
-            if (wouldWait) {
-                element.warn(discards ? DISCARDS : WAITS);
+            if (discards) {
+                element.warn(DISCARDS);
             }
         } catch (HttpError | AmqpException e) {
             element.skip(String.valueOf(e.getMessage()));

@@ -2,7 +2,6 @@ package io.jumpmq.management.definitions;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.AccessResources;
 import io.jumpmq.management.api.RuntimeParameters;
@@ -87,10 +86,8 @@ final class VhostImport {
             if (fields.has(PROTECTED) && existing != null && existing.isProtected()) {
                 element.warn("it stays protected from deletion; DELETE /api/vhosts/NAME/deletion/protection ends that");
             }
-        } else if (DeletionProtection.isSupported(plan.catalog().cluster())) {
-            element.also(new Command.SetVhostProtection(element.name(), true));
         } else {
-            element.warn("it is not protected from deletion: import it again when all nodes are upgraded");
+            element.also(new Command.SetVhostProtection(element.name(), true));
         }
     }
 

@@ -3,8 +3,6 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.ElasticUpgrade;
-import io.jumpmq.broker.catalog.decision.OptionUpgrade;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
@@ -17,7 +15,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A node of release 0.2.0 never receives a balance mode or a member weight that it cannot read. */
+/** Log entries from a cluster with a node of release 0.2.0 replay as they were decided. */
 class BalanceUpgradeTest {
     private static final Member SECOND = new Member(NodeId.of(9, 9), "n2", "two", 1, "0.2.0");
     private static final Command ADMIT_OLD = new Command.AdmitMember(SECOND, 5);
@@ -34,18 +32,13 @@ class BalanceUpgradeTest {
                 .forEach(catalog.catalog::apply);
     }
 
-    private void propose(Command command) {
-        OptionUpgrade.requireProposable(command, catalog.catalog);
-    }
-
     @Test
     void balanceAutoIsRefusedUntilAllNodesAreUpgraded() {
         catalog.run(ADMIT_OLD);
         assertThatThrownBy(() -> catalog.queue("q", AUTO)).hasMessageContaining("finish the upgrade");
-        assertThatThrownBy(() -> propose(AUTO_POLICY)).hasMessageContaining("finish the upgrade");
 
         catalog.run(UPGRADE);
-        propose(AUTO_POLICY);
+
         assertThat(catalog.queue("q", AUTO).settings().elastic().balance()).isEqualTo(Balance.AUTO);
     }
 
@@ -56,16 +49,10 @@ class BalanceUpgradeTest {
     }
 
     @Test
-    void aWeightBelowOneIsRefusedUntilAllNodesAreUpgradedAndThenKeepsOlderNodesOut() {
+    void aWeightBelowOneKeepsOlderNodesOut() {
         int half = Weights.of(new BigDecimal("0.5")).orElseThrow();
         Command weigh = new Command.SetMemberWeights(CatalogUnderTest.V, "q", List.of(new MemberWeight("a", half)));
         catalog.queue("q", Map.of("x-elastic", true));
-        catalog.run(ADMIT_OLD);
-        assertThatThrownBy(() -> ElasticUpgrade.requireProposable(weigh, catalog.catalog))
-                .hasMessageContaining("finish the upgrade");
-
-        catalog.run(UPGRADE);
-        ElasticUpgrade.requireProposable(weigh, catalog.catalog);
         catalog.run(weigh);
         assertThatThrownBy(() -> catalog.run(ADMIT_OLD)).hasMessageContaining("upgrade the node");
     }

@@ -45,7 +45,6 @@ class DeletionProtectionTest {
 
         node.run(UNPROTECT);
         node.run(admitOlder);
-        assertThatThrownBy(() -> node.catalog.cluster().requireProposable(PROTECT))
-                .hasMessageContaining("finish the upgrade");
+        assertThatThrownBy(() -> node.run(PROTECT)).hasMessageContaining("finish the upgrade");
     }
 }

@@ -3,7 +3,7 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.UnlimitedDeliveries;
+import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.NodeId;
@@ -74,22 +74,19 @@ class DeliveryLimitTest {
 
     @Test
     void aNegativeLimitIsRefusedUntilAllNodesAreUpgraded() {
-        ClusterRecord cluster = catalog.catalog.cluster();
         ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(catalog.catalog::apply);
-        assertThat(UnlimitedDeliveries.requireKnown(policy(-1, false), cluster))
+        assertThat(Decisions.decide(catalog.catalog, policy(-1, false)))
                 .as("in a new cluster, it keeps older nodes out")
-                .containsExactly(new Change.CatalogVersionRaised(3));
+                .contains(new Change.CatalogVersionRaised(3));
         Member second = new Member(NodeId.of(9, 9), "n2", "two", 1, "any");
         catalog.run(new Command.AdmitMember(second, 2));
-        assertThatThrownBy(() -> UnlimitedDeliveries.requireKnown(declaration(-1L), cluster))
-                .hasMessageContaining("finish the upgrade");
-        assertThatThrownBy(() -> UnlimitedDeliveries.requireKnown(policy(-1, false), cluster))
-                .hasMessageContaining("finish the upgrade");
-        UnlimitedDeliveries.requireKnown(policy(0, false), cluster);
+        assertThatThrownBy(() -> catalog.run(declaration(-1L))).hasMessageContaining("finish the upgrade");
+        assertThatThrownBy(() -> catalog.run(policy(-1, false))).hasMessageContaining("finish the upgrade");
+        catalog.run(policy(0, false));
 
         catalog.run(new Command.AdmitMember(second, ClusterRecord.CATALOG_VERSION));
-        UnlimitedDeliveries.requireKnown(policy(-1, false), cluster);
+        catalog.run(policy(-1, false));
         assertThat(catalog.run(declaration(-1L))).isNotEmpty();
     }
 

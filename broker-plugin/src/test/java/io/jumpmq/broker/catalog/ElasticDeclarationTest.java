@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
-import io.jumpmq.broker.catalog.decision.ElasticUpgrade;
 import io.jumpmq.broker.catalog.log.CatalogDifference;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
@@ -222,20 +221,12 @@ class ElasticDeclarationTest {
     }
 
     @Test
-    void elasticQueuesAreRefusedUntilAllNodesAreUpgraded() {
+    void aDeclarationFromBeforeElasticQueuesReplaysAsAPlainQueue() {
         found();
         catalog.run(new Command.AdmitMember(SECOND, 2));
-        List<Command> commands = List.of(declaration("q", ELASTIC), policy("member-ttl", 1, false), weight("a", 1));
-        for (Command command : commands) {
-            assertRefused(() -> ElasticUpgrade.requireProposable(command, catalog.catalog), "finish the upgrade");
-        }
-        assertThat(catalog.queue("old", ELASTIC).isElastic())
-                .as("proposed by the old node, and decided as that node does")
-                .isFalse();
-        ElasticUpgrade.requireProposable(declaration("old", ELASTIC), catalog.catalog);
+        assertThat(catalog.queue("old", ELASTIC).isElastic()).isFalse();
 
         catalog.run(new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION));
-        commands.forEach(command -> ElasticUpgrade.requireProposable(command, catalog.catalog));
         assertThat(catalog.queue("q", ELASTIC).isElastic()).isTrue();
     }
 

@@ -3,7 +3,6 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.ElasticUpgrade;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
@@ -14,7 +13,6 @@ import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -191,13 +189,9 @@ class ElasticTypeTest {
     void theElasticTypeIsRefusedUntilAllNodesAreUpgraded() {
         foundCluster();
         catalog.run(ADMIT_OLD);
-        Command byDefault = new Command.CreateVhost("other", "", Set.of(), "elastic");
         assertThatThrownBy(() -> declare(Map.of())).hasMessageContaining("finish the upgrade");
-        assertThatThrownBy(() -> ElasticUpgrade.requireProposable(byDefault, catalog.catalog))
-                .hasMessageContaining("finish the upgrade");
 
         catalog.run(new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION));
-        ElasticUpgrade.requireProposable(byDefault, catalog.catalog);
         assertThat(declare(Map.of()).isElastic()).isTrue();
     }
 

@@ -4,13 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
-import io.jumpmq.broker.catalog.decision.OptionUpgrade;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.Rate;
-import io.jumpmq.value.FieldTable;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -46,19 +44,6 @@ class LimitDeclarationTest {
     private static Command policy(Map<String, Object> definition, boolean operator) {
         return new Command.SetPolicy(
                 CatalogUnderTest.V, Policy.of("p", "", Policy.Target.QUEUES, 0, definition, operator));
-    }
-
-    private void propose(String queue, Map<String, Object> arguments) {
-        OptionUpgrade.requireProposable(
-                new Command.DeclareQueue(
-                        CatalogUnderTest.V,
-                        queue,
-                        true,
-                        false,
-                        false,
-                        FieldTable.of(arguments),
-                        CatalogUnderTest.CONNECTION),
-                catalog.catalog);
     }
 
     @ParameterizedTest
@@ -152,7 +137,7 @@ class LimitDeclarationTest {
         Map<String, Object> arguments = with(with(TENANTS, "x-tenant-rate", "1/s"), "x-delivery-rate", "fast");
         catalog.run(ADMIT_OLD);
         catalog.queue("q", arguments);
-        propose("q", arguments);
+
         catalog.run(UPGRADE);
 
         QueueRecord queue = catalog.queue("q", arguments);
@@ -161,18 +146,6 @@ class LimitDeclarationTest {
         assertThat(IgnoredSettings.of(queue))
                 .extracting(IgnoredSetting::key)
                 .containsExactly("x-delivery-rate", "x-tenant-header", "x-tenant-rate");
-    }
-
-    @Test
-    void tenantsAndLimitsAreRefusedUntilAllNodesAreUpgraded() {
-        catalog.run(ADMIT_OLD);
-        assertThatThrownBy(() -> propose("q", TENANTS)).hasMessageContaining("finish the upgrade");
-        assertThatThrownBy(() -> propose("q", Map.of("x-max-unacked", 1))).hasMessageContaining("finish the upgrade");
-        assertThatThrownBy(() ->
-                        OptionUpgrade.requireProposable(policy(Map.of("delivery-rate", "1/s"), false), catalog.catalog))
-                .hasMessageContaining("finish the upgrade");
-        catalog.run(UPGRADE);
-        propose("q", TENANTS);
     }
 
     @ParameterizedTest

@@ -120,13 +120,12 @@ class QueueChangesTest {
         }
         Command command =
                 new Command.ChangeQueue(CatalogUnderTest.V, "q", FieldTable.of(ELASTIC), List.of(), List.of());
-        assertThat(OlderRouters.RELEASES_0_3_AND_0_4.introducedBy(command, test.catalog))
-                .hasValue("changing a queue");
+        assertThat(OlderRouters.RELEASE_0_4.introducedBy(command, test.catalog)).hasValue("changing a queue");
         test.run(command);
         assertThatThrownBy(() -> test.run(older)).hasMessageContaining("changed queues");
         mixed.run(older);
         assertThatThrownBy(() -> mixed.run(command)).hasMessageContaining("finish the upgrade first");
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(command, mixed.catalog))
+        assertThatThrownBy(() -> OptionUpgrade.requireProposable(command, mixed.catalog.cluster()))
                 .hasMessageContaining("finish the upgrade first");
     }
 }

@@ -5,8 +5,6 @@ import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.OlderRouters;
-import io.jumpmq.broker.catalog.decision.OrderingRules;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
@@ -47,25 +45,9 @@ class RetirementUpgradeTest {
     }
 
     @Test
-    void retirementsAndTheirPolicyKeyAreRefusedWhileAnOlderNodeIsAMember() {
-        node.run(ADMIT_OLDER);
-        for (Command command : List.of(RETIRE, POLICY)) {
-            assertThatThrownBy(() -> OrderingRules.requireProposable(command, node.catalog))
-                    .hasMessageContaining("finish the upgrade");
-        }
-    }
-
-    @Test
     void anOlderNodeCannotJoinDuringARetirement() {
         node.run(RETIRE);
         assertThatThrownBy(() -> node.run(ADMIT_OLDER)).hasMessageContaining("retiring queues");
-    }
-
-    @Test
-    void retirementsAndTheirPolicyKeyAreUnreadableForAnOlderRouter() {
-        assertThat(OlderRouters.RELEASE_0_2.introducedBy(RETIRE, node.catalog)).contains("retiring a queue");
-        assertThat(OlderRouters.RELEASE_0_2.introducedBy(POLICY, node.catalog))
-                .contains("a policy with the key retire-after");
     }
 
     private void finishRetirement() {

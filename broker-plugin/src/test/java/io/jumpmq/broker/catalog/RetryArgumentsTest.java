@@ -124,11 +124,11 @@ class RetryArgumentsTest {
         foundCluster();
         catalog.run(new Command.AdmitMember(SECOND, 7));
         catalog.queue("q", arguments);
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog))
+        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog.cluster()))
                 .hasMessageContaining("finish the upgrade");
 
         catalog.run(new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION));
-        OptionUpgrade.requireProposable(policy, catalog.catalog);
+        OptionUpgrade.requireProposable(policy, catalog.catalog.cluster());
         QueueRecord queue = catalog.queue("q", arguments);
         assertThat(queue.settings().retriesRejects()).isFalse();
         assertThat(IgnoredSettings.of(queue)).singleElement().asString().contains("got ignore");
@@ -165,7 +165,7 @@ class RetryArgumentsTest {
         catalog.queue("unchecked", Map.of("x-deduplication-header", ""));
         assertThatThrownBy(() -> catalog.queue("q", Map.of("x-deduplication-window", 0)))
                 .hasMessageContaining("x-deduplication-window");
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog))
+        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog.cluster()))
                 .hasMessageContaining("finish the upgrade");
     }
 
@@ -176,11 +176,11 @@ class RetryArgumentsTest {
         foundCluster();
         catalog.run(new Command.AdmitMember(SECOND, 4));
         assertThatThrownBy(() -> catalog.queue("q", limited)).hasMessageContaining("finish the upgrade");
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog))
+        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog.cluster()))
                 .hasMessageContaining("finish the upgrade");
 
         catalog.run(new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION));
-        OptionUpgrade.requireProposable(policy, catalog.catalog);
+        OptionUpgrade.requireProposable(policy, catalog.catalog.cluster());
         assertThat(catalog.queue("q", limited).settings().deliveryLimit()).hasValue(3);
     }
 

@@ -5,7 +5,6 @@ import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.OrderingRules;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
@@ -86,16 +85,8 @@ class RingOrderingTest {
     }
 
     @Test
-    void orderedRingsAreRefusedUntilAllNodesAreUpgraded() {
+    void aDeclarationFromBeforeOrderedRingsReplaysUnchecked() {
         foundClusterAndAdmitOlderNode();
-
-        for (Command command : List.of(
-                declaration(Map.of("x-ordered", true)),
-                policy(Map.of("ordered", true), false),
-                new Command.ReleaseRing(V, "x"))) {
-            assertThatThrownBy(() -> OrderingRules.requireProposable(command, catalog.catalog))
-                    .hasMessageContaining("finish the upgrade");
-        }
         assertThat(declare(Map.of("x-ordered", "invalid")).ordering())
                 .as("decided as the older node does")
                 .isNull();

@@ -130,8 +130,6 @@ class ShovelCatalogTest {
         node.run(admitOlder);
         assertThatThrownBy(() -> node.run(discarding)).hasMessageContainingAll("dest-mandatory", "finish the upgrade");
         Command record = new Command.RecordShovelOffset(first, 1);
-        assertThatThrownBy(() -> node.catalog.cluster().requireProposable(record))
-                .hasMessageContaining("finish the upgrade");
         assertThat(node.run(record)).isEmpty();
         assertThat(ShovelBindings.following(node.catalog, changes, () -> node.catalog, TestIds.NODE))
                 .isEmpty();
@@ -209,8 +207,6 @@ class ShovelCatalogTest {
 
         node.run(new Command.DeleteShovel(V, "a"));
         node.run(admitOlder);
-        assertThatThrownBy(() -> node.catalog.cluster().requireProposable(declare))
-                .hasMessageContaining("finish the upgrade");
         assertThatThrownBy(() -> node.run(declare)).hasMessageContaining("finish the upgrade");
     }
 }

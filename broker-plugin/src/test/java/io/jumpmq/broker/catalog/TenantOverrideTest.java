@@ -6,11 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.TenantOverride.Rule;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
-import io.jumpmq.broker.catalog.decision.ElasticUpgrade;
 import io.jumpmq.broker.catalog.log.CatalogDifference;
-import io.jumpmq.broker.cluster.Member;
-import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.broker.queue.settings.TenantRules;
@@ -19,7 +15,6 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -121,19 +116,5 @@ class TenantOverrideTest {
                 .hasMessageContaining("at most 1000 tenants");
         catalog.run(new Command.OverrideTenants(V, "q", another, 50));
         assertThat(tenants(catalog).overridden()).containsOnlyKeys("t0", "another");
-    }
-
-    @Test
-    void overridesAreRefusedUntilAllNodesAreUpgraded() {
-        Member second = new Member(NodeId.of(9, 9), "n2", "two", 1, "old");
-        CatalogUnderTest cluster = new CatalogUnderTest();
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
-                .forEach(cluster.catalog::apply);
-        cluster.run(new Command.AdmitMember(second, 6));
-        Command command = override("a", Rule.WEIGHT, "2");
-        assertThatThrownBy(() -> ElasticUpgrade.requireProposable(command, cluster.catalog))
-                .hasMessageContaining("finish the upgrade");
-        cluster.run(new Command.AdmitMember(second, ClusterRecord.CATALOG_VERSION));
-        ElasticUpgrade.requireProposable(command, cluster.catalog);
     }
 }

@@ -170,11 +170,9 @@ class ZonesTest {
     }
 
     @Test
-    void withOlderNodesThePlacementArgumentIsUncheckedAndItsPolicyIsRefused() {
+    void withOlderNodesThePlacementArgumentIsUnchecked() {
         cluster = new ReplicatedCatalog(3, ClusterRecord.ZONES - 1);
         cluster.quorum("q", 1, Map.of("x-member-placement-tag", 7));
-        assertThatThrownBy(() -> cluster.catalog.cluster().requireProposable(policy("az", false)))
-                .hasMessageContaining("finish the upgrade first");
         cluster = new ReplicatedCatalog(1, ClusterRecord.ZONES);
         cluster.run(policy("az", false));
         assertThatThrownBy(() -> cluster.admit(2, ClusterRecord.ZONES - 1)).hasMessageContaining("upgrade the node");

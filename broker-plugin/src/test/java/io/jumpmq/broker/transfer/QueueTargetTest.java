@@ -6,16 +6,13 @@ import static io.jumpmq.broker.queue.port.PublishOutcome.STALE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
-import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
@@ -27,7 +24,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -418,19 +414,6 @@ class QueueTargetTest extends TransferScenario implements QueueTarget.Sender, Ro
     void aRedeliveredMessageIsFlaggedBecauseAnEarlierTransferMayHaveSentIt() {
         run(() -> transfer.offer(new Delivery(message("1"), 0, 1, Delivery.POSSIBLY_ACQUIRED, 0)));
         assertThat(unanswered.get("1>a").isResent()).isTrue();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"true, reject-publish, 1", "true, drop-head, 2", "false, reject-publish, 2"})
-    void whileANodeRunsAnOlderReleaseAQueueThatMayRefuseGetsOneMessageAtATime(
-            boolean isOlder, String overflow, int publishes) {
-        declare("a", Map.of("x-max-length", 100, "x-overflow", overflow));
-        Member member = new Member(new NodeId(new UUID(0, 2)), "n2", "127.0.0.1", 1, "1");
-        apply(new Change.MemberPut(member, ClusterRecord.ORDERED_TRANSFERS - (isOlder ? 1 : 0)));
-
-        offer("1", "2");
-
-        assertThat(unanswered).hasSize(publishes);
     }
 
     @Test

@@ -10,8 +10,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A consumer's {@code x-concurrency} reaches each leader of its elastic queue. */
 class ConsumerConcurrencyTest extends FailoverScenario {
@@ -66,10 +64,9 @@ class ConsumerConcurrencyTest extends FailoverScenario {
         assertThat(concurrenciesAt(THIRD)).containsExactly(8);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {4, 5, 6})
-    void anOlderLeaderServesTheConsumerWithoutTheValueUntilItIsUpgraded(int version) throws IOException {
-        cluster.speakQueueProtocol(version);
+    @Test
+    void anOlderLeaderServesTheConsumerWithoutTheValueUntilItIsUpgraded() throws IOException {
+        cluster.speakQueueProtocol(6);
         cluster.declareQuorum(Q, ELASTIC);
         RecordingClient consumer = join(THIRD, 8);
         cluster.breakLanes(THIRD, LEADER);

@@ -9,19 +9,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.value.MessageProperties;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that clients see the same behaviour with each version of the protocol between nodes. Version 4 is that of
- * release 0.2.0.
+ * Tests that clients see the same behaviour with each version of the protocol between nodes. Version 6 is that of release 0.4.0.
  */
 class LaneVersionsTest extends FailoverScenario {
     private static final Method GET = new Method.BasicGet(Q, false);
 
     @ParameterizedTest
-    @ValueSource(ints = {4, 5})
+    @ValueSource(ints = {6, 7})
     void aBrokenLaneRequeuesExactlyItsUnsettledDeliveries(int version) {
         cluster.speakQueueProtocol(version);
         cluster.declare(LEADER, Q, false, Map.of());
@@ -42,7 +40,7 @@ class LaneVersionsTest extends FailoverScenario {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {4, 5})
+    @ValueSource(ints = {6, 7})
     void onlyRefusedPublishesAreNacked(int version) {
         cluster.speakQueueProtocol(version);
         cluster.declare(LEADER, Q, false, Map.of("x-max-length", 3, "x-overflow", "reject-publish"));
@@ -54,9 +52,8 @@ class LaneVersionsTest extends FailoverScenario {
         assertThat(drain(Q)).isEqualTo(numbers(0, 3));
     }
 
-    /** The protocol tells the leader why a delivery is requeued, but version 4 lacks some of those reasons. */
     @ParameterizedTest
-    @ValueSource(ints = {4, 5})
+    @ValueSource(ints = {6, 7})
     void everyKindOfRequeueReachesAnOlderLeader(int version) {
         cluster.speakQueueProtocol(version);
         cluster.declare(LEADER, Q, false, Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 10));
@@ -82,34 +79,8 @@ class LaneVersionsTest extends FailoverScenario {
         assertThat(stopping.failures()).isEmpty();
     }
 
-    /** An older leader cannot tell which delivery killed a worker, so it counts a failure for none. */
-    @Test
-    void anOlderLeaderCountsNoDepartureAsAFailure() {
-        cluster.speakQueueProtocol(4);
-        cluster.declare(LEADER, "dead", false, Map.of());
-        cluster.declareQuorum(
-                Q,
-                Map.of(
-                        "x-delayed-retry-type", "all",
-                        "x-delayed-retry-min", 600_000,
-                        "x-delivery-limit", 0,
-                        "x-dead-letter-exchange", "",
-                        "x-dead-letter-routing-key", "dead"));
-        fill(3);
-        RecordingClient stopping = connect(THIRD).consume(Q, 0, false);
-        stopping.awaitDeliveries(3);
-        stopping.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
-        stopping.send(new Method.BasicNack(3, true, true));
-
-        RecordingClient dying = connect(THIRD).consume(Q, 0, false);
-        dying.awaitDeliveries(3);
-        dying.peer.hangUp();
-
-        assertThat(drain(Q)).containsExactlyInAnyOrder("0", "1", "2");
-    }
-
     @ParameterizedTest
-    @ValueSource(ints = {4, 5})
+    @ValueSource(ints = {6, 7})
     void aFetchedMessageStaysWithItsClientAcrossBrokenLanesAndReturnsWhenItsNodeFails(int version) {
         cluster.speakQueueProtocol(version);
         cluster.declareQuorum(Q, Map.of());

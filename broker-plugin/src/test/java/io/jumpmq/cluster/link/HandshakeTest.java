@@ -13,7 +13,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which nodes are admitted or refused, and which reason both ends get. */
 class HandshakeTest {
@@ -62,12 +62,17 @@ class HandshakeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aNodeOfAnUnsupportedOldReleaseIsRefusedWithUpgradeInstructions(boolean snapshotCalls) {
-        NodeIdentity old = new NodeIdentity(TWO.cluster(), TWO.incarnation(), TWO.process(), "n2", "0.1.0-SNAPSHOT");
-        talk(with(snapshotCalls ? old : ONE), with(snapshotCalls ? ONE : old), Service.QUEUES, null);
-        expectRefusal(Refusal.INCOMPATIBLE_VERSION, "'n2' runs JumpMQ 0.1.0-SNAPSHOT");
-        assertThat(caller.end().reason()).contains("upgrade each one to 0.2.0 first");
+    @CsvSource({
+        "true, 0.1.0-SNAPSHOT, 0.2.0",
+        "false, 0.1.0-SNAPSHOT, 0.2.0",
+        "true, 0.2.0, 0.5.0",
+        "false, 0.3.0, 0.5.0"
+    })
+    void aNodeOfAnUnsupportedOldReleaseIsRefusedWithUpgradeInstructions(boolean oldCalls, String version, String next) {
+        NodeIdentity old = new NodeIdentity(TWO.cluster(), TWO.incarnation(), TWO.process(), "n2", version);
+        talk(with(oldCalls ? old : ONE), with(oldCalls ? ONE : old), Service.QUEUES, null);
+        expectRefusal(Refusal.INCOMPATIBLE_VERSION, "'n2' runs JumpMQ " + version);
+        assertThat(caller.end().reason()).contains("upgrade them together", "first upgrade each one to " + next);
     }
 
     @Test

@@ -186,12 +186,4 @@ class LeaderNodeTest {
         lanes.get(0).closed("lost");
         assertThat(queue.alarm()).isEmpty();
     }
-
-    @Test
-    void aReportThatOnlyOlderReleasesSendIsReadAndIgnored() {
-        node.settle();
-        ByteBuf report = batch(Report.HAVE).writeLong(7).retain();
-        lanes.get(0).received(report);
-        assertThat(report.readableBytes()).isZero();
-    }
 }

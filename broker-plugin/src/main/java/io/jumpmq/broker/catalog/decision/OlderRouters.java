@@ -3,8 +3,6 @@ package io.jumpmq.broker.catalog.decision;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.QueueArguments;
-import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.value.AmqpException;
@@ -19,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * a node withholds it from an old router. If routing does, the node refuses the command that would produce it.
  */
 public enum OlderRouters {
-    RELEASE_0_2(72),
-    RELEASES_0_3_AND_0_4(81);
+    RELEASE_0_4(81);
 
     /** The highest tag in {@link ChangeCodec} that these routers know. */
     private final int lastTag;
@@ -34,29 +31,15 @@ public enum OlderRouters {
 
     /** The routers of a release; null if they can read every change. */
     public static @Nullable OlderRouters of(String version) {
-        return switch (version) {
-            case "0.2.0" -> RELEASE_0_2;
-            case "0.3.0", "0.4.0" -> RELEASES_0_3_AND_0_4;
-            default -> null;
-        };
+        return version.equals("0.4.0") ? RELEASE_0_4 : null;
     }
 
     /**
      * Whether this change must be withheld from these routers, which get a catalog snapshot instead. That holds for
-     * operators' weights, since only nodes decide binds. For release 0.2.0, it also holds for the changes to shovels,
-     * those that record a loss of order, and those that begin or end several ring waits at once. The router still learns
-     * of the waits, because the snapshot has a separate change for each.
+     * operators' weights, since only nodes decide binds.
      */
-    private boolean omits(Change change) {
-        if (change instanceof Change.OperatorWeightSet || change instanceof Change.OperatorWeightRemoved) {
-            return true;
-        }
-        return this == RELEASE_0_2
-                && (change instanceof Change.WaitsBegun
-                        || change instanceof Change.WaitsEnded
-                        || change instanceof Change.OrderLost
-                        || change instanceof Change.ShovelSet
-                        || change instanceof Change.ShovelDeleted);
+    private static boolean omits(Change change) {
+        return change instanceof Change.OperatorWeightSet || change instanceof Change.OperatorWeightRemoved;
     }
 
     /** Whether these routers can apply a change. */
@@ -85,10 +68,7 @@ public enum OlderRouters {
     }
 
     private @Nullable String unsupported(Change change) {
-        String feature = this == RELEASE_0_2 ? addedInRelease03(change) : null;
-        if (feature != null) {
-            return feature;
-        } else if (change instanceof Change.ExchangeDeclared exchange && exchange.seeded()) {
+        if (change instanceof Change.ExchangeDeclared exchange && exchange.seeded()) {
             return "the argument " + ConsistentHashExchange.SEED;
         } else if (change instanceof Change.QueueChanged) {
             return "changing a queue";
@@ -96,18 +76,5 @@ public enum OlderRouters {
         return omits(change) || Byte.toUnsignedInt(ChangeCodec.encode(change)[0]) <= lastTag
                 ? null
                 : "the catalog record " + change.getClass().getSimpleName();
-    }
-
-    private static @Nullable String addedInRelease03(Change change) {
-        if (change instanceof Change.QueueDeclared queue) {
-            return QueueArguments.hasElasticType(queue.arguments()) ? "the queue type elastic" : null;
-        } else if (change instanceof Change.PolicySet set && RetirementRules.isNamedIn(set.policy())) {
-            return "a policy with the key retire-after";
-        } else if (change instanceof Change.PolicySet set) {
-            return OptionUpgrade.isAuto(set.policy()) ? "a policy with the balance auto" : null;
-        } else if (change instanceof Change.OverridesSet set) {
-            return ElasticUpgrade.hasFraction(set.weights()) ? "a weight below 1" : null;
-        }
-        return change instanceof Change.RetirementSet ? "retiring a queue" : null;
     }
 }

@@ -15,7 +15,6 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.value.FieldTable;
-import java.util.EnumSet;
 import java.util.stream.Stream;
 
 /**
@@ -32,24 +31,9 @@ public final class OptionUpgrade {
 
     private OptionUpgrade() {}
 
-    /**
-     * Refuses a policy that a member could not read, and a new queue whose tenants or limits a member would ignore
-     * (406), before the command enters the cluster's log.
-     */
-    public static void requireProposable(Command command, Catalog catalog) {
-        ClusterRecord cluster = catalog.cluster();
+    /** Refuses a change of a queue, or a policy, that a member could not read (406), before it enters the cluster's log. */
+    public static void requireProposable(Command command, ClusterRecord cluster) {
         QueueChanges.requireProposable(command, cluster);
-        if (command instanceof Command.DeclareQueue declare && !cluster.allKnow(QueueSetting.TENANTS_VERSION)) {
-            VirtualHost vhost = catalog.vhost(declare.vhost());
-            String argument = EnumSet.range(QueueSetting.TENANT_HEADER, QueueSetting.MAX_UNACKED).stream()
-                    .map(QueueSetting::argument)
-                    .filter(declare.arguments()::has)
-                    .findFirst()
-                    .orElse(null);
-            if (argument != null && vhost != null && vhost.queue(declare.name()) == null) {
-                throw ClusterRecord.unsupported("the argument " + argument);
-            }
-        }
         if (command instanceof Command.SetPolicy set) {
             optionsOf(set.policy())
                     .filter(option -> !cluster.allKnow(option.rule().version()))
@@ -57,9 +41,6 @@ public final class OptionUpgrade {
                     .ifPresent(option -> {
                         throw ClusterRecord.unsupported("the policy key " + option.key());
                     });
-        }
-        if (command instanceof Command.SetPolicy set && isAuto(set.policy()) && !cluster.allKnow(AUTO_BALANCE)) {
-            throw ClusterRecord.unsupported("the balance auto");
         }
     }
 
@@ -123,7 +104,7 @@ public final class OptionUpgrade {
         return Balance.AUTO.text().equals(String.valueOf(arguments.get("x-balance")));
     }
 
-    static boolean isAuto(Policy policy) {
+    private static boolean isAuto(Policy policy) {
         return Balance.AUTO.text().equals(policy.definition().get("balance"));
     }
 

@@ -4,7 +4,6 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DelayedExchange;
-import io.jumpmq.broker.catalog.EffectivePolicy;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.Inequivalence;
 import io.jumpmq.broker.catalog.Policy;
@@ -26,31 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Validates the commands that concern {@linkplain RingOrdering ordered rings}. Each check fails with
  * PRECONDITION_FAILED (406).
  */
-public final class OrderingRules {
+final class OrderingRules {
     private OrderingRules() {}
-
-    /**
-     * Refuses a command that needs ordered rings or retirements, before it enters the cluster's log, unless all members
-     * support them. An older member would ignore the exchange argument that makes a ring ordered, and could not read
-     * the policy keys.
-     */
-    public static void requireProposable(Command command, Catalog catalog) {
-        RetirementRules.requireProposable(command, catalog.cluster());
-        if (!catalog.cluster().allKnow(ClusterRecord.ORDERED_RINGS) && needsOrdering(command, catalog)) {
-            throw refused("ordered rings are not supported by all nodes of the cluster: finish the upgrade first");
-        }
-    }
-
-    private static boolean needsOrdering(Command command, Catalog catalog) {
-        if (command instanceof Command.DeclareExchange declare) {
-            VirtualHost vhost = catalog.vhost(declare.vhost());
-            return vhost != null
-                    && vhost.exchange(declare.name()) == null
-                    && RingOrdering.of(declare.arguments(), EffectivePolicy.NONE) != null;
-        }
-        return command instanceof Command.ReleaseRing
-                || (command instanceof Command.SetPolicy set && hasKeys(set.policy()));
-    }
 
     /**
      * Refuses to admit a node that does not support ordered rings if any exist. Comparing catalog versions is not

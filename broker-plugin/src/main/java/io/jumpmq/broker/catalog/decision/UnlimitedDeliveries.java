@@ -10,10 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps negative delivery limits out of a cluster until all its nodes support them. An older node refuses such a
- * declaration, so all nodes must refuse it. It cannot read such a policy at all, so the policy must not be proposed.
+ * The rule by which a negative delivery limit is decided while the catalog version is lower than 3.
  */
-public final class UnlimitedDeliveries {
+final class UnlimitedDeliveries {
     /** The first {@linkplain ClusterRecord#version catalog version} that allows negative delivery limits. */
     private static final int VERSION = 3;
 
@@ -26,7 +25,7 @@ public final class UnlimitedDeliveries {
      *     has only its founding node; otherwise nothing
      * @throws AmqpException PRECONDITION_FAILED if a member does not support the limit
      */
-    public static List<Change> requireKnown(Command command, ClusterRecord cluster) {
+    static List<Change> requireKnown(Command command, ClusterRecord cluster) {
         if (cluster.founded() == null
                 || cluster.version() >= VERSION
                 || !(limitOf(command) instanceof Number limit)
