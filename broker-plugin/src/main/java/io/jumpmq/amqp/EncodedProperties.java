@@ -91,6 +91,27 @@ public final class EncodedProperties {
         return replaced(properties, PropertiesCodec.HEADERS, headers.isEmpty() ? null : headers.encoded());
     }
 
+    /** Returns a copy with a further header, whose name the others do not have. It decodes none of them. */
+    public static byte[] withTextHeader(byte[] properties, byte[] name, byte[] text) {
+        int table = at(properties, PropertiesCodec.HEADERS);
+        boolean hasTable = has(properties, PropertiesCodec.HEADERS);
+        int entries = hasTable ? table + Integer.BYTES : table;
+        int end = hasTable ? after(properties, table, PropertiesCodec.HEADERS) : table;
+        int tableBytes = end - entries + 1 + name.length + 1 + Integer.BYTES + text.length;
+        return ByteBuffer.allocate(table + Integer.BYTES + tableBytes + properties.length - end)
+                .put(properties, 0, table)
+                .putInt(tableBytes)
+                .put(properties, entries, end - entries)
+                .put((byte) name.length)
+                .put(name)
+                .put((byte) 'S')
+                .putInt(text.length)
+                .put(text)
+                .put(properties, end, properties.length - end)
+                .putShort(0, (short) (PropertiesCodec.flags(properties) | PropertiesCodec.HEADERS))
+                .array();
+    }
+
     /** Returns a copy without the expiration. */
     public static byte[] withoutExpiration(byte[] properties) {
         return replaced(properties, PropertiesCodec.EXPIRATION, null);

@@ -19,6 +19,9 @@ import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.request.Receipts;
+import io.jumpmq.broker.request.RefusedRequests;
+import io.jumpmq.broker.request.RequestResult;
 import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.broker.runtime.BrokerCounters;
 import io.jumpmq.broker.runtime.MessageStore;
@@ -46,6 +49,8 @@ public final class Broker {
     private final CatalogActor commands;
     private final ClusterLoad clusterLoad;
     private final ReplyAddresses replies;
+    private final Receipts receipts;
+    private final RefusedRequests refusedRequests = new RefusedRequests();
     private final List<BrokerListener> listeners = new CopyOnWriteArrayList<>();
     private volatile @Nullable MessageFormat traceFormat;
     private volatile Routers routers = Routers.NONE;
@@ -84,7 +89,9 @@ public final class Broker {
         this.queues = new QueueRegistry(
                 incarnation, this.loops, commands, store, memory, backpressure, counters, placement, LocalQueue::new);
         this.clusterLoad = new ClusterLoad(commands.catalog(), backpressure);
-        this.replies = new ReplyAddresses(incarnation.node(), this.loops, new OtherNodes(), counters.drops());
+        OtherNodes otherNodes = new OtherNodes();
+        this.replies = new ReplyAddresses(incarnation.node(), this.loops, otherNodes, counters.drops());
+        this.receipts = new Receipts(incarnation.node(), otherNodes);
     }
 
     /**
@@ -160,6 +167,15 @@ public final class Broker {
     /** The direct reply-to addresses. */
     public ReplyAddresses replies() {
         return replies;
+    }
+
+    /** The channels and links to which workers' requests can go. */
+    public Receipts receipts() {
+        return receipts;
+    }
+
+    public RefusedRequests refusedRequests() {
+        return refusedRequests;
     }
 
     /** The counters behind statistics and metrics. */
@@ -268,7 +284,7 @@ public final class Broker {
         }
     }
 
-    private final class OtherNodes implements ReplyAddresses.Elsewhere {
+    private final class OtherNodes implements ReplyAddresses.Elsewhere, Receipts.Elsewhere {
         @Override
         public boolean isMember(NodeId node) {
             return catalog().cluster().member(node) != null || routers.router(node) != null;
@@ -282,6 +298,15 @@ public final class Broker {
         @Override
         public void ask(Loop from, NodeId node, String address, Receiver<Boolean> answer) {
             queues.placement().askForReplies(from, node, address, answer);
+        }
+
+        @Override
+        public void send(Loop from, Receipts.Request request, Receiver<RequestResult> done) {
+            if (isMember(request.receipt().node())) {
+                queues.placement().request(from, request, done);
+            } else {
+                done.receive(RequestResult.UNKNOWN_RECEIPT);
+            }
         }
     }
 }

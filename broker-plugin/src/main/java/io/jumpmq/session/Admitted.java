@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
+import io.jumpmq.broker.request.Requester;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.Principal;
@@ -139,6 +140,11 @@ public abstract class Admitted implements Stage {
 
     public final Principal user() {
         return admission.user();
+    }
+
+    /** Who may use the receipts of this connection's deliveries, and whose receipts it may use. */
+    public final Requester requester() {
+        return new Requester(vhost().name(), user().name());
     }
 
     /** The user's current permissions in the virtual host. */

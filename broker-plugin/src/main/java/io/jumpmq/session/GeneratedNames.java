@@ -16,4 +16,9 @@ public final class GeneratedNames {
         RANDOM.nextBytes(bytes);
         return prefix + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     }
+
+    /** Returns a random number. */
+    static long number() {
+        return RANDOM.nextLong();
+    }
 }

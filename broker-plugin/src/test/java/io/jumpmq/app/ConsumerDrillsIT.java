@@ -128,7 +128,8 @@ class ConsumerDrillsIT extends DrillScenario {
     }
 
     private void drillPrefetch(int prefetch, Supplier<Row> row) throws Exception {
-        start(ELASTIC);
+        // Under the other balances, a consumer without a prefetch limit has a delivery window.
+        start(prefetch == 0 ? Map.of("x-queue-type", "elastic", "x-balance", "keys") : ELASTIC);
         jobMillis.set(50);
         Connection greedy = jobs.work(node, Q, prefetch, slow);
         publish(node, 900, 900);

@@ -154,11 +154,11 @@ class QueueDrillsIT extends DrillScenario {
         node.startWith(options).awaitReady();
         jobs.work(node, Q);
 
-        Row row = awaitRow(node, STOPPED).advises("drops the unreadable message");
+        Row row =
+                awaitRow(node, STOPPED).advises("continue without that message", "jumpmq.store.on_damage = quarantine");
         assertThat(row.paste()).contains("stopped");
         node.stop();
-        paste(quoted(row.advice(), "store repair") + " " + node.directory());
-        node.startWith(options).awaitReady();
+        node.startWith(List.of("--set=jumpmq.store.on_damage=quarantine")).awaitReady();
         jobs.work(node, Q);
 
         finish(node, 1);

@@ -152,6 +152,8 @@ class KeyedWorkStoryTest {
             "handlers over 5 s",
             "handlers over 30 s",
             "handlers that extend",
+            WorkClients.RECEIPTS,
+            WorkClients.DEAD_RECEIPTS,
             "back-offs of one key",
             "postponed keys",
             "queues without memory for keys",

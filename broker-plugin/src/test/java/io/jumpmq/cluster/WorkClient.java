@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
+import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
@@ -52,6 +53,10 @@ final class WorkClient implements SimulatedClient.Listener {
     /** What to do when a request is confirmed, by its sequence number. */
     private final NavigableMap<Long, Runnable> requests = new TreeMap<>();
 
+    /** The receipts of its deliveries, by tag. Only queues with delayed retry give them out. */
+    private final NavigableMap<Long, String> receipts = new TreeMap<>();
+
+    private boolean hasClosedChannel;
     private String queue = "";
     private int prefetch;
     private long published;
@@ -162,7 +167,7 @@ final class WorkClient implements SimulatedClient.Listener {
         send(new Method.BasicNack(held.pollFirstEntry().getKey(), false, true));
     }
 
-    /** Postpones its oldest delivery or backs off, and then acknowledges it, as a framework does when its handler returns. */
+    /** Postpones its oldest delivery or backs off, and then requeues it. With a tag, it acknowledges it instead, as release 0.5.0 allowed. */
     void handBack(Verb verb, long millis, Runnable confirmed) {
         Job job = held.firstEntry().getValue();
         jobs.delaying(queue, job, millis);
@@ -172,12 +177,37 @@ final class WorkClient implements SimulatedClient.Listener {
             }
             confirmed.run();
         });
-        ack();
+        if (usesReceipt()) {
+            nack();
+        } else {
+            ack();
+        }
     }
 
-    /** Asks for more time for its oldest delivery. */
-    void extend(long millis) {
-        request(Verb.EXTEND, millis, () -> {});
+    /** Asks for more time for its oldest delivery. If that has a receipt, another connection sends the request. */
+    void extend(long millis, WorkClient sender) {
+        if (usesReceipt()) {
+            sender.send(Verb.EXTEND, receipts.get(held.firstKey()), millis);
+        } else {
+            request(Verb.EXTEND, millis, () -> {});
+        }
+    }
+
+    /** Two thirds of the clients name a delivery by its receipt, if it has one. */
+    boolean usesReceipt() {
+        return id % 3 != 0 && receipts.containsKey(held.firstKey());
+    }
+
+    /** The receipts of its last deliveries, if the broker has closed its channel. */
+    Stream<String> deadReceipts() {
+        return hasClosedChannel ? receipts.descendingMap().values().stream().limit(3) : Stream.empty();
+    }
+
+    /** Sends a request for another client's delivery, and does not wait for the answer. */
+    void send(Verb verb, String receipt, long millis) {
+        published++;
+        FieldTable headers = FieldTable.of(Map.of("receipt", receipt, "ms", millis));
+        peer.publish(CHANNEL, "amq.delivery", verb.text(), MessageProperties.NONE.with(headers), "", false);
     }
 
     /** Lets the handler of its oldest delivery run until a time. */
@@ -219,7 +249,10 @@ final class WorkClient implements SimulatedClient.Listener {
 
     private void request(Verb verb, long millis, Runnable confirmed) {
         requests.put(++published, confirmed);
-        FieldTable headers = FieldTable.of(Map.of("tag", held.firstKey(), "ms", millis));
+        FieldTable headers = FieldTable.of(
+                usesReceipt()
+                        ? Map.of("receipt", receipts.get(held.firstKey()), "ms", millis)
+                        : Map.of("tag", held.firstKey(), "ms", millis));
         peer.publish(CHANNEL, "amq.delivery", verb.text(), MessageProperties.NONE.with(headers), "", true);
     }
 
@@ -305,6 +338,10 @@ final class WorkClient implements SimulatedClient.Listener {
             answered.clear();
         } else if (method instanceof Method.BasicDeliver delivery) {
             held.put(delivery.deliveryTag(), jobs.delivered(queue, id, content, delivery.redelivered()));
+            FieldTable headers = content.properties().headers();
+            if (headers != null && headers.has(Receipt.HEADER)) {
+                receipts.put(delivery.deliveryTag(), headers.text(Receipt.HEADER));
+            }
         } else if (method instanceof Method.BasicConsumeOk) {
             isSubscribed = true;
         } else if (method instanceof Method.BasicCancelOk) {
@@ -316,6 +353,7 @@ final class WorkClient implements SimulatedClient.Listener {
                 || method instanceof Method.ChannelClose
                 || method instanceof Method.ChannelCloseOk
                 || method instanceof Method.ConnectionClose) {
+            hasClosedChannel = method instanceof Method.ChannelClose || method instanceof Method.ChannelCloseOk;
             hangUp();
         }
     }

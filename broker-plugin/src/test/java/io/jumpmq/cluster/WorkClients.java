@@ -1,11 +1,14 @@
 package io.jumpmq.cluster;
 
+import io.jumpmq.broker.queue.port.DeliveryRequest;
+import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.cluster.Job.Fate;
 import io.jumpmq.simulation.EventCounts;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -19,6 +22,8 @@ final class WorkClients {
 
     static final String TENANT_CRASHES = "crashes by a fatal tenant";
 
+    static final String RECEIPTS = "extensions by receipt";
+    static final String DEAD_RECEIPTS = "requests with dead receipts";
     private static final int MAX_UNANSWERED = 8;
 
     /** Half of the handlers that take this long ask for more time. */
@@ -160,6 +165,7 @@ final class WorkClients {
 
     void hangUp(ClusteredNode node) {
         clients.stream().filter(client -> client.node == node).forEach(WorkClient::hangUp);
+        clients.forEach(this::useDeadReceipts);
         clients.removeIf(client -> !client.isOpen());
     }
 
@@ -256,6 +262,22 @@ final class WorkClients {
         return client;
     }
 
+    /** A publisher on another node than the consumer's. */
+    private Optional<WorkClient> senderFor(WorkClient consumer) {
+        return clients.stream()
+                .filter(client -> client.isOpen() && client.queue().isEmpty() && client.node != consumer.node)
+                .findFirst();
+    }
+
+    /** If such a receipt named a later delivery, that job would never be done. */
+    private void useDeadReceipts(WorkClient consumer) {
+        consumer.deadReceipts()
+                .forEach(receipt -> senderFor(consumer).ifPresent(sender -> {
+                    counts.add(DEAD_RECEIPTS);
+                    sender.send(Verb.POSTPONE, receipt, DeliveryRequest.MAX_MILLIS);
+                }));
+    }
+
     // Consumers.
 
     Stream<WorkClient> consumersOf(String queue) {
@@ -337,7 +359,10 @@ final class WorkClients {
         counts.add(millis > 30_000 ? "handlers over 30 s" : millis > 5_000 ? "handlers over 5 s" : "short handlers");
         if (isExtended) {
             counts.add("handlers that extend");
-            consumer.extend(2 * millis);
+            if (consumer.usesReceipt()) {
+                counts.add(RECEIPTS);
+            }
+            consumer.extend(2 * millis, senderFor(consumer).orElse(consumer));
         }
         consumer.begin(cluster.nowMillis() + millis, consumer.id % 2 == 0);
     }

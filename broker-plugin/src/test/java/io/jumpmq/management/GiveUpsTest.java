@@ -35,8 +35,14 @@ class GiveUpsTest extends KeyScenario {
                 tag -> {});
     }
 
+    /** Without the row of the dead-letter queue, which has no consumer here. */
     private static List<JsonNode> rows() {
-        return api.get("problems").json().path("problems").valueStream().toList();
+        return api.get("problems")
+                .json()
+                .path("problems")
+                .valueStream()
+                .filter(row -> !row.path("kind").asText().equals("dead_letters_waiting"))
+                .toList();
     }
 
     /** Waits until the only row has this cause. */

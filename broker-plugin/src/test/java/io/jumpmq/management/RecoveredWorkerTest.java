@@ -10,6 +10,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.ArrayList;
@@ -63,7 +64,7 @@ class RecoveredWorkerTest extends KeyScenario {
                 left.addAll(drain("work"));
                 assertThat(left).containsExactlyInAnyOrder("postponed", "next");
             });
-            assertThat(worker.getCloseReason()).hasMessageContaining("turn off its automatic recovery");
+            assertThat(worker.getCloseReason()).hasMessageContaining("x-receipt");
         } finally {
             recovering.abort();
         }
@@ -87,6 +88,47 @@ class RecoveredWorkerTest extends KeyScenario {
             postponeAndAcknowledge(worker, tag);
             assertThat(worker.getCloseReason()).isNull();
             assertThat(awaitTag("postponed")).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void aReceiptNamesItsOwnDeliveryBeforeAndAfterARecovery() throws Exception {
+        declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer"));
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        factory.setNetworkRecoveryInterval(10);
+        factory.setSocketConfigurator(sockets::add);
+        try (Connection recovering = factory.newConnection()) {
+            Channel worker = recovering.createChannel();
+            List<String> returned = new CopyOnWriteArrayList<>();
+            worker.addReturnListener(request -> returned.add(request.getReplyText()));
+            worker.confirmSelect();
+            worker.basicQos(10);
+            worker.basicConsume("work", false, (tag, delivery) -> deliveries.add(delivery), tag -> {});
+            publish("", "work", Map.of("customer", "a"), "running");
+            awaitTag("running");
+            Delivery stale = deliveries.remove(0);
+            sockets.get(0).close();
+            long running = awaitTag("running");
+            publish("", "work", Map.of("customer", "b"), "postponed");
+            awaitTag("postponed");
+
+            for (Delivery delivery : List.of(stale, deliveries.get(1))) {
+                Object receipt = delivery.getProperties().getHeaders().get("x-receipt");
+                AMQP.BasicProperties request = new AMQP.BasicProperties.Builder()
+                        .headers(Map.of("receipt", receipt, "ms", 600_000))
+                        .build();
+                worker.basicPublish("amq.delivery", "postpone", true, request, new byte[0]);
+                worker.basicNack(delivery.getEnvelope().getDeliveryTag(), false, true);
+            }
+            worker.waitForConfirmsOrDie(Timeouts.MILLIS);
+            worker.basicAck(running, false);
+
+            assertThat(returned).singleElement().asString().contains("the receipt is unknown");
+            await().untilAsserted(() -> assertThat(queues(0, "stuck work")).contains("postponed: 1"));
+            await().until(() ->
+                    api.get("queues/%2F/work").json().path("messages").asInt() == 1);
+            assertThat(deliveries).hasSize(2);
         }
     }
 

@@ -29,7 +29,8 @@ public final class IgnoredSettings {
             Stream.of(QueueSetting.values()).map(QueueSetting::argument).collect(Collectors.toUnmodifiableSet());
 
     private static final Set<String> CONSUMER_ARGUMENTS = Stream.concat(
-                    Stream.of("x-priority", ConsumerTimeout.ARGUMENT), ConsumerMember.NAMES.stream())
+                    Stream.of("x-priority", ConsumerTimeout.ARGUMENT, ConsumerReceipts.ARGUMENT),
+                    ConsumerMember.NAMES.stream())
             .collect(Collectors.toUnmodifiableSet());
 
     /** A plugin's type may read any argument, so only the arguments of these types are checked. */

@@ -7,6 +7,8 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.stats.LinkFigures;
+import io.jumpmq.broker.request.Receipts;
+import io.jumpmq.broker.request.RequestResult;
 import io.jumpmq.metrics.DropCounters;
 import java.util.Set;
 
@@ -95,5 +97,10 @@ public interface QueuePlacement {
      */
     default void askForReplies(Loop from, NodeId node, String address, Receiver<Boolean> answer) {
         from.send(from, answer, false);
+    }
+
+    /** Takes a worker's request to the node that its receipt names. The call and the answer run on {@code from}. */
+    default void request(Loop from, Receipts.Request request, Receiver<RequestResult> done) {
+        done.receive(RequestResult.NODE_UNREACHABLE);
     }
 }

@@ -18,6 +18,8 @@ import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.stats.LinkFigures;
+import io.jumpmq.broker.request.Receipts;
+import io.jumpmq.broker.request.RequestResult;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.runtime.QueueRegistry;
@@ -341,6 +343,16 @@ public final class ClusterQueues implements QueuePlacement {
             lane.askForReplies(
                     address,
                     reply -> answer.receive(reply instanceof QueueReply.Answered<Boolean> awaited && awaited.value()));
+        }
+    }
+
+    @Override
+    public void request(Loop from, Receipts.Request request, Receiver<RequestResult> done) {
+        OriginLane lane = peer(request.receipt().node()).connected(from);
+        if (lane == null) {
+            done.receive(RequestResult.NODE_UNREACHABLE);
+        } else {
+            lane.request(request, done);
         }
     }
 }

@@ -215,7 +215,7 @@ final class LeaderNode {
         return links.get(from.index()).lane();
     }
 
-    /** As {@link #lane}, but connects even if the node has no queue. For direct replies. */
+    /** As {@link #lane}, but connects even if the node has no queue. For direct replies and workers' requests. */
     @Nullable OriginLane connected(Loop from) {
         LeaderLink link = links.get(from.index());
         link.connect();

@@ -6,6 +6,7 @@ import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscriber.Cancellation;
+import io.jumpmq.broker.request.RequestResult;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 
@@ -43,8 +44,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /** The protocol version of release 0.4.0, the oldest that can connect. */
     static final int OLDEST_PROTOCOL = 6;
 
-    /** The current protocol version, which adds {@link Order#REQUEST}. */
-    static final int PROTOCOL = 7;
+    /** The current protocol version. Version 7 adds {@link Order#REQUEST}, and 8 adds {@link Order#RECEIPT}. */
+    static final int PROTOCOL = 8;
 
     // The values of an answer's first byte.
     static final int UNREACHABLE = 0;
@@ -81,7 +82,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.SET_PREFETCH,
             Order.ENQUEUE,
             Order.RELAY,
-            Order.REQUEST));
+            Order.REQUEST,
+            Order.RECEIPT));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.RETIRED,
@@ -117,6 +119,18 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             List.of(DeliveryRequest.Verb.EXTEND, DeliveryRequest.Verb.POSTPONE, DeliveryRequest.Verb.BACK_OFF));
     static final Numbers<DeliveryRequest.Outcome> REQUEST_OUTCOMES = new Numbers<>(
             List.of(DeliveryRequest.Outcome.DONE, DeliveryRequest.Outcome.NOT_HELD, DeliveryRequest.Outcome.RETURNED));
+    static final Numbers<RequestResult> REQUEST_RESULTS = new Numbers<>(List.of(
+            RequestResult.DONE,
+            RequestResult.SETTLED,
+            RequestResult.TIMED_OUT,
+            RequestResult.TAKEN_BACK,
+            RequestResult.UNKNOWN_RECEIPT,
+            RequestResult.FOREIGN_RECEIPT,
+            RequestResult.NO_DELAYED_RETRY,
+            RequestResult.OLDER_NODES,
+            RequestResult.RETURNED,
+            RequestResult.QUEUE_UNREACHABLE));
+
     static final Numbers<PublishOutcome> PUBLISH_OUTCOMES = new Numbers<>(List.of(
             PublishOutcome.ACCEPTED,
             PublishOutcome.REFUSED,

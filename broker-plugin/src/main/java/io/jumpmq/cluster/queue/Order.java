@@ -44,5 +44,7 @@ enum Order {
     /** Carries a retiring queue's delivery for a consumer, and is answered with its settlement. */
     RELAY,
     /** Carries a worker's request for a delivery, and is answered with its outcome. */
-    REQUEST
+    REQUEST,
+    /** Carries a worker's request to the node that its receipt names, and is answered with its result. */
+    RECEIPT
 }

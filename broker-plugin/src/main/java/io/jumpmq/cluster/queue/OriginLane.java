@@ -19,6 +19,8 @@ import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.stats.QueueLag;
+import io.jumpmq.broker.request.Receipts;
+import io.jumpmq.broker.request.RequestResult;
 import io.jumpmq.cluster.failover.FailoverQueue;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
@@ -87,6 +89,9 @@ final class OriginLane implements LaneHandler {
 
     private boolean isGivenUp;
     private int peerVersion = Numbers.OLDEST_PROTOCOL;
+
+    /** The work that depends on the peer's version, until the peer has sent it; null afterwards. */
+    private @Nullable List<Runnable> awaitingVersion = new ArrayList<>(0);
 
     OriginLane(LeaderLink link, long number) {
         this.number = number;
@@ -204,6 +209,35 @@ final class OriginLane implements LaneHandler {
         ByteBuf out = begin(Order.IS_AWAITED, 0);
         Wire.writeString(out, address);
         endRequest(out, answer, ByteBuf::readBoolean);
+    }
+
+    /** Sends a request by its receipt. A node of an earlier release has given out none, and would close the lane. */
+    void request(Receipts.Request request, Receiver<RequestResult> done) {
+        if (awaitingVersion != null) {
+            awaitingVersion.add(() -> request(request, done));
+        } else if (isGivenUp) {
+            done.receive(RequestResult.NODE_UNREACHABLE);
+        } else if (peerVersion < 8) {
+            done.receive(RequestResult.UNKNOWN_RECEIPT);
+        } else {
+            ByteBuf out = begin(Order.RECEIPT, 0);
+            ReceiptCodec.write(out, request);
+            endRequest(
+                    out,
+                    reply -> done.receive(
+                            reply instanceof QueueReply.Answered<RequestResult> answered
+                                    ? answered.value()
+                                    : RequestResult.NODE_UNREACHABLE),
+                    Numbers.REQUEST_RESULTS::read);
+        }
+    }
+
+    private void endWaitForVersion() {
+        List<Runnable> waiting = awaitingVersion;
+        awaitingVersion = null;
+        if (waiting != null) {
+            waiting.forEach(Runnable::run);
+        }
     }
 
     /** Sends a request that has no arguments. */
@@ -450,7 +484,10 @@ final class OriginLane implements LaneHandler {
     public boolean extended(int extension, ByteBuf content) {
         switch (extension) {
             case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
-            case Numbers.HELLO -> peerVersion = content.readInt();
+            case Numbers.HELLO -> {
+                peerVersion = content.readInt();
+                endWaitForVersion();
+            }
             case Numbers.RESUMPTION_REQUEST -> peer.resumptionRequested(loop, content.readLong());
             default -> {
                 return false;
@@ -520,6 +557,7 @@ final class OriginLane implements LaneHandler {
         consumers.keySet().forEach(peer::forget);
         consumers.clear();
         requests.failAll("the leader's node is unreachable");
+        endWaitForVersion();
         for (Consumer consumer : served) {
             if (consumer.accepted) {
                 consumer.subscriber.cancelled(Subscriber.Cancellation.QUEUE_UNREACHABLE);

@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.request.Receipts;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
@@ -297,6 +298,7 @@ final class QueueHost implements LaneHandler {
             case ANNOTATE -> deliveries.annotate(in, publishes::read);
             case SETTLE -> deliveries.settle(in);
             case REQUEST -> deliveries.request(in);
+            case RECEIPT -> request(in);
             case SUBSCRIBE -> deliveries.subscribe(id, queue(id), in);
             case CREDIT -> deliveries.credit(in);
             case REQUIRE_CREDIT -> deliveries.requireCredit(in);
@@ -360,6 +362,17 @@ final class QueueHost implements LaneHandler {
                     out.writeBoolean(settlement.isPresent());
                     settlement.ifPresent(how -> Numbers.SETTLEMENTS.write(out, how));
                 }));
+    }
+
+    private void request(ByteBuf in) {
+        Receipts.Request request = ReceiptCodec.read(in, broker.incarnation().node());
+        long requestId = in.readLong();
+        broker.receipts()
+                .sendHere(
+                        loop,
+                        request,
+                        result -> outbox.answer(
+                                requestId, new QueueReply.Answered<>(result), Numbers.REQUEST_RESULTS::write));
     }
 
     private void resume(long id, ByteBuf in) {

@@ -9,8 +9,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the problems that a node finds without asking another: those of the queues that it leads, its refusal of
- * clients, and its certificates.
+ * Counts the problems that a node finds without asking another: those of the queues that it leads, its refusal of clients and of their requests, and its certificates.
  */
 public final class ProblemCounts {
     /** The kinds that it counts. The others need the reports of several nodes, or would be counted by each. */
@@ -52,6 +51,7 @@ public final class ProblemCounts {
                 .distinct()
                 .toList();
         rows.addAll(new NodeProblems(node).own(null));
+        rows.addAll(RefusalProblems.of(node, requester -> true));
         this.counts = rows.stream()
                 .collect(Collectors.groupingBy(
                         row -> List.of(String.valueOf(row.get("kind")), String.valueOf(row.get("severity"))),

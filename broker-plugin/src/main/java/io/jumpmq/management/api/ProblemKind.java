@@ -26,6 +26,7 @@ public enum ProblemKind {
     RECOVERING(Severity.INFO),
     FREQUENT_FAILURES(Severity.WARNING),
     FAILING_MEMBER(Severity.WARNING),
+    REQUESTS_REFUSED(Severity.WARNING),
     STUCK_KEYS(Severity.WARNING),
     HANGING(Severity.WARNING, Severity.CRITICAL),
     DROPPING(Severity.CRITICAL),

@@ -30,6 +30,7 @@ final class ProblemResources {
     static final int MAX_ROWS = 200;
 
     private static final String PART = "problems";
+    private static final String REFUSALS = "refused_requests";
     private static final String RECENT = "recent";
     private static final String CLOCK = "clock";
 
@@ -47,6 +48,7 @@ final class ProblemResources {
         this.history = history;
         this.recorder = new ProblemRecorder(node, history, memory, this::gather);
         gathering.part(PART, this::own);
+        gathering.part(REFUSALS, call -> Answer.of(RefusalProblems.of(node, call)));
     }
 
     ProblemRecorder recorder() {
@@ -113,6 +115,7 @@ final class ProblemResources {
         }
         List<Map<String, @Nullable Object>> rows = new ArrayList<>(reported);
         rows.addAll(clocks.rows());
+        gathering.ofRouters(REFUSALS, call).forEach(document -> rows.addAll(Listing.maps(document)));
         addDerived(rows, parts, call);
         return new ProblemList(
                 mostSerious(rows), omitted + Math.max(0, rows.size() - MAX_ROWS), unanswered, remembered);
@@ -158,6 +161,7 @@ final class ProblemResources {
         NodeProblems ofNode = new NodeProblems(node);
         rows.addAll(ofNode.own(conditions.outOfServiceMillis()));
         ofNode.lowDisk(conditions).ifPresent(rows::add);
+        rows.addAll(RefusalProblems.of(node, call));
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("problems", mostSerious(rows));
         document.put("omitted", Math.max(0, rows.size() - MAX_ROWS));
@@ -177,7 +181,9 @@ final class ProblemResources {
                 call.visibleVhosts().stream().map(VirtualHost::name).collect(Collectors.toSet());
         return history.ended(row -> call.isMonitor()
                 || row.get("vhost") == null
-                || (vhosts.contains(row.get("vhost")) && !"shovel".equals(row.get("type"))));
+                || (vhosts.contains(row.get("vhost"))
+                        && !"shovel".equals(row.get("type"))
+                        && !ProblemKind.REQUESTS_REFUSED.text().equals(row.get("kind"))));
     }
 
     private static void addShovel(List<Map<String, @Nullable Object>> rows, Map<String, @Nullable Object> shovel) {

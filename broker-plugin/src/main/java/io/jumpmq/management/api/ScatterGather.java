@@ -124,6 +124,20 @@ final class ScatterGather {
         return name -> gathered.getOrDefault(name, List.of());
     }
 
+    /** The documents of a registered part from the routers that answer in time. */
+    List<Object> ofRouters(String name, Call call) {
+        List<Object> documents = new ArrayList<>();
+        for (CompletableFuture<Reply> future : scatter(
+                        name, call, List.of(), others(node.broker().routers().peers()))
+                .values()) {
+            Reply reply = await(future);
+            if (reply != null && reply.status == OK && reply.document != null) {
+                documents.add(reply.document);
+            }
+        }
+        return documents;
+    }
+
     /** Returns a function that runs an action on all reachable nodes. */
     Consumer<Call> everywhere(String name, Function<Call, Answer> part) {
         parts.put(name, part);

@@ -2,6 +2,7 @@ package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.request.RefusedRequests;
 import io.jumpmq.management.api.NodeResources;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.StuckQueue;
@@ -14,14 +15,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
- * Logs conditions that the broker's core only counts or flags: memory and disk alarms, dropped messages, and queues
- * with stuck keys.
+ * Logs conditions that the broker's core only counts or flags: memory and disk alarms, dropped messages, refused requests of workers, and queues with stuck keys.
  */
 public final class AlarmLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.alarm");
 
+    private static final Logger SERVER = LoggerFactory.getLogger("jumpmq.server");
     private static final Logger DROPS = LoggerFactory.getLogger("jumpmq.drops");
 
     /** The polling interval. Alarms can start and end within milliseconds, and logging each one would flood the log. */
@@ -32,7 +34,7 @@ public final class AlarmLog implements AutoCloseable {
 
     private final Node node;
     private final DropLog drops;
-    private final StuckLog stuck = new StuckLog(LoggerFactory.getLogger("jumpmq.server")::warn);
+    private final StuckLog stuck = new StuckLog(SERVER::warn);
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "jumpmq-alarms");
         thread.setDaemon(true);
@@ -74,9 +76,23 @@ public final class AlarmLog implements AutoCloseable {
     private synchronized void look() {
         followClock();
         drops.report(node.clock().nowMillis());
+        node.broker().refusedRequests().takeUnlogged(node.clock().nowMillis()).forEach(AlarmLog::tell);
         Set<Congestion> alarms = node.broker().backpressure().alarms();
         tell(alarms, Congestion.MEMORY, "used by messages", "vm_memory_high_watermark");
         tell(alarms, Congestion.DISK, "free in " + node.dataDirectory(), "disk_free_limit");
+    }
+
+    private static void tell(RefusedRequests.Refusals refusals) {
+        RefusedRequests.Kind kind = refusals.kind();
+        SERVER.atLevel(kind.isMistake() ? Level.WARN : Level.INFO)
+                .log(
+                        "Refused {} to amq.delivery from user '{}' in vhost '{}', the last on connection {}: {}. {}",
+                        refusals.count() == 1 ? "a request" : refusals.count() + " requests",
+                        kind.requester().user(),
+                        kind.requester().vhost(),
+                        refusals.connection(),
+                        kind.result().cause(),
+                        kind.result().remedy());
     }
 
     /** Logs an alarm if it has started or ended since the last poll. */

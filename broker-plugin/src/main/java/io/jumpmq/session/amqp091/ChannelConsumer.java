@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp091;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.catalog.ConsumerReceipts;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -33,6 +34,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     private final byte[] tag;
     private final FieldTable arguments;
     private final OptionalLong ownTimeoutMillis;
+    private final ConsumerReceipts receipts;
 
     /** The number by which the queue identifies this consumer. */
     private final long number;
@@ -96,6 +98,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
             Subscription terms,
             FieldTable arguments,
             OptionalLong ownTimeoutMillis,
+            ConsumerReceipts receipts,
             Receiver<ConsumeOutcome> outcomes) {
         this.queueRecord = queueRecord;
         this.queue = queueRecord.port();
@@ -104,6 +107,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         this.tag = terms.tag().getBytes(UTF_8);
         this.arguments = arguments;
         this.ownTimeoutMillis = ownTimeoutMillis;
+        this.receipts = receipts;
         int concurrency = terms.member().concurrency();
         this.ownHandlers = concurrency > 1 ? new Handlers(concurrency) : null;
         this.prefetch = terms.prefetch();
@@ -145,6 +149,10 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     boolean noAck() {
         return terms.noAck();
+    }
+
+    boolean getsReceipts() {
+        return !noAck() && receipts.areGivenBy(queueRecord);
     }
 
     boolean isExpelled() {

@@ -4,6 +4,7 @@ import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.catalog.ConsumerMember;
 import io.jumpmq.broker.catalog.ConsumerPriority;
+import io.jumpmq.broker.catalog.ConsumerReceipts;
 import io.jumpmq.broker.catalog.ConsumerTimeout;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
@@ -16,6 +17,7 @@ import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscriber.Cancellation;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.Permission.Operation;
@@ -156,11 +158,14 @@ final class ChannelConsuming {
                 ConsumerMember.of(consume.arguments()::get, queue));
         OptionalLong timeout =
                 ConsumerTimeout.of(ConsumerTimeout.ARGUMENT, consume.arguments().get(ConsumerTimeout.ARGUMENT), queue);
+        ConsumerReceipts receipts = ConsumerReceipts.of(consume.arguments().get(ConsumerReceipts.ARGUMENT), queue);
         connection.context().broker().consuming(queue, consume.arguments(), consume.noAck());
         Method answer = consume.nowait() ? null : new Method.BasicConsumeOk(tag);
         Receiver<ConsumeOutcome> outcomes =
                 connection.awaiting(channel.number(), outcome -> onOutcome(tag, queue, outcome, answer));
-        consumers.put(tag, new ChannelConsumer(this, channel, queue, terms, consume.arguments(), timeout, outcomes));
+        consumers.put(
+                tag,
+                new ChannelConsumer(this, channel, queue, terms, consume.arguments(), timeout, receipts, outcomes));
     }
 
     private void requireNewTag(String tag) {
@@ -361,13 +366,15 @@ final class ChannelConsuming {
             connection.firehose(channel.number()).delivered(queue, message, delivery.redelivered());
         }
         counters.delivered(queue.settings().quorum(), consumer.noAck(), delivery.redelivered());
+        long tag = consumer.noAck() ? settling.skip() : settling.hold(consumer, delivery);
+        Receipt receipt = consumer.getsReceipts() ? settling.receipts().receiptOf(tag) : null;
         writer.deliver(
                 consumer.tagBytes(),
-                consumer.noAck() ? settling.skip() : settling.hold(consumer, delivery),
+                tag,
                 delivery.redelivered(),
                 consumer.encoded(message.exchange()),
                 ours,
-                ContentWriter.propertiesOf(ours, delivery, queue));
+                writer.propertiesOf(ours, delivery, queue, receipt));
         owesWindows |= consumer.wrote(message.footprint());
     }
 

@@ -300,6 +300,7 @@ final class ChannelMachine {
         }
         mode.close();
         replies.close();
+        settling.receipts().close();
         content.abandon();
         state = State.CLOSED;
         connection.context().broker().counters().channels(loop()).channelClosed();

@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.ConsumerReceipts;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -13,6 +14,7 @@ import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.AckBarrier;
 import io.jumpmq.session.DeliveryInfo;
+import io.jumpmq.session.ReceiptIssuer;
 import io.jumpmq.session.Returns;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -33,6 +35,8 @@ final class ChannelSettling {
     private final AcknowledgementTimeouts timeouts;
     private final HeldRejects rejects;
     private final PostponedTags postponed = new PostponedTags();
+    private final RequestedDeliveries requested;
+    private final ReceiptIssuer receipts;
 
     ChannelSettling(
             ChannelMachine channel,
@@ -48,6 +52,8 @@ final class ChannelSettling {
         this.loop = channel.loop();
         this.timeouts = new AcknowledgementTimeouts(channel, connection, this);
         this.rejects = new HeldRejects(channel, this);
+        this.requested = new RequestedDeliveries(channel, connection.context(), this);
+        this.receipts = new ReceiptIssuer(connection, requested);
     }
 
     HeldRejects rejects() {
@@ -56,6 +62,14 @@ final class ChannelSettling {
 
     AcknowledgementTimeouts timeouts() {
         return timeouts;
+    }
+
+    RequestedDeliveries requested() {
+        return requested;
+    }
+
+    ReceiptIssuer receipts() {
+        return receipts;
     }
 
     /** How many deliveries wait for their acknowledgement. */
@@ -172,7 +186,8 @@ final class ChannelSettling {
             }
             counters.got(isQuorum, noAck, delivery.redelivered());
             long tag = noAck ? skip() : hold(source, delivery);
-            writer.getOk(tag, delivery, fetched.left(), queue);
+            boolean hasReceipt = !noAck && ConsumerReceipts.BY_QUEUE.areGivenBy(queue);
+            writer.getOk(tag, delivery, fetched.left(), queue, hasReceipt ? receipts.receiptOf(tag) : null);
         }
     }
 

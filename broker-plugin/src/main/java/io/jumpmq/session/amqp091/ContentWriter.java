@@ -1,5 +1,7 @@
 package io.jumpmq.session.amqp091;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.jumpmq.amqp.EncodedProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
@@ -9,6 +11,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
@@ -29,6 +32,9 @@ final class ContentWriter {
 
     /** The space reserved for a method frame that carries an exchange name and a routing key. */
     private static final int NAME_AND_KEY = 640;
+
+    private static final String DELIVERY_COUNT = "x-delivery-count";
+    private static final byte[] RECEIPT_NAME = Receipt.HEADER.getBytes(UTF_8);
 
     private final int number;
     private final OpenConnection connection;
@@ -57,7 +63,7 @@ final class ContentWriter {
         content(out, properties, message.body());
     }
 
-    void getOk(long tag, Delivery delivery, int left, QueueRecord queue) {
+    void getOk(long tag, Delivery delivery, int left, QueueRecord queue, @Nullable Receipt receipt) {
         Message message = delivery.message().in(BasicFormat.INSTANCE);
         ByteBuf out = connection.reserve(NAME_AND_KEY);
         int start = FrameWriter.begin(out, FrameReader.METHOD, number);
@@ -68,7 +74,7 @@ final class ContentWriter {
         writeShort(out, message.routingKey());
         out.writeInt(left);
         FrameWriter.end(out, start);
-        content(propertiesOf(message, delivery, queue), message.body());
+        content(propertiesOf(message, delivery, queue, receipt), message.body());
     }
 
     void giveBack(Message message, String why) {
@@ -84,10 +90,25 @@ final class ContentWriter {
     }
 
     /**
-     * The properties to deliver: the published ones without BCC and internal headers, plus the delivery count if the
-     * queue counts deliveries. The headers have only {@linkplain FieldTable#withStandardTypes standard types}.
+     * The properties to deliver, with the receipt if there is one. It is left out if it would make them exceed a frame,
+     * because the client could then never receive the message.
      */
-    static byte[] propertiesOf(Message message, Delivery delivery, QueueRecord queue) {
+    byte[] propertiesOf(Message message, Delivery delivery, QueueRecord queue, @Nullable Receipt receipt) {
+        byte[] properties = propertiesOf(message, delivery, queue, receipt != null);
+        if (receipt == null) {
+            return properties;
+        }
+        byte[] more = EncodedProperties.withTextHeader(properties, RECEIPT_NAME, receipt.encoded());
+        return connection.frameMax() == 0 || FrameWriter.headerLength(more) <= connection.frameMax()
+                ? more
+                : properties;
+    }
+
+    /**
+     * The published properties without BCC, internal headers and another delivery's receipt, plus the delivery count if
+     * the queue counts deliveries. The headers have only {@linkplain FieldTable#withStandardTypes standard types}.
+     */
+    private static byte[] propertiesOf(Message message, Delivery delivery, QueueRecord queue, boolean getsReceipt) {
         MessageHeader header = message.header();
         boolean counts = queue.settings().countsDeliveries();
         if (!counts && !header.mayHaveCopies()) {
@@ -103,9 +124,14 @@ final class ContentWriter {
                 changes.put(name, null);
             }
         }
+        if (headers.has(Receipt.HEADER) && (getsReceipt || Receipt.parse(headers.get(Receipt.HEADER)) != null)) {
+            changes.put(Receipt.HEADER, null);
+        }
         if (counts) {
-            changes.put(
-                    "x-delivery-count", delivery.reportedCount(queue.settings().retry()));
+            Long count = delivery.reportedCount(queue.settings().retry());
+            if (count != null || headers.has(DELIVERY_COUNT)) {
+                changes.put(DELIVERY_COUNT, count);
+            }
             if (delivery.redelivered()) {
                 changes.put("x-acquired-count", (long) Math.max(0, delivery.acquiredCount()));
             }

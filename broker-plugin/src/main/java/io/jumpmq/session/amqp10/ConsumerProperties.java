@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp10;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.ConsumerMember;
+import io.jumpmq.broker.catalog.ConsumerReceipts;
 import io.jumpmq.broker.catalog.ConsumerTimeout;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.settings.MemberOptions;
@@ -33,6 +34,10 @@ final class ConsumerProperties {
     /** See {@link ConsumerMember#of}. */
     static MemberOptions member(Sender link, QueueRecord queue) {
         return ConsumerMember.of(name -> get(link, name), queue);
+    }
+
+    static ConsumerReceipts receipts(Sender link, QueueRecord queue) {
+        return ConsumerReceipts.of(get(link, ConsumerReceipts.ARGUMENT), queue);
     }
 
     /** Returns a link property, with unsigned integers and text converted to field table types. */

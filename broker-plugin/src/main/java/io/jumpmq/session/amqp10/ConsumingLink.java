@@ -1,9 +1,11 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.Authorization;
+import io.jumpmq.broker.catalog.ConsumerReceipts;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
@@ -14,17 +16,19 @@ import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.port.UnackedDeliveries;
+import io.jumpmq.broker.request.Receipt;
+import io.jumpmq.broker.request.RequestResult;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ConsumerInfo;
-import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.DeliveryInfo;
 import io.jumpmq.session.DeliveryRequests;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.HandBack;
-import io.jumpmq.session.HeldDeliveries;
+import io.jumpmq.session.ReceiptIssuer;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -36,8 +40,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.function.Consumer;
 import org.apache.qpid.proton.amqp.Binary;
 import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.messaging.Accepted;
@@ -77,8 +79,10 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private final Subscription terms;
     private final LinkCredit credit;
     private final MaxMessageSize maxMessageSize;
-    private final OptionalLong ownTimeoutMillis;
-    private final ConsumerProgress progress = new ConsumerProgress();
+    private final LinkTimeouts timeouts;
+    private final ConsumerReceipts wantedReceipts;
+    private final ReceiptIssuer receipts;
+    private final UnackedDeliveries<Unsettled> held = new UnackedDeliveries<>();
 
     /** Whether deliveries are sent pre-settled. */
     private final boolean presettled;
@@ -88,13 +92,14 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
     private final Runnable subscribed;
 
-    // A cache of the encoded sections before the body, from the latest message that was not a redelivery.
+    // A cache of the encoded sections before the body, from the latest message that was no redelivery and had no
+    // receipt.
     private @Nullable MessageHeader lastHeader;
     private byte @Nullable [] lastKey;
     private String lastExchange = "";
 
     private byte[] lastBeforeBody = {};
-    private long nextTag;
+
     private int writtenBytes;
     private boolean closed;
 
@@ -112,12 +117,6 @@ final class ConsumingLink implements LinkMachine, Subscriber {
      * retry delay.
      */
     private final List<Unsettled> released = new ArrayList<>(0);
-
-    /**
-     * What the broker remembers about an unsettled delivery. It is stored as the context of Proton's delivery object.
-     */
-    private record Unsettled(
-            long tag, Delivery delivery, long sinceMillis, long parkedBefore, HeldDeliveries.Hold hold) {}
 
     /** A delivery that is to be written when the client can take it. */
     record Waiting(ConsumingLink link, Delivery delivery) {
@@ -152,7 +151,8 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         Subscription.requireUnreserved(link.getName());
         this.queue = record.port();
         this.maxMessageSize = MaxMessageSize.of(link);
-        this.ownTimeoutMillis = ConsumerProperties.timeoutMillis(link, record);
+        this.wantedReceipts = ConsumerProperties.receipts(link, record);
+        this.receipts = new ReceiptIssuer(session.connection(), this::onRequest);
         this.presettled = link.getRemoteSenderSettleMode() == SenderSettleMode.SETTLED;
         // If the client limits the message size, even a pre-settled message must stay in the queue until it is written,
         // so that one that is too large can be requeued.
@@ -165,6 +165,8 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 true,
                 ConsumerProperties.priority(link),
                 ConsumerProperties.member(link, record));
+        this.timeouts = new LinkTimeouts(
+                link, session.connection().context(), record, terms.member().concurrency());
         session.connection().context().broker().consuming(record, FieldTable.EMPTY, presettled);
         this.subscribed = session.connection().awaited(() -> {});
         this.number = queue.subscribe(loop, terms, this);
@@ -235,18 +237,18 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             org.apache.qpid.proton.engine.Delivery about, @Nullable DeliveryState said, boolean settled) {
         if (!about.isSettled() && (settled || isOutcome(said))) {
             Unsettled unsettled = (Unsettled) about.getContext();
-            Delivery delivery = unsettled.delivery;
+            Delivery delivery = unsettled.delivery();
             DeliveryRequest backOff = null;
             if (said instanceof Modified modified && modified.getMessageAnnotations() != null) {
                 backOff = meaning(said) == Settlement.REJECT ? null : Notes.backOff(modified.getMessageAnnotations());
                 if (backOff != null) {
-                    DeliveryRequests.requireSupported(
-                            backOff, record, session.connection().context());
+                    DeliveryRequests.requireSupported(backOff, record, session.connection());
                 }
                 annotate(delivery, modified.getMessageAnnotations());
             }
             about.disposition(said);
             about.settle();
+            held.take(unsettled.tag());
             if (!closed) { // If the link has closed, the delivery is already requeued.
                 onSettled(unsettled, meaning(said), backOff);
             }
@@ -254,13 +256,11 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     private void onSettled(Unsettled unsettled, Settlement how, @Nullable DeliveryRequest backOff) {
-        if (record.settings().retry().incidents().timesOutMessages()) {
-            progress.settled(unsettled.tag, loop.nowMillis(), timeoutMillis());
-        }
+        timeouts.reached(unsettled);
         if (backOff != null) {
             release(unsettled);
             session.connection().ackBarrier().forget(record);
-            queue.request(loop, unsettled.delivery, backOff, unused -> {});
+            queue.request(loop, unsettled.delivery(), backOff, unused -> {});
             return;
         } else if (how != Settlement.RETURN || !record.settings().isolatesFailures()) {
             returnReleased(isStopping);
@@ -282,17 +282,20 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     private Settlement departureOf(Unsettled one) {
-        return session.connection().deliveryMix().departure(record, one.delivery, one.sinceMillis, loop.nowMillis());
+        return session.connection()
+                .deliveryMix()
+                .departure(record, one.delivery(), one.sinceMillis(), loop.nowMillis());
     }
 
     private void release(Unsettled unsettled) {
-        session.connection().deliveryMix().ended(record, unsettled.delivery);
-        unsettled.hold.release();
+        timeouts.ended(unsettled);
+        session.connection().deliveryMix().ended(record, unsettled.delivery());
+        unsettled.hold().release();
     }
 
     private void settle(Unsettled unsettled, Settlement how) {
         release(unsettled);
-        session.settle(record, queue, unsettled.delivery, how, unsettled.hold, unsettled.parkedBefore);
+        session.settle(record, queue, unsettled.delivery(), how, unsettled.hold(), unsettled.parkedBefore());
     }
 
     /**
@@ -412,17 +415,21 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private void write(Delivery delivery) {
         Message message = delivery.message();
         Message ours = message.in(Amqp10Format.INSTANCE);
-        CompositeReadableBuffer encoded =
-                new CompositeReadableBuffer().append(beforeBody(ours, delivery)).append(ours.body());
+        long tag = held.nextTag();
+        Receipt receipt = !presettled && wantedReceipts.areGivenBy(record) ? receipts.receiptOf(tag) : null;
+        CompositeReadableBuffer encoded = new CompositeReadableBuffer()
+                .append(beforeBody(ours, delivery, receipt))
+                .append(ours.body());
         maxMessageSize.require(encoded.remaining(), "the next message, which stays in its queue,");
         if (session.connection().vhost().isTraced()) {
             session.connection().firehose(session.number()).delivered(record, message, delivery.redelivered());
         }
         session.counters().delivered(record.settings().quorum(), presettled, delivery.redelivered());
         org.apache.qpid.proton.engine.Delivery out = link.delivery(
-                ByteBuffer.allocate(Integer.BYTES).putInt((int) nextTag++).array());
+                ByteBuffer.allocate(Integer.BYTES).putInt((int) (tag - 1)).array());
         link.sendNoCopy(encoded);
         if (presettled) {
+            held.skip();
             out.settle();
             if (!terms.noAck()) {
                 queue.settle(loop, Settlement.ACK, delivery);
@@ -430,25 +437,29 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         } else {
             session.connection().ackBarrier().delivered(record);
             session.connection().deliveryMix().delivered(record, delivery);
-            out.setContext(new Unsettled(
-                    nextTag,
+            Unsettled unsettled = new Unsettled(
+                    tag,
+                    out,
                     delivery.withoutBody(),
                     loop.nowMillis(),
                     session.connection().ackBarrier().parkedSoFar(),
-                    session.connection().ackBarrier().deliveries().add(message)));
+                    session.connection().ackBarrier().deliveries().add(message));
+            out.setContext(unsettled);
+            held.add(unsettled);
             link.advance();
         }
         wrote(message.footprint());
     }
 
     /** Encodes the sections before the body, reusing those of the previous message if they are the same. */
-    private byte[] beforeBody(Message message, Delivery delivery) {
-        if (delivery.redelivered()) {
+    private byte[] beforeBody(Message message, Delivery delivery, @Nullable Receipt receipt) {
+        if (delivery.redelivered() || receipt != null) {
             return Amqp10Format.encodeBeforeBody(
                     message,
                     delivery,
                     record.settings().countsDeliveries(),
-                    record.settings().retry());
+                    record.settings().retry(),
+                    receipt);
         } else if (lastHeader != message.header()
                 || lastKey != message.routingKey()
                 || !lastExchange.equals(message.exchange())) {
@@ -471,79 +482,89 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     /**
-     * Takes back the deliveries that have exceeded the consumer timeout. Unless the consumer has settled later ones, it
-     * closes the link, which requeues all its deliveries.
+     * Takes back the deliveries that have timed out. Unless the consumer has settled later ones, it closes the link, which
+     * requeues all its deliveries.
      */
     @Override
     public void onTick(long nowMillis) {
-        long timeout = timeoutMillis();
-        while (timeout > 0
-                && link.head() != null
-                && link.head().getContext() instanceof Unsettled oldest
-                && nowMillis - progress.startOf(oldest.tag, oldest.sinceMillis) > timeout) {
+        for (LinkTimeouts.Overdue overdue : timeouts.overdue(nowMillis)) {
+            Unsettled late = overdue.unsettled();
             session.connection().context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
-            if (!progress.hasPassed(oldest.tag)) {
+            if (!timeouts.isPassed(late)) {
                 throw new DeliveryTimeoutException(
-                        oldest.delivery,
-                        "a message from " + record + " has not been settled within " + timeout
+                        late.delivery(),
+                        "a message from " + record + " has not been settled within " + overdue.millis()
                                 + " ms; to allow more time, raise consumer_timeout or the queue's x-consumer-timeout");
             }
-            link.head().disposition(Released.getInstance());
-            link.head().settle();
-            settle(oldest, Settlement.TIMEOUT);
+            takeBack(late);
+            settle(late, Settlement.TIMEOUT);
             session.settled();
-            session.connection().flushLater();
         }
     }
 
-    Optional<CurrentDelivery> currentDelivery() {
-        for (var next = link.head(); next != null; next = next.next()) {
-            if (next.getContext() instanceof Unsettled ours && !progress.hasPassed(ours.tag)) {
-                long startMillis = progress.startOf(ours.tag, ours.sinceMillis);
-                return Optional.of(
-                        new CurrentDelivery(record, ours.delivery, ours.sinceMillis, startMillis, timeoutMillis()));
-            }
+    /** Settles a delivery in the client's place. The client's own outcome is then ignored. */
+    private void takeBack(Unsettled one) {
+        held.take(one.tag());
+        one.transfer().disposition(Released.getInstance());
+        one.transfer().settle();
+        session.connection().flushLater();
+    }
+
+    /** Carries out a request that names one of this link's deliveries by its receipt. */
+    private void onRequest(long tag, DeliveryRequest asked, Receiver<RequestResult> done) {
+        Unsettled one = held.get(tag);
+        if (one == null) {
+            done.receive(RequestResult.SETTLED);
+            return;
         }
-        return Optional.empty();
+        RequestResult refusal = DeliveryRequests.whyUnsupported(
+                asked, record, session.connection().context());
+        if (refusal != null) {
+            done.receive(refusal);
+            return;
+        }
+        if (asked.endsDelivery()) {
+            takeBack(one);
+            timeouts.reached(one);
+            release(one);
+            session.connection().ackBarrier().forget(record);
+        } else {
+            timeouts.extend(one, asked.millis());
+        }
+        queue.request(loop, one.delivery(), asked, reply -> done.receive(DeliveryRequests.resultOf(reply)));
+    }
+
+    Optional<CurrentDelivery> currentDelivery() {
+        return timeouts.currentDelivery();
     }
 
     List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
         List<DeliveryInfo> found = new ArrayList<>();
         long nowMillis = loop.nowMillis();
-        forEachUnsettled(ours -> {
-            if (!closed && selection.includes(record, ours.delivery)) {
-                found.add(new DeliveryInfo(ours.delivery.position(), nowMillis - ours.sinceMillis, false));
+        held.forEach((tag, ours) -> {
+            if (!closed && selection.includes(record, ours.delivery())) {
+                found.add(new DeliveryInfo(
+                        ours.delivery().position(), nowMillis - ours.sinceMillis(), timeouts.isExtended(ours)));
             }
         });
         return found;
     }
 
-    private long timeoutMillis() {
-        return session.connection().context().consumerTimeoutMillis(record, ownTimeoutMillis);
-    }
-
     // Closing.
-
-    private void forEachUnsettled(Consumer<Unsettled> visitor) {
-        for (var delivery = link.head(); delivery != null; delivery = delivery.next()) {
-            if (delivery.getContext() instanceof Unsettled ours) {
-                visitor.accept(ours);
-            }
-        }
-    }
 
     /** Cancels the consumer, returns unsettled deliveries to the queue, and then runs {@code then}. */
     @Override
     public void close(Departure departure, Runnable then) {
         closed = true;
+        receipts.close();
         returnReleased(true);
         HandBack handBack = new HandBack(loop, departure);
         handBack.leave(queue, number);
-        forEachUnsettled(ours -> {
+        held.forEach((tag, ours) -> {
             session.connection().ackBarrier().forget(record);
-            session.connection().deliveryMix().ended(record, ours.delivery);
-            ours.hold.release();
-            handBack.unsettled(record, queue, ours.delivery, departureOf(ours));
+            session.connection().deliveryMix().ended(record, ours.delivery());
+            ours.hold().release();
+            handBack.unsettled(record, queue, ours.delivery(), departureOf(ours));
         });
         for (Waiting waiting : session.takeWaiting(this)) {
             session.connection().machine().memory().keep(-waiting.heldBytes());
@@ -572,7 +593,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 presettled,
                 terms.exclusive(),
                 terms.prefetch(),
-                timeoutMillis(),
+                timeouts.millis(),
                 queue.serves(number),
                 FieldTable.EMPTY);
     }

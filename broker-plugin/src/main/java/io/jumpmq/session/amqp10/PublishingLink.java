@@ -9,14 +9,18 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.request.Receipt;
+import io.jumpmq.broker.request.RequestResult;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
+import io.jumpmq.session.DeliveryRequests;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.HeldDeliveries;
 import io.jumpmq.session.PublishGate;
@@ -104,7 +108,7 @@ final class PublishingLink implements LinkMachine {
         this.publisher = session.connection().newPublisher();
         this.assembly = new Assembly(session.connection().machine());
         this.gate = session.connection().gate();
-        if (address != null) {
+        if (address != null && !isRequest(address)) {
             destination(address.exchange()); // Refuses the attach if the user may not publish there.
         }
         this.queue = queue(address);
@@ -159,7 +163,7 @@ final class PublishingLink implements LinkMachine {
      */
     @Override
     public void requirePermitted() {
-        if (address != null) {
+        if (address != null && !isRequest(address)) {
             Authorization authorization = session.connection().authorization();
             authorization.requireExchange(Operation.WRITE, address.exchange());
             ExchangeRecord exchange = vhost.exchange(address.exchange());
@@ -195,12 +199,16 @@ final class PublishingLink implements LinkMachine {
         Destination where;
         try {
             to = address == null ? target(published.to()) : address;
-            where = destination(to.exchange());
+            where = isRequest(to) ? null : destination(to.exchange());
         } catch (AmqpException e) {
             refuse(delivery, e);
             return;
         }
         String key = to.key() == null ? published.subject() : to.key();
+        if (where == null) {
+            request(delivery, key, published.header());
+            return;
+        }
         Message message =
                 new Message(where.exchange.name(), encoded(key), shared(published.header()), published.body());
         requireTopics(where, message);
@@ -359,6 +367,36 @@ final class PublishingLink implements LinkMachine {
             ReplyAddresses.count(counters, exchange, reached, !delivery.remotelySettled());
             settle(delivery, reached ? Accepted.getInstance() : Released.getInstance());
         }));
+    }
+
+    /** A worker's request needs no permission, and no alarm blocks it. */
+    private static boolean isRequest(Address.Target target) {
+        return target.exchange().equals(VirtualHost.DELIVERY_EXCHANGE);
+    }
+
+    /** Handles a worker's request. Unless it takes effect, it is rejected with the cause, and the link stays open. */
+    private void request(Delivery delivery, @Nullable String key, MessageHeader header) {
+        DeliveryRequest.Verb verb = key == null ? null : DeliveryRequests.verb(key);
+        DeliveryRequest asked = verb == null ? null : DeliveryRequests.read(verb, header);
+        unconfirmed++;
+        if (asked == null) {
+            onResult(delivery, verb, verb == null ? RequestResult.UNKNOWN_VERB : RequestResult.INVALID_TIME);
+        } else {
+            Receipt receipt = Receipt.parse(header.header(DeliveryRequests.RECEIPT));
+            DeliveryRequests.send(session.connection(), receipt, asked, result -> onResult(delivery, verb, result));
+        }
+    }
+
+    private void onResult(Delivery delivery, DeliveryRequest.@Nullable Verb verb, RequestResult result) {
+        DeliveryRequests.note(session.connection(), verb, result);
+        unconfirmed--;
+        if (result == RequestResult.DONE) {
+            settle(delivery, Accepted.getInstance());
+        } else {
+            reject(delivery, new ErrorCondition(AmqpError.PRECONDITION_FAILED, result.cause()));
+        }
+        topUp();
+        session.connection().flushLater();
     }
 
     private void requireOwnName(@Nullable String userId) {

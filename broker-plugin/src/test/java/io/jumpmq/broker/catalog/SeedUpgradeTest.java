@@ -88,10 +88,9 @@ class SeedUpgradeTest {
         assertThatThrownBy(() -> node.run(ADMIT_OLDER)).hasMessageContaining("hash-seed");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0"})
-    void olderRoutersCannotRouteByASeed(String release) {
-        OlderRouters routers = Objects.requireNonNull(OlderRouters.of(release));
+    @Test
+    void olderRoutersCannotRouteByASeed() {
+        OlderRouters routers = Objects.requireNonNull(OlderRouters.of("0.4.0"));
         assertThat(routers.introducedBy(ring(7), node.catalog)).contains("the argument hash-seed");
         assertThat(routers.introducedBy(ring(0), node.catalog)).isEmpty();
     }

@@ -41,16 +41,10 @@ class KeptDeadLettersTest {
     }
 
     @Test
-    void aDeadLetterOnDiskIsLoadedOnce() {
+    void aDeadLetterOnDiskIsFoundWithoutBeingLoaded() {
         publishDeadLetter(DeathReason.REJECTED, "other");
         test.queue.pageOut(0);
-
-        assertThat(isDeadLetterQueue()).isFalse();
-        test.answerLoads();
         assertThat(isDeadLetterQueue()).isTrue();
-
-        test.queue.pageOut(0);
-        assertThat(isDeadLetterQueue()).isTrue();
-        assertThat(test.log.loadCount).isOne();
+        assertThat(test.log.loadCount).isZero();
     }
 }

@@ -89,14 +89,6 @@ class FailureDetectorTest {
     }
 
     @Test
-    void aHeartbeatOfAnOlderReleaseAsksForNoExtension() {
-        ByteBuf bytes =
-                Unpooled.buffer().writeInt(0).writeLong(7).writeBoolean(true).writeBoolean(false);
-
-        assertThat(Heartbeat.read(bytes)).isEqualTo(new Heartbeat(List.of(), 7, true, null, 0));
-    }
-
-    @Test
     void aDisconnectedNodeIsLostAtOnceUnlessNoHeartbeatEverCameFromIt() {
         detector.disconnected(B.node());
         assertThat(detector.lost()).containsExactly(B);

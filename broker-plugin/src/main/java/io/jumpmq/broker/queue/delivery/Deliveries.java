@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.retry.ChosenTimes;
+import io.jumpmq.broker.queue.retry.PostponedCount;
 import io.jumpmq.broker.queue.retry.Requeue;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.stats.ConsumerCapacity;
@@ -130,9 +131,7 @@ public final class Deliveries implements Claimable {
     }
 
     private Delivery handOut(QueueEntry entry, @Nullable QueueConsumer consumer, boolean noAck, long nowMillis) {
-        if (ChosenTimes.isAhead(entry, nowMillis, storage.times())) { // An operator has ended the wait.
-            storage.annotate(entry, ChosenTimes.without(entry.message().header()));
-        }
+        retries.correctHeader(entry, nowMillis);
         if (entry.redelivered()) {
             counters.countRedelivery();
             retries.recall(entry);
@@ -362,9 +361,12 @@ public final class Deliveries implements Claimable {
         QueueEntry held = unacked.get(delivery.position(), delivery.attempt());
         if (held != null) {
             feed.finished(held, nowMillis);
-            if (dueMillis > nowMillis) {
-                annotate(held, ChosenTimes.with(held.message().header(), held.position(), dueMillis, storage.times()));
-            }
+            MessageHeader counted = PostponedCount.raised(held.message().header());
+            annotate(
+                    held,
+                    dueMillis > nowMillis
+                            ? ChosenTimes.with(counted, held.position(), dueMillis, storage.times())
+                            : counted);
         }
         QueueEntry entry = take(delivery);
         if (entry != null && !passesBack(entry, Settlement.RETURN)) {

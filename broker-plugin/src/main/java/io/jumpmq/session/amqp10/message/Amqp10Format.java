@@ -7,6 +7,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.session.amqp10.types.ListFields;
 import io.jumpmq.session.amqp10.types.MapSection;
 import io.jumpmq.session.amqp10.types.TypeCode;
@@ -31,7 +32,7 @@ public final class Amqp10Format implements MessageFormat {
     /**
      * The most bytes that the header and message-annotations sections need beyond the annotations' names and values.
      */
-    private static final int FRAME = 128;
+    private static final int FRAME = 192;
 
     /** Stands for a missing body type or a missing position. */
     private static final int NONE = -1;
@@ -121,24 +122,28 @@ public final class Amqp10Format implements MessageFormat {
 
     /** Encodes a message of this format for its first delivery. */
     public static ByteBuffer encode(Message message) {
-        return beforeBody(message, 0, 0, new MapSection(), message.body().length)
+        return beforeBody(message, 0, 0, new MapSection(), false, message.body().length)
                 .writeBytes(message.body())
                 .nioBuffer();
     }
 
     /** Like {@link #encode}, but without the body, which the caller sends unchanged. */
     public static byte[] encodeBeforeBody(Message message) {
-        return ByteBufUtil.getBytes(beforeBody(message, 0, 0, new MapSection(), 0));
+        return ByteBufUtil.getBytes(beforeBody(message, 0, 0, new MapSection(), false, 0));
     }
 
     /**
-     * Like {@link #encodeBeforeBody(Message)}, for a redelivery.
+     * Like {@link #encodeBeforeBody(Message)}, for a redelivery or a delivery with a receipt.
      *
-     * @param counts whether to add the annotations with the delivery counts
+     * @param counts whether to add the annotations with the delivery counts to a redelivery
      */
-    public static byte[] encodeBeforeBody(Message message, Delivery delivery, boolean counts, RetrySettings retry) {
+    public static byte[] encodeBeforeBody(
+            Message message, Delivery delivery, boolean counts, RetrySettings retry, @Nullable Receipt receipt) {
         MapSection annotations = new MapSection();
-        if (counts) {
+        if (receipt != null) {
+            ValueWriter.text(annotations.symbol(Receipt.HEADER), receipt.encoded());
+        }
+        if (counts && delivery.redelivered()) {
             annotations
                     .symbol(BrokerAnnotations.ACQUIRED_COUNT)
                     .writeByte(TypeCode.LONG)
@@ -151,18 +156,23 @@ public final class Amqp10Format implements MessageFormat {
                         .writeLong(count);
             }
         }
-        return ByteBufUtil.getBytes(
-                beforeBody(message, delivery.acquiredCount(), delivery.deliveryCount(), annotations, 0));
+        return ByteBufUtil.getBytes(beforeBody(
+                message, delivery.acquiredCount(), delivery.deliveryCount(), annotations, receipt != null, 0));
     }
 
     private static ByteBuf beforeBody(
-            Message message, int acquiredCount, int deliveryCount, MapSection annotations, int room) {
+            Message message,
+            int acquiredCount,
+            int deliveryCount,
+            MapSection annotations,
+            boolean hasReceipt,
+            int room) {
         Amqp10Header header = (Amqp10Header) message.header();
         ValueWriter.string(annotations.symbol(BrokerAnnotations.EXCHANGE), message.exchange());
         ValueWriter.text(annotations.symbol(BrokerAnnotations.ROUTING_KEY), message.routingKey());
         ByteBuf out = Unpooled.buffer(
                 FRAME + message.exchange().length() + message.routingKey().length + header.encoded().length + room);
-        header.write(acquiredCount == 0, deliveryCount, annotations, out);
+        header.write(acquiredCount == 0, deliveryCount, annotations, hasReceipt, out);
         return out;
     }
 

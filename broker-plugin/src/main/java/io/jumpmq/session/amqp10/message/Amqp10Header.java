@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.session.amqp10.types.FieldTableWriter;
 import io.jumpmq.session.amqp10.types.Ids;
 import io.jumpmq.session.amqp10.types.MapSection;
@@ -457,14 +458,19 @@ public final class Amqp10Header extends MessageHeader {
                 : 0;
     }
 
+    private boolean hasCopiedReceipt() {
+        return hasAnnotation(encoded(), Receipt.HEADER) && Receipt.parse(annotation(Receipt.HEADER)) != null;
+    }
+
     /**
      * Writes the sections that precede the body in a delivery.
      *
      * @param deliveryCount the failed deliveries from this queue; if 0, a dead letter reports those from before it was
      *     dead-lettered
      * @param more the broker's own annotations
+     * @param hasReceipt whether they include a receipt
      */
-    void write(boolean firstAcquirer, int deliveryCount, MapSection more, ByteBuf out) {
+    void write(boolean firstAcquirer, int deliveryCount, MapSection more, boolean hasReceipt, ByteBuf out) {
         ValueWriter.section(out, Sections.HEADER);
         int list = ValueWriter.begin(out, TypeCode.LIST32);
         ValueWriter.truth(out, durable());
@@ -483,7 +489,9 @@ public final class Amqp10Header extends MessageHeader {
         ValueWriter.end(out, list, 5);
         Sections sections = new Sections(encoded(), FIXED);
         if (sections.is(Sections.MESSAGE_ANNOTATIONS)) {
-            more.copy(sections.in(), BrokerAnnotations.NAMES);
+            more.copy(
+                    sections.in(),
+                    hasReceipt || hasCopiedReceipt() ? BrokerAnnotations.NAMES_AND_RECEIPT : BrokerAnnotations.NAMES);
             sections.next();
         }
         more.write(Sections.MESSAGE_ANNOTATIONS, out);

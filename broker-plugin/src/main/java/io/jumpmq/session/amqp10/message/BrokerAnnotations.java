@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp10.message;
 
 import io.jumpmq.broker.queue.forward.DeadLetter;
+import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.session.amqp10.types.MapSection;
 import io.jumpmq.session.amqp10.types.ValueWriter;
 import io.netty.buffer.ByteBuf;
@@ -47,6 +48,9 @@ public final class BrokerAnnotations {
                     Stream.of(EXCHANGE, ROUTING_KEY, ACQUIRED_COUNT, DELIVERY_COUNT, DURABLE_OMITTED),
                     DeadLetter.INTERNAL_HEADERS.stream())
             .collect(Collectors.toUnmodifiableSet());
+
+    static final Set<String> NAMES_AND_RECEIPT =
+            Stream.concat(NAMES.stream(), Stream.of(Receipt.HEADER)).collect(Collectors.toUnmodifiableSet());
 
     private static final byte[] ONLY_DURABLE_OMITTED = withDurableOmitted(new MapSection());
 

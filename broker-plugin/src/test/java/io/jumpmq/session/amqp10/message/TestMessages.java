@@ -68,7 +68,8 @@ final class TestMessages {
     static byte[] sent(Message message, boolean firstAcquirer, int deliveryCount) {
         Delivery delivery = new Delivery(message, 0, 1, firstAcquirer ? 0 : 1, deliveryCount);
         return Unpooled.wrappedBuffer(
-                        Amqp10Format.encodeBeforeBody(message, delivery, false, RetrySettings.NONE), message.body())
+                        Amqp10Format.encodeBeforeBody(message, delivery, false, RetrySettings.NONE, null),
+                        message.body())
                 .copy()
                 .array();
     }
