@@ -15,7 +15,7 @@ module.exports = async function withChannel(use) {
       const channel = await connection.createConfirmChannel();
       channel.on('error', report);
       await channel.assertExchange('jobs', 'fanout', {durable: true});
-      await channel.assertQueue('jobs', {durable: true, arguments: {'x-queue-type': 'elastic'}});
+      await channel.assertQueue('jobs', {durable: true, arguments: {'x-queue-type': 'elastic', 'x-tenant-word': 1}});
       await channel.bindQueue('jobs', 'jobs', '');
       return await use(channel);
     } catch (error) {

@@ -2,7 +2,7 @@
 const {randomUUID} = require('node:crypto');
 const withChannel = require('./connect');
 
-const customers = Array.from({length: 100}, (_, n) => `customer-${n}`);
+const keys = Array.from({length: 100}, (_, n) => `customer-${n % 10}.order-${n}`);
 const unconfirmed = process.argv.slice(2).map(event => ({event, id: randomUUID()}));
 
 withChannel(async channel => {
@@ -10,13 +10,13 @@ withChannel(async channel => {
   channel.on('return', () => returned++); // A message that reaches no queue returns before its confirm.
   while (unconfirmed.length > 0) {
     const {event, id} = unconfirmed[0];
-    for (const customer of customers) {
-      const headers = {'x-deduplication-header': `${id}/${customer}`};
-      channel.publish('jobs', customer, Buffer.from(event), {persistent: true, mandatory: true, headers});
+    for (const key of keys) {
+      const headers = {'x-deduplication-header': `${id}/${key}`};
+      channel.publish('jobs', key, Buffer.from(event), {persistent: true, mandatory: true, headers});
     }
     await channel.waitForConfirms();
     if (returned > 0) throw new Error(`${returned} messages have reached no queue`);
-    console.log(`${event}: ${customers.length} confirmed`);
+    console.log(`${event}: ${keys.length} confirmed`);
     unconfirmed.shift();
   }
 });

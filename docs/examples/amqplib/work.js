@@ -10,7 +10,7 @@ const stopping = new Promise(resolve => process.once('SIGTERM', resolve));
 
 async function processMessage(channel, message, handler) {
   const request = (verb, ms) =>
-    channel.publish('amq.delivery', verb, Buffer.alloc(0), {headers: {tag: message.fields.deliveryTag, ms}});
+    channel.publish('amq.delivery', verb, Buffer.alloc(0), {headers: {receipt: message.properties.headers?.['x-receipt'] ?? '', ms}});
   const timer = setTimeout(() => handler.abort(), TIMEOUT_MS);
   const lease = setInterval(() => handler.signal.aborted || request('extend', LEASE_MS), LEASE_MS / 3);
   try {
@@ -19,7 +19,7 @@ async function processMessage(channel, message, handler) {
   } catch (error) {
     console.error(`${message.fields.routingKey} failed: ${error.message}`);
     if (error.retryAfterMs !== undefined) request('back-off', error.retryAfterMs);
-    else channel.nack(message); // The queue retries it after a delay, and the key's later messages wait.
+    channel.nack(message); // The queue retries it after a delay, and the key's later messages wait.
   } finally {
     clearTimeout(timer);
     clearInterval(lease);
@@ -36,7 +36,7 @@ withChannel(async channel => {
         if (message === null) return fail(new Error('the broker has cancelled the consumer'));
         const handler = new AbortController();
         running.set(handler, processMessage(channel, message, handler).catch(fail));
-      }).then(async ({consumerTag}) => {
+      }, {arguments: {'x-concurrency': HANDLERS}}).then(async ({consumerTag}) => {
         await stopping;
         await channel.cancel(consumerTag);
         await Promise.all(running.values()); // The running jobs finish, and are acknowledged.

@@ -18,23 +18,23 @@ public class Work {
         long workNanos = args.length == 2 ? MILLISECONDS.toNanos(Long.parseLong(args[1])) : 0;
 
         ConnectionFactory factory = new ConnectionFactory();
-        factory.setUri(System.getenv().getOrDefault("AMQP_URI", "amqp://localhost"));
+        factory.setUri(System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",")[0]);
         Channel channel = factory.newConnection().createChannel();
         channel.exchangeDeclare("jobs", "fanout", /* durable= */ true);
-        channel.queueDeclare("jobs", /* durable= */ true, false, false, Map.of("x-queue-type", "elastic"));
+        channel.queueDeclare("jobs", /* durable= */ true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-word", 1));
         channel.queueBind("jobs", "jobs", "");
         channel.basicQos(20);
 
         DeliverCallback process = (consumerTag, delivery) -> {
             LockSupport.parkNanos(workNanos);
-            String customer = delivery.getEnvelope().getRoutingKey();
+            String key = delivery.getEnvelope().getRoutingKey();
             String event = new String(delivery.getBody(), UTF_8);
             long tag = delivery.getEnvelope().getDeliveryTag();
             if (event.equals("broken")) {
-                System.out.println(name + ": " + customer + " failed");
+                System.out.println(name + ": " + key + " failed");
                 channel.basicReject(tag, /* requeue= */ true);
             } else {
-                System.out.println(name + ": " + customer + " " + event);
+                System.out.println(name + ": " + key + " " + event);
                 channel.basicAck(tag, false); // Only now is the key's next message delivered.
             }
         };

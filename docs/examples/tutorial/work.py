@@ -22,11 +22,11 @@ def process(channel, delivery, _properties, body):
         channel.basic_ack(delivery.delivery_tag)  # Only now is the key's next message delivered.
 
 
-uri = os.environ.get("AMQP_URI", "amqp://localhost")
+uri = os.environ.get("AMQP_URI", "amqp://localhost").split(",")[0]
 with pika.BlockingConnection(pika.URLParameters(uri)) as connection:
     channel = connection.channel()
     channel.exchange_declare("jobs", "fanout", durable=True)
-    channel.queue_declare("jobs", durable=True, arguments={"x-queue-type": "elastic"})
+    channel.queue_declare("jobs", durable=True, arguments={"x-queue-type": "elastic", "x-tenant-word": 1})
     channel.queue_bind("jobs", "jobs", "")
     channel.basic_qos(prefetch_count=20)
     channel.basic_consume("jobs", process, arguments={"x-member-id": name})

@@ -1,19 +1,20 @@
 // SpringWorker.java
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import com.rabbitmq.client.AMQP;
-import com.rabbitmq.client.Channel;
-import java.io.*;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.*;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.*;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.core.Message;
+import org.springframework.amqp.core.MessageBuilder;
 import org.springframework.amqp.rabbit.annotation.*;
 import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
 import org.springframework.amqp.rabbit.connection.*;
-import org.springframework.amqp.rabbit.core.RabbitAdmin;
+import org.springframework.amqp.rabbit.core.*;
 import org.springframework.context.annotation.*;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 
@@ -24,17 +25,21 @@ public class SpringWorker {
     static final HttpClient HTTP = HttpClient.newHttpClient();
     static final ScheduledThreadPoolExecutor TIMER = new ScheduledThreadPoolExecutor(1);
 
-    /** The container acknowledges when this returns, and requeues if it throws. After a back-off, the broker ignores both. */
+    private final RabbitTemplate template;
+
+    SpringWorker(RabbitTemplate template) {
+        this.template = template;
+    }
+
+    /** The container acknowledges when this returns, and requeues if it throws. */
     @RabbitListener(concurrency = "20", bindings = @QueueBinding(
-            exchange = @Exchange(name = "amq.topic", type = "topic", declare = "false"), key = "#",
+            exchange = @Exchange(name = "jobs", type = "fanout"),
             value = @Queue(name = "jobs", durable = "true", arguments = {
                 @Argument(name = "x-queue-type", value = "elastic"),
                 @Argument(name = "x-tenant-word", value = "1", type = "java.lang.Integer")})))
-    public void work(Message message, Channel proxy) throws Exception {
-        Channel channel = ((ChannelProxy) proxy).getTargetChannel(); // After a failure, the proxy would open a new one.
-        long tag = message.getMessageProperties().getDeliveryTag();
+    public void work(Message message) throws Exception {
         Future<?> lease = TIMER.scheduleAtFixedRate(
-                () -> request(channel, "extend", tag, LEASE_MS), LEASE_MS / 3, LEASE_MS / 3, MILLISECONDS);
+                () -> request("extend", message, LEASE_MS), LEASE_MS / 3, LEASE_MS / 3, MILLISECONDS);
         Future<?> limit = TIMER.schedule(() -> lease.cancel(false), LONGEST_JOB.toMillis(), MILLISECONDS); // A hang must time out.
         try {
             HttpRequest call = HttpRequest.newBuilder(URI.create(System.getenv("SERVICE_URL")))
@@ -42,7 +47,8 @@ public class SpringWorker {
             HttpResponse<Void> response = HTTP.send(call, HttpResponse.BodyHandlers.discarding());
             if (response.statusCode() == 429) {
                 String seconds = response.headers().firstValue("Retry-After").filter(s -> s.matches("\\d{1,9}")).orElse("1");
-                request(channel, "back-off", tag, 1000 * Long.parseLong(seconds));
+                request("back-off", message, 1000 * Long.parseLong(seconds));
+                throw new ImmediateRequeueAmqpException("HTTP 429"); // Returning would acknowledge a job that is not done.
             } else if (response.statusCode() >= 300) {
                 throw new IOException("HTTP " + response.statusCode());
             }
@@ -52,14 +58,9 @@ public class SpringWorker {
         }
     }
 
-    /** Uses the listener's channel. A RabbitTemplate would publish on another one, which does not know the tag. */
-    static void request(Channel channel, String verb, long tag, long ms) {
-        try {
-            var properties = new AMQP.BasicProperties.Builder().headers(Map.of("tag", tag, "ms", ms)).build();
-            channel.basicPublish("amq.delivery", verb, properties, null);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    void request(String verb, Message job, long ms) {
+        Object receipt = job.getMessageProperties().getHeader("x-receipt");
+        template.send("amq.delivery", verb, MessageBuilder.withBody(new byte[0]).setHeader("receipt", receipt).setHeader("ms", ms).build());
     }
 
     @Bean
@@ -74,8 +75,21 @@ public class SpringWorker {
     // Spring Boot supplies the rest. Set spring.lifecycle.timeout-per-shutdown-phase to the longest job there.
 
     @Bean
-    CachingConnectionFactory connections() {
-        return new CachingConnectionFactory(URI.create(System.getenv().getOrDefault("AMQP_URI", "amqp://localhost")));
+    static CachingConnectionFactory connections() throws Exception {
+        String[] uris = System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
+        var connections = new CachingConnectionFactory();
+        if (uris[0].startsWith("amqps:")) {
+            connections.getRabbitConnectionFactory().useSslProtocol(SSLContext.getDefault());
+            connections.getRabbitConnectionFactory().enableHostnameVerification();
+        }
+        connections.setUri(uris[0]);
+        connections.setAddresses(Stream.of(uris).map(uri -> uri.replaceAll("^.*(//|@)|/.*", "")).toList());
+        return connections;
+    }
+
+    @Bean
+    static RabbitTemplate template(ConnectionFactory connections) {
+        return new RabbitTemplate(connections);
     }
 
     @Bean

@@ -8,6 +8,7 @@ import java.net.http.*;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.*;
+import javax.net.ssl.SSLContext;
 
 public class Worker {
     static final int HANDLERS = 20;
@@ -31,25 +32,27 @@ public class Worker {
         return null;
     }
 
-    static void request(Channel channel, String verb, long tag, long ms) {
+    static void request(Channel channel, String verb, Object receipt, long ms) {
         try {
-            var properties = new AMQP.BasicProperties.Builder().headers(Map.of("tag", tag, "ms", ms)).build();
+            var properties = new AMQP.BasicProperties.Builder().headers(Map.of("receipt", receipt, "ms", ms)).build();
             channel.basicPublish("amq.delivery", verb, properties, null);
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
         }
     }
 
-    static Void process(Channel channel, long tag, byte[] body) throws IOException {
+    static Void process(Channel channel, long tag, Map<String, Object> headers, byte[] body) throws IOException {
+        Object receipt = headers == null ? "" : headers.getOrDefault("x-receipt", "");
         Future<?> lease = TIMER.scheduleAtFixedRate(
-                () -> request(channel, "extend", tag, LEASE_MS), LEASE_MS / 3, LEASE_MS / 3, MILLISECONDS);
+                () -> request(channel, "extend", receipt, LEASE_MS), LEASE_MS / 3, LEASE_MS / 3, MILLISECONDS);
         Future<?> limit = TIMER.schedule(() -> lease.cancel(false), LONGEST_JOB.toMillis(), MILLISECONDS); // A hang must time out.
         try {
             Long waitMs = handle(body);
             if (waitMs == null) {
                 channel.basicAck(tag, false);
             } else {
-                request(channel, "back-off", tag, waitMs);
+                request(channel, "back-off", receipt, waitMs);
+                channel.basicNack(tag, false, true); // Never acknowledge a job that is not done.
             }
         } catch (Exception e) {
             System.err.println("failed: " + e);
@@ -62,14 +65,15 @@ public class Worker {
     }
 
     static void work(Channel channel) throws Exception {
+        channel.exchangeDeclare("jobs", "fanout", true);
         channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-word", 1));
-        channel.queueBind("jobs", "amq.topic", "#");
+        channel.queueBind("jobs", "jobs", "");
         channel.basicQos(HANDLERS);
         ExecutorService pool = Executors.newFixedThreadPool(HANDLERS);
         CompletableFuture<Void> ended = new CompletableFuture<>();
-        String consumer = channel.basicConsume("jobs", new DefaultConsumer(channel) {
+        String consumer = channel.basicConsume("jobs", false, Map.of("x-concurrency", HANDLERS), new DefaultConsumer(channel) {
             public void handleDelivery(String tag, Envelope envelope, AMQP.BasicProperties properties, byte[] body) {
-                pool.submit(() -> process(channel, envelope.getDeliveryTag(), body));
+                pool.submit(() -> process(channel, envelope.getDeliveryTag(), properties.getHeaders(), body));
             }
             public void handleCancelOk(String tag) { ended.complete(null); }
             public void handleCancel(String tag) { ended.complete(null); }
@@ -97,7 +101,10 @@ public class Worker {
         }));
         String[] uris = System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
         ConnectionFactory factory = new ConnectionFactory();
-        factory.setAutomaticRecoveryEnabled(false); // A recovered channel reports other tags than the broker's.
+        if (uris[0].startsWith("amqps:")) {
+            factory.useSslProtocol(SSLContext.getDefault());
+            factory.enableHostnameVerification();
+        }
         try {
             for (int attempt = 0; !STOPPING.isDone(); attempt++) {
                 factory.setUri(uris[attempt % uris.length]);

@@ -23,40 +23,42 @@ def handle(body):
 
 def work(connection, pool):
     channel = connection.channel()
+    channel.exchange_declare('jobs', 'fanout', durable=True)
     channel.queue_declare('jobs', durable=True, arguments={'x-queue-type': 'elastic', 'x-tenant-word': 1})
-    channel.queue_bind('jobs', 'amq.topic', '#')
+    channel.queue_bind('jobs', 'jobs', '')
     channel.basic_qos(prefetch_count=HANDLERS)
-    running = {}  # For each delivery tag, the times of its start and of its next extension.
+    running = {}  # For each delivery tag, its receipt, and the times of its start and of its next extension.
 
-    def request(verb, tag, ms):
-        channel.basic_publish('amq.delivery', verb, b'', pika.BasicProperties(headers={'tag': tag, 'ms': ms}))
+    def request(verb, receipt, ms):
+        channel.basic_publish('amq.delivery', verb, b'', pika.BasicProperties(headers={'receipt': receipt, 'ms': ms}))
 
     def finish(tag, job):
-        del running[tag]
+        receipt, _, _ = running.pop(tag)
         if job.exception():
             print('failed:', job.exception(), file=sys.stderr)
             channel.basic_nack(tag)  # The queue retries it after a delay.
         elif job.result() is None:
             channel.basic_ack(tag)
         else:
-            request('back-off', tag, job.result())
+            request('back-off', receipt, job.result())
+            channel.basic_nack(tag)  # Never acknowledge a job that is not done.
 
-    def start(_channel, method, _properties, body):
+    def start(_channel, method, properties, body):
         tag = method.delivery_tag
-        running[tag] = time.monotonic(), time.monotonic() + LEASE_MS / 3000
+        running[tag] = (properties.headers or {}).get('x-receipt'), time.monotonic(), time.monotonic() + LEASE_MS / 3000
         job = pool.submit(handle, body)
         # Only the connection's thread may use the channel.
         job.add_done_callback(lambda _: connection.add_callback_threadsafe(lambda: finish(tag, job)))
 
-    consumer = channel.basic_consume('jobs', start)
+    consumer = channel.basic_consume('jobs', start, arguments={'x-concurrency': HANDLERS})
     while channel.is_open and (channel.consumer_tags or running):  # The broker may cancel the consumer, too.
         connection.process_data_events(time_limit=0.2)
         if stopping and channel.consumer_tags:
             channel.basic_cancel(consumer)
-        for tag, (started, due) in running.items():
+        for tag, (receipt, started, due) in running.items():
             if due <= time.monotonic() < started + LONGEST_JOB_SECONDS:  # A handler that hangs must time out.
-                running[tag] = started, time.monotonic() + LEASE_MS / 3000
-                request('extend', tag, LEASE_MS)
+                running[tag] = receipt, started, time.monotonic() + LEASE_MS / 3000
+                request('extend', receipt, LEASE_MS)
 
 
 nodes = [pika.URLParameters(uri) for uri in os.environ.get('AMQP_URI', 'amqp://localhost').split(',')]

@@ -24,6 +24,15 @@ groups:
           summary: "Queue {{ $labels.queue }} in {{ $labels.vhost }} cannot pass on its dead letters"
           description: "Its dead-letter exchange leads to no queue, or to one that is full or down. Declare and bind that queue, or make room in it."
           problems: dead_letters_waiting
+      - alert: JumpMqRequestsRefused
+        expr: jumpmq_problems{kind="requests_refused"} > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing a worker's requests"
+          description: "Its jobs are not extended, postponed or backed off as it asks. 'jumpmq problems' gives the user, the cause and the remedy."
+          problems: requests_refused
       - alert: JumpMqNodeOutOfService
         expr: jumpmq_problems{kind="out_of_service", severity="critical"} > 0
         for: 2m

@@ -339,6 +339,18 @@ tests:
       - expr: *firing
         eval_time: 25m
         exp_samples: [{labels: '{alertname="JumpMqNodeOutOfService"}', value: 1}]
+  - name: refused requests are reported only if they go on
+    interval: 1m
+    input_series:
+      - series: jumpmq_problems{job="mq", instance="n1", kind="requests_refused", severity="warning"}
+        values: 1x5 0x5 1x15
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="JumpMqRequestsRefused"}', value: 1}]
   - name: a stuck thread is still reported after its node has restarted
     interval: 1m
     input_series:

@@ -85,7 +85,7 @@ class ReceiptsThroughRoutersTest extends RouterScenario {
         assertThat(run("problems", "--username=other").out()).contains("requests_refused");
         assertThat(run("problems", "--username=bystander").out())
                 .doesNotContain("requests_refused")
-                .contains("problems");
+                .contains("This user sees only");
         worker.basicAck(job.getEnvelope().getDeliveryTag(), false);
     }
 

@@ -165,7 +165,6 @@ final class WorkClients {
 
     void hangUp(ClusteredNode node) {
         clients.stream().filter(client -> client.node == node).forEach(WorkClient::hangUp);
-        clients.forEach(this::useDeadReceipts);
         clients.removeIf(client -> !client.isOpen());
     }
 
@@ -294,6 +293,7 @@ final class WorkClients {
         clients.stream()
                 .filter(client -> client.isCancelled() && !client.isOpen())
                 .forEach(client -> counts.add("ends of clients that ignored a cancel"));
+        clients.forEach(this::useDeadReceipts);
         clients.removeIf(client -> !client.isOpen());
         if (dice.oneIn(20)) {
             consumersOf(WorkQueue.STANDARD).forEach(WorkClient::tick);

@@ -49,7 +49,7 @@ class AmqplibPageTest {
               if (tried.add(job).size === 50) allStarted();
               await started;
               if (isFirst && job.endsWith('7 paid')) throw new Error('refused');
-              if (isFirst && job === 'customer-3 paid') {
+              if (isFirst && job === 'customer-3.order-3 paid') {
                 if (!signal.aborted) await once(signal, 'abort');
                 throw new Error('hung');
               }
@@ -110,8 +110,8 @@ class AmqplibPageTest {
         start("work.js", Map.of("HANDLER_TIMEOUT_MS", "1000"));
 
         assertEveryCustomerHas("created", "paid", "shipped");
-        awaitError("customer-17 failed: refused");
-        awaitError("customer-3 failed: hung");
+        awaitError("customer-7.order-17 failed: refused");
+        awaitError("customer-3.order-3 failed: hung");
     }
 
     @Test

@@ -69,15 +69,13 @@ class GuideExamplesIT {
     }
 
     @Test
-    void theSetUpOfAServiceAcceptsMessagesAndKeepsItsDeadLetters() throws Exception {
+    void theSetUpOfAServiceAcceptsMessagesAndRetriesARejectedOne() throws Exception {
         assumeTrue(Installed.has("python3-pika", Installed.python(), "-c", "import pika"));
         try (JumpMq broker = start()) {
             ConnectionFactory factory = new ConnectionFactory();
             factory.setUri(broker.uri());
             try (Connection connection = factory.newConnection()) {
                 Channel channel = connection.createChannel();
-                channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-word", 1));
-                channel.queueBind("jobs", "amq.topic", "#");
 
                 String script =
                         String.join("", blocks("start/how-it-works.md", "sh")).replace("python3", Installed.python());
@@ -89,7 +87,8 @@ class GuideExamplesIT {
                 assertThat(channel.messageCount("jobs")).isEqualTo(2);
                 channel.basicReject(
                         channel.basicGet("jobs", false).getEnvelope().getDeliveryTag(), false);
-                await().until(() -> channel.messageCount("jobs-dead") == 1);
+                await().until(() -> channel.messageCount("jobs") == 2);
+                assertThat(channel.messageCount("jobs-dead")).isZero();
             }
         }
     }

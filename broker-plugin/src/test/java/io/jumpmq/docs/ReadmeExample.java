@@ -1,5 +1,7 @@
 package io.jumpmq.docs;
 
+import static com.rabbitmq.client.MessageProperties.PERSISTENT_BASIC;
+
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -20,10 +22,10 @@ final class ReadmeExample {
         // End.
     }
 
-    static void declareElastic(Channel channel) throws Exception {
+    static void declareElastic(Channel channel, byte[] body) throws Exception {
         // In README.md
-        channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic"));
-        channel.queueBind("jobs", "amq.topic", "jobs.#");
+        channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-word", 1));
+        channel.basicPublish("jobs", "acme.order-17", PERSISTENT_BASIC, body);
         // End.
     }
 

@@ -58,7 +58,8 @@ class ReadmeJavaTest {
         ReadmeExample.embed(new ConnectionFactory(), (Connection connection) -> {
             Channel channel = connection.createChannel();
             ReadmeExample.spread(channel);
-            ReadmeExample.declareElastic(channel);
+            channel.exchangeDeclare("jobs", "fanout", true);
+            ReadmeExample.declareElastic(channel, new byte[0]);
             channel.confirmSelect();
             for (int i = 0; i < 500; i++) {
                 channel.basicPublish("orders", "order-" + i, null, new byte[0]);

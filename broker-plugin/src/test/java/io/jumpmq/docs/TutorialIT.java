@@ -14,7 +14,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -30,6 +32,9 @@ class TutorialIT {
 
     private final List<Process> processes = new ArrayList<>();
     private final BlockingQueue<String> workerOutput = new LinkedBlockingQueue<>();
+
+    /** The queue retries a failed message, and the page shows its line once. */
+    private final Set<String> failures = ConcurrentHashMap.newKeySet();
 
     @AfterEach
     void stopProcesses() {
@@ -78,6 +83,7 @@ class TutorialIT {
         Runnable reader = () -> worker.inputReader(UTF_8)
                 .lines()
                 .filter(line -> !line.contains("Picked up "))
+                .filter(line -> !line.endsWith(" failed") || failures.add(line))
                 .forEach(workerOutput::add);
         new Thread(reader, "tutorial-worker").start();
     }

@@ -13,6 +13,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.jumpmq.app.Installed;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.app.Ports;
 import io.jumpmq.management.Api;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
@@ -90,9 +91,10 @@ class WorkersPageTest {
     @Test
     void thePagesShowTheFilesOfTheExamples() throws IOException {
         assertThat(workers())
-                .containsOnlyKeys("worker.py", "Worker.java", "SpringWorker.java")
-                .allSatisfy((name, text) ->
-                        assertThat(DOCS.resolve("examples/workers/" + name)).hasContent(text));
+                .containsOnlyKeys("worker.py", "Worker.java", "SpringWorker.java", "publish.py", "Publish.java")
+                .allSatisfy((name, text) -> assertThat(DOCS.resolve(
+                                (name.contains("ublish") ? "examples/tutorial/" : "examples/workers/") + name))
+                        .hasContent(text));
     }
 
     @Tag("slow")
@@ -101,13 +103,12 @@ class WorkersPageTest {
     void aWorkerBacksOffExtendsALongJobAndFinishesItOnSigterm(String program) throws Exception {
         Process worker = start(program, TIMEOUT_MILLIS);
         Channel channel = connect();
-        String exchange = exchangeOf(program);
 
-        channel.basicPublish(exchange, "a.1", null, "refused".getBytes(UTF_8));
+        channel.basicPublish("jobs", "a.1", null, "refused".getBytes(UTF_8));
         await().until(() -> calls.contains("refused"));
         await().until(() -> api.get("problems").json().toString().contains("backing_off"));
         api.put("queues/%2F/jobs/resume", "{}").expect(204);
-        channel.basicPublish(exchange, "a.1", null, "long".getBytes(UTF_8));
+        channel.basicPublish("jobs", "a.1", null, "long".getBytes(UTF_8));
         await().until(() -> calls.contains("long"));
 
         // A delivery without an extension shows when the timeout has passed.
@@ -132,14 +133,39 @@ class WorkersPageTest {
     void aWorkerContinuesAfterTheBrokerHasCancelledItForAHang(String program) throws Exception {
         start(program, "600000"); // The job times out before its first extension.
 
-        connect().basicPublish(exchangeOf(program), "a.1", null, "hangs".getBytes(UTF_8));
+        connect().basicPublish("jobs", "a.1", null, "hangs".getBytes(UTF_8));
 
         await().atMost(Duration.ofMinutes(1)).until(() -> calls.size() == 2);
         await().until(() -> api.get("queues/%2F/jobs").json().get("messages").asInt() == 0);
     }
 
-    private static String exchangeOf(String program) {
-        return program.endsWith(".js") ? "jobs" : "amq.topic";
+    @Tag("slow")
+    @ParameterizedTest
+    @ValueSource(strings = {"publish.py", "Publish.java"})
+    void aPublisherPassesOverADeadNodeAndResendsWhatWasRefusedExactlyOnce(String program) throws Exception {
+        Channel channel = connect();
+        channel.exchangeDeclare("jobs", "fanout", true);
+        channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic", "x-max-length", 2));
+        channel.queueBind("jobs", "jobs", "");
+        List<String> keys = List.of("a.1", "a.2", "a.3", "a.4", "a.5");
+        Files.writeString(folder.resolve(program), workers().get(program));
+        Path output = folder.resolve("output");
+        ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(command(program)))
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile());
+        builder.command().addAll(List.of("jobs", "created"));
+        builder.command().addAll(keys);
+        builder.environment().put("AMQP_URI", "amqp://127.0.0.1:" + Ports.free() + "," + broker.uri());
+        Process publisher = builder.start();
+        opened.add(0, () -> publisher.destroyForcibly().onExit().join());
+        await().until(() -> Files.readString(output).matches("(?s).*(NackError|has refused a message).*"));
+
+        channel.basicConsume(
+                "jobs", true, (tag, job) -> calls.add(job.getEnvelope().getRoutingKey()), tag -> {});
+        assertThat(publisher.waitFor(Timeouts.SECONDS, SECONDS)).isTrue();
+        assertThat(output).content().contains("5 confirmed");
+        await().untilAsserted(() -> assertThat(calls).containsExactlyInAnyOrderElementsOf(keys));
     }
 
     private Channel connect() throws Exception {
