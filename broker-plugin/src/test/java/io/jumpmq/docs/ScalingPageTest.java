@@ -28,18 +28,18 @@ class ScalingPageTest {
 
     private static void declare(Channel channel) throws Exception {
         channel.exchangeDeclare(
-                "jobs", "x-consistent-hash", true, false, Map.of("hash-header", "account", "x-ordered", true));
+                "events", "x-consistent-hash", true, false, Map.of("hash-header", "account", "x-ordered", true));
         for (int i = 0; i < 4; i++) {
             channel.queueDeclare(
-                    "jobs-" + i, true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-header", "account"));
-            channel.queueBind("jobs-" + i, "jobs", "1");
+                    "events-" + i, true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-header", "account"));
+            channel.queueBind("events-" + i, "events", "1");
         }
     }
 
     private static void consume(Channel channel, DeliverCallback onDelivery, CancelCallback onCancel) throws Exception {
         channel.basicQos(20);
         for (int i = 0; i < 4; i++) {
-            channel.basicConsume("jobs-" + i, false, onDelivery, onCancel);
+            channel.basicConsume("events-" + i, false, onDelivery, onCancel);
         }
     }
 
@@ -101,7 +101,7 @@ class ScalingPageTest {
                 AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
                         .headers(Map.of("account", "tenant-" + i % TENANTS))
                         .build();
-                channel.basicPublish("jobs", "order-" + i / TENANTS, properties, new byte[] {round});
+                channel.basicPublish("events", "order-" + i / TENANTS, properties, new byte[] {round});
             }
         }
     }
