@@ -9,7 +9,7 @@ import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.UnprotectedLimit;
+import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.security.Permission;
@@ -149,7 +149,7 @@ public final class Documents {
         document.put("effective_policy_definition", effective);
         ignored(document, ignored);
         conflicts(document, PolicyConflict.of(queue));
-        UnprotectedLimit.warning(queue).ifPresent(warning -> document.put("warning", warning));
+        QueueWarning.allOf(queue).ifPresent(warning -> document.put("warning", warning));
     }
 
     public static Map<String, @Nullable Object> user(User user) {

@@ -5,8 +5,8 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
+import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.broker.catalog.RetirementPermissions;
-import io.jumpmq.broker.catalog.UnprotectedLimit;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
@@ -195,7 +195,7 @@ public final class PolicyResources {
 
     private static Map<String, @Nullable Object> document(InVhost one) {
         Map<String, @Nullable Object> document = Documents.policy(one.vhost.name(), one.policy);
-        UnprotectedLimit.warning(one.vhost, one.policy).ifPresent(warning -> document.put("warning", warning));
+        QueueWarning.allOf(one.vhost, one.policy).ifPresent(warning -> document.put("warning", warning));
         return Documents.conflicts(Documents.ignored(document, IgnoredSettings.of(one.policy)), one.conflicts);
     }
 }

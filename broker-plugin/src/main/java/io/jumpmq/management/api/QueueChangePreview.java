@@ -3,9 +3,10 @@ package io.jumpmq.management.api;
 import io.jumpmq.broker.catalog.EffectiveSetting;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
+import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSetting;
-import io.jumpmq.broker.catalog.UnprotectedLimit;
+import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -115,14 +116,28 @@ final class QueueChangePreview {
         IgnoredSettings.of(after).stream()
                 .filter(one -> !known.contains(one))
                 .forEach(one -> notes.add("The " + one + "."));
-        if (UnprotectedLimit.warning(before).isEmpty()) {
-            UnprotectedLimit.warning(after).ifPresent(warning -> notes.add("Warning: " + warning + "."));
+        for (QueueWarning warning : QueueWarning.values()) {
+            if (warning.of(before).isEmpty()) {
+                warning.of(after).ifPresent(text -> notes.add("Warning: " + text + "."));
+            }
+        }
+        if (fallsBackToAtMostOnce()) {
+            notes.add(
+                    "Warning: dead letters are then delivered at most once, which is the default of the type quorum. To keep at-least-once, set x-dead-letter-strategy=at-least-once and x-overflow=reject-publish.");
         }
         if (!before.declaredArguments().equals(after.declaredArguments())) {
             notes.add(
                     "Declarations with the earlier arguments still succeed, but listings and exports have the new ones. Give those to any tool that manages this queue, such as Terraform, or it may delete the queue to replace it.");
         }
         return notes;
+    }
+
+    /** Whether the queue loses the strategy at-least-once, such as with the type elastic, and nothing sets another. */
+    private boolean fallsBackToAtMostOnce() {
+        return before.settings().deadLettersAtLeastOnce()
+                && after.settings().deadLetterExchange() != null
+                && !QueueArguments.hasElasticType(after.arguments())
+                && after.setting(QueueSetting.DEAD_LETTER_STRATEGY).source() == EffectiveSetting.Source.DEFAULT;
     }
 
     /** The effects that the user must confirm. */

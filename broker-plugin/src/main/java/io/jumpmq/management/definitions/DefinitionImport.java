@@ -55,7 +55,7 @@ final class DefinitionImport {
         this.vhosts = new VhostImport(plan);
         this.policies = new PolicyImport(plan);
         this.shovels = new ShovelImport(plan, document, vhosts);
-        this.queues = new QueueImport(plan, vhosts, buffers);
+        this.queues = new QueueImport(plan, vhosts, policies, buffers);
         this.rings = new RingImport(plan, document, changed);
         this.exchanges = new ExchangeImport(plan, rings, buffers);
     }

@@ -3,7 +3,8 @@ package io.jumpmq.management.definitions;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
-import io.jumpmq.broker.catalog.UnprotectedLimit;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.MissingReplicas;
 import io.jumpmq.management.api.PolicyResources;
@@ -41,17 +42,22 @@ final class PolicyImport {
         }
     }
 
+    /** Whether one of the file's policies gets this warning on a queue's behalf. */
+    boolean covers(QueueWarning warning, QueueRecord queue) {
+        return policies.getOrDefault(queue.vhost(), Map.of()).keySet().stream()
+                .anyMatch(policy -> warning.isCausedBy(policy, queue));
+    }
+
     /**
      * Warns of policies that match the same objects, so that only one of them applies, and of each {@link
-     * UnprotectedLimit}. This runs after the import's commands, because only the catalog knows what the policies match.
+     * QueueWarning}. This runs after the import's commands, because only the catalog knows what the policies match.
      */
     private void warnOfMatches(String name, Map<Policy, ImportElement> elements) {
         VirtualHost vhost = plan.catalog().vhost(name);
         if (vhost == null) {
             return;
         }
-        elements.forEach(
-                (policy, element) -> UnprotectedLimit.warning(vhost, policy).ifPresent(element::warn));
+        elements.forEach((policy, element) -> QueueWarning.allOf(vhost, policy).ifPresent(element::warn));
         for (PolicyConflict conflict : PolicyConflict.in(vhost)) {
             ImportElement element = elements.getOrDefault(conflict.displaced(), elements.get(conflict.applied()));
             if (element != null) {

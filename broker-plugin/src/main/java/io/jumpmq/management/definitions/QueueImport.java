@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.DefinitionDifferences;
@@ -18,6 +19,7 @@ import io.jumpmq.management.http.Fields;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Imports queues. RabbitMQ's exports state a queue's type twice: as a field, and as an argument, which decides. */
@@ -28,11 +30,13 @@ final class QueueImport {
 
     private final ImportPlan plan;
     private final VhostImport vhosts;
+    private final PolicyImport policies;
     private final ExportedBuffers buffers;
 
-    QueueImport(ImportPlan plan, VhostImport vhosts, ExportedBuffers buffers) {
+    QueueImport(ImportPlan plan, VhostImport vhosts, PolicyImport policies, ExportedBuffers buffers) {
         this.plan = plan;
         this.vhosts = vhosts;
+        this.policies = policies;
         this.buffers = buffers;
     }
 
@@ -87,6 +91,9 @@ final class QueueImport {
         addState(element, fields, queue);
         MissingReplicas.of(arguments, plan.nodes()).ifPresent(element::warn);
         element.warn(IgnoredSettings.ofQueue(arguments));
+        element.warnAfterwards(now -> Optional.ofNullable(now.queue(queue.name()))
+                .filter(imported -> !policies.covers(QueueWarning.AT_MOST_ONCE, imported))
+                .flatMap(QueueWarning.AT_MOST_ONCE::of));
     }
 
     /**

@@ -13,8 +13,8 @@ export function ignoredNotes(object) {
 /** One of the broker's warnings as a sentence. */
 export const sentence = message => `${message[0].toUpperCase()}${message.slice(1)}.`;
 
-/** The warning for a queue or a policy with a delivery limit and no outage detection. */
-export const limitNote = object => object.warning && warning("limit", "Warning:", sentence(object.warning));
+/** The warning for a queue or a policy whose settings turn off outage detection or at-least-once dead-lettering. */
+export const protectionNote = object => object.warning && warning("protection", "Warning:", sentence(object.warning));
 
 /** One warning for each pair of policies of which one displaces the other, for a queue, an exchange or a policy. */
 export function conflictNotes(object) {

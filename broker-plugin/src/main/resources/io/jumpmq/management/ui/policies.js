@@ -3,7 +3,7 @@
 import { argumentsEditor } from "./arguments.js";
 import { h, patch } from "./dom.js";
 import { count } from "./format.js";
-import { conflictNotes, ignoredNotes, limitNote, sentence } from "./ignored.js";
+import { conflictNotes, ignoredNotes, protectionNote, sentence } from "./ignored.js";
 import { operatorPolicyKeys, policyKeys } from "./keys.js";
 import { attempt, card, choice, confirmByName, field, folded, form, notice, pairs, table, textInput } from "./parts.js";
 import { vhostChoice } from "./vhosts.js";
@@ -63,7 +63,7 @@ function section(view, resource, title, addition, known, appliesTo, mayChange) {
         { title: "Pattern", cell: p => h("code", null, p.pattern) },
         { title: "Applies to", minor: true, cell: p => p["apply-to"] },
         { title: "Priority", numeric: true, minor: true, cell: p => count(p.priority) },
-        { title: "Definition", cell: p => [pairs(p.definition), ignoredNotes(p), conflictNotes(p), limitNote(p)] },
+        { title: "Definition", cell: p => [pairs(p.definition), ignoredNotes(p), conflictNotes(p), protectionNote(p)] },
         mayChange && {
             title: "Actions",
             cell: p =>
@@ -109,9 +109,9 @@ function policyForm(view, resource, known, appliesTo) {
             });
             notice(`Policy ${name.value} saved.`);
             const saved = await view.get([resource, vhost.value, name.value]);
-            const warning = saved.policy_conflicts?.[0].message ?? saved.warning;
+            const warning = [saved.policy_conflicts?.[0].message, saved.warning].filter(Boolean).map(sentence).join(" ");
             if (warning) {
-                notice(sentence(warning), "problem");
+                notice(warning, "problem");
             }
             await view.refresh();
         },

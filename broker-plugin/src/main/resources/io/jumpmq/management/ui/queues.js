@@ -10,7 +10,7 @@ import { settingsCard } from "./effective-settings.js";
 import { ElasticMembers } from "./elastic.js";
 import { bytes, count, counted, duration, rate } from "./format.js";
 import { help } from "./help.js";
-import { autoAckNote, conflictNotes, ignoredNotes, limitNote } from "./ignored.js";
+import { autoAckNote, conflictNotes, ignoredNotes, protectionNote } from "./ignored.js";
 import { Incident, ringsThatFeed, verdictBadge } from "./incident.js";
 import { keyBacklogForms } from "./key-backlog.js";
 import { queueArguments } from "./keys.js";
@@ -73,7 +73,7 @@ function banners(queue) {
         keyChangeBanner(queue),
         ignoredNotes(queue),
         conflictNotes(queue),
-        limitNote(queue),
+        protectionNote(queue),
         autoAckNote(queue),
     ];
 }
