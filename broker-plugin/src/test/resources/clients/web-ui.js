@@ -1399,9 +1399,16 @@ const scenarios = {
     await page.getByText('The message was dropped.').waitFor();
     await api('PUT', ['queues', '/', 'dead'], {durable: true});
     await api('POST', ['bindings', '/', 'e', 'amq.fanout', 'q', 'dead'], {});
+    // The list stays as it is now, so the second click is on a row whose message has been skipped.
+    const listed = await api('GET', ['queues', '/', 'orders', 'keys', 'stuck']);
+    await page.route(/\/keys\/stuck(\?.*)?$/, route => route.fulfill({json: listed}));
     await press(row('customer-13'), 'Skip…');
     await destroy(dialog, 'Skip');
     await page.getByText('The message was dead-lettered.').waitFor();
+    window.expected.add(404);
+    await press(row('customer-13'), 'Skip…');
+    await page.getByText('is gone: it has been skipped').waitFor();
+    await page.unrouteAll({behavior: 'wait'});
     await press(row('<img'), 'Retry');
     const pause = await choose(page, 'Pause a key');
     await pause.getByLabel('Key to pause').fill('customer-7');

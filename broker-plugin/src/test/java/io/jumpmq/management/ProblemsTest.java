@@ -500,6 +500,7 @@ class ProblemsTest extends KeyScenario {
         consume("work", 10);
 
         assertThat(awaitRow("hanging").path("age_milliseconds").asLong()).isGreaterThanOrEqualTo(30_000);
+        assertThat(awaitRow("hanging").path("command").asText()).matches("jumpmq queues skip work k --sequence \\d+");
         paste("queues skip", "--yes");
         await().untilAsserted(() -> assertThat(drain("dead")).containsExactly("hangs"));
         await().until(() -> !kinds(api).contains("hanging"));

@@ -96,7 +96,8 @@ class StuckKeysTest extends KeyScenario {
         declareRetrying(type);
         stick("a&b+é");
 
-        assertThat(queues(0, "stuck work")).containsPattern("a&b\\+é\tretrying\t\\d+ s\t1\t3\\d{3} s\t\t2\trejected\n");
+        assertThat(queues(0, "stuck work"))
+                .containsPattern("a&b\\+é\tretrying\t\\d+ s\t1\t3\\d{3} s\t\t2\trejected\t\\d+\n");
         assertThat(queues(0, "peek work --key a&b+é")).contains("payload\tpoison");
         assertThat(queues(0, "peek work 3")).contains("payload\t3");
         assertThat(queues(0, "skip work a&b+é")).contains("dead-lettered");
@@ -314,6 +315,115 @@ class StuckKeysTest extends KeyScenario {
         api.post(KEYS + "skip", body).expect(409);
 
         assertThat(drain("work")).containsExactly("2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"classic, 1", "classic, 2", "elastic, 1", "elastic, 2"})
+    void aRepeatedCommandWithASequenceSaysThatItsMessageIsGone(String type, int messages) throws Exception {
+        declare("work", type.equals("classic") ? ELASTIC : Map.of("x-queue-type", type, "x-hash-header", "customer"));
+        List<String> bodies = List.of("1", "2").subList(0, messages);
+        publish("", "work", Map.of("customer", "k"), bodies.toArray(String[]::new));
+        String sequence = firstSequence();
+
+        assertThat(queues(0, "skip work k --sequence " + sequence)).contains("dead-lettered");
+        assertThat(queues(65, "skip work k --yes --sequence " + sequence))
+                .contains("the message with the sequence " + sequence + " is gone", "Nothing was changed");
+
+        assertThat(api.get(KEYS + "first?key=k&if_sequence=" + sequence).text()).contains("is gone");
+        assertThat(drain("dead")).containsExactly("1");
+        assertThat(drain("work")).isEqualTo(bodies.subList(1, messages));
+    }
+
+    private static String firstSequence() {
+        return api.get(KEYS + "first?key=k").json().path("sequence").asText();
+    }
+
+    @Test
+    void aRepeatDoesNotAskToDropTheNextMessage() throws Exception {
+        channel.queueDeclare("work", true, false, false, ELASTIC);
+        publish("", "work", Map.of("customer", "k"), "1", "2");
+        String skip = "skip work k --sequence " + firstSequence();
+        queues(0, skip + " --yes");
+
+        assertThat(queues(65, skip)).contains("is gone");
+        assertThat(drain("work")).containsExactly("2");
+    }
+
+    @Test
+    void aLaterMessageIsNotGoneAndCanBeSkippedInAPausedQueue() throws Exception {
+        declare("work", ELASTIC);
+        publish("", "work", Map.of("customer", "k"), "1", "2", "3");
+        String second = " --sequence "
+                + api.get("queues/quorum/%2F/work/peek/2")
+                        .json()
+                        .path("sequence")
+                        .asText();
+
+        assertThat(queues(65, "skip work k" + second))
+                .contains("another first message")
+                .doesNotContain("gone");
+        assertThat(queues(69, "skip work" + second)).contains("is not paused");
+        queues(0, "pause work --all");
+        queues(0, "skip work" + second);
+        assertThat(queues(65, "skip work" + second)).contains("is gone");
+        assertThat(queues(65, "skip work k" + second)).contains("is gone");
+
+        queues(0, "resume work --all");
+        assertThat(drain("work")).containsExactly("1", "3");
+    }
+
+    @Test
+    void aSequenceSelectsAmongTheFailingMessagesOfAPlainQueue() throws Exception {
+        Map<String, Object> arguments = new HashMap<>(RETRY);
+        arguments.put("x-queue-type", "quorum");
+        declare("work", arguments);
+        publish("", "work", Map.of(), "poison", "poison");
+        consume();
+        await().until(() -> api.get(KEYS + "stuck").json().path("total").asInt() == 2);
+        List<String> sequences = api.get(KEYS + "stuck").json().findValuesAsText("sequence").stream()
+                .sorted()
+                .toList();
+        String later = sequences.get(1);
+        assertThat(queues(0, "stuck work")).contains("\tsequence\n", "\t" + later + "\n");
+
+        assertThat(api.get(KEYS + "first?key=work&if_sequence=" + later).text()).contains(later);
+        queues(0, "skip work work --sequence " + later);
+        assertThat(queues(65, "skip work work --sequence " + later)).contains("is gone");
+
+        assertThat(api.get(KEYS + "stuck").json().findValuesAsText("sequence")).containsExactly(sequences.get(0));
+    }
+
+    @Test
+    void anUnconfirmedSkipPrintsACommandThatIsSafeToRepeat() throws Exception {
+        declare(
+                "work",
+                Map.of("x-queue-type", "elastic", "x-hash-header", "customer", "x-dead-letter-routing-key", "no"));
+        publish("", "work", Map.of("customer", "k"), "1", "2");
+        String sequence = firstSequence();
+
+        String error = queues(69, "skip work 6b --hex").strip();
+        String command = error.substring(error.indexOf("jumpmq queues skip"));
+        assertThat(command).contains("--uri").endsWith(" work 6b --hex --sequence " + sequence);
+        CommandLineRun repeat =
+                CommandLineRun.of(command.substring("jumpmq ".length()).split(" ", -1));
+
+        assertThat(repeat.err()).contains("is gone");
+        assertThat(drain("work")).containsExactly("2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "skip work k --sequence -1",
+                "skip work k --sequence first",
+                "skip work k --sequence 1 --dry-run",
+                "skip work --sequence 1 --stuck-keys",
+                "skip work --sequence 1 --position 1",
+                "skip work --sequence 1 --tenant a",
+                "retry work k --sequence 1"
+            })
+    void aSequenceIsRefusedWhereItCannotNameAMessage(String line) {
+        queues(64, line);
     }
 
     @Test

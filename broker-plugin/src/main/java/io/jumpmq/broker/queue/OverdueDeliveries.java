@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.retry.Retries;
+import io.jumpmq.broker.queue.stats.HungMessage;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,6 +21,7 @@ import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds deliveries that stay unacknowledged, by a periodic review. A plain queue keeps no delivery times, so only its
@@ -40,7 +42,7 @@ final class OverdueDeliveries {
 
     // The number of an elastic queue's overdue keys at the last review.
     private volatile int keys;
-    private volatile boolean hangsAgain;
+    private volatile @Nullable HungMessage hangsAgain;
     private volatile long oldestSinceMillis = QueueEntry.NEVER;
 
     OverdueDeliveries(Backlog ready, UnackedMessages unacked, Retries retries) {
@@ -55,14 +57,22 @@ final class OverdueDeliveries {
             List<QueueEntry> overdue = find(KeyOperations.OVERDUE_MILLIS, nowMillis);
             oldestSinceMillis = overdue.isEmpty() ? QueueEntry.NEVER : nowMillis - ageMillis(overdue.get(0), nowMillis);
             keys = overdue.size();
-            hangsAgain = !overdue.isEmpty()
-                    && !overdue.stream().filter(QueueEntry::redelivered).allMatch(mayBeBlameless(nowMillis));
+            hangsAgain = overdue.isEmpty() ? null : firstToBlame(overdue, nowMillis);
         } else if (!isHeadHeld()) {
             headPosition =
                     unacked.entries().mapToLong(QueueEntry::position).min().orElse(-1);
             headAttempt = unacked.attemptAt(headPosition);
             headSinceMillis = nowMillis;
         }
+    }
+
+    private @Nullable HungMessage firstToBlame(List<QueueEntry> overdue, long nowMillis) {
+        return overdue.stream()
+                .filter(QueueEntry::redelivered)
+                .filter(mayBeBlameless(nowMillis).negate())
+                .findFirst()
+                .map(entry -> new HungMessage(ready.keyOf(entry.message()), entry.position()))
+                .orElse(null);
     }
 
     private boolean isHeadHeld() {

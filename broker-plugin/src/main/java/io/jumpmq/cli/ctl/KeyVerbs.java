@@ -42,9 +42,10 @@ final class KeyVerbs {
                     KeyVerbs::resume,
                     "Ends the pause of a key or a tenant, with --all that of the queue, or with --stuck-keys those of all its keys. For a tenant or the queue, it also ends back-offs."),
             new Entry(
-                    "skip <queue> [<key>] [--tenant <tenant>] [--stuck-keys [--dry-run]] [--position <n>]",
+                    "skip <queue> [<key>] [--tenant <tenant>] [--stuck-keys [--dry-run]] [--position <n>] [--sequence <n>]",
                     KeyVerbs::skip,
                     "Dead-letters the first message of a key, or of all stuck keys; in a paused queue, any message."
+                            + " With --sequence, it is safe to repeat."
                             + " Without a dead-letter target, asks before it drops a message."),
             new Entry(
                     "redrive <queue> [--key <key>] [--dry-run]",
@@ -52,6 +53,11 @@ final class KeyVerbs {
                     "Returns dead letters to the queues that they came from, in order."));
 
     static final String DEAD_LETTERS_WAITING = "dead_letters_waiting";
+
+    private static final int SERVER_ERROR = 500;
+
+    /** The API's errors for a skip that has taken its message. */
+    static final List<String> SKIPPED_WITH_ERROR = List.of("dead_letter_dropped", "dead_letter_unconfirmed");
 
     private static final List<String> STUCK_COLUMNS =
             List.of("key", "state", "age", "attempts", "next_attempt", "holder", "messages_waiting");
@@ -152,7 +158,7 @@ final class KeyVerbs {
     static Rows table(List<JsonNode> keys) {
         List<JsonNode> rows = keys.stream().map(KeyVerbs::row).toList();
         List<String> columns = new ArrayList<>(STUCK_COLUMNS);
-        for (String optional : List.of("last_outcome", "note")) {
+        for (String optional : List.of("last_outcome", "note", "sequence")) {
             if (rows.stream().anyMatch(row -> row.hasNonNull(optional))) {
                 columns.add(optional);
             }
@@ -234,7 +240,10 @@ final class KeyVerbs {
     }
 
     private static void skip(QueuesCommand command, List<String> arguments) {
-        if (command.position != null) {
+        if (command.sequence != null) {
+            skipNamed(command, arguments, command.sequence);
+            return;
+        } else if (command.position != null) {
             skipAt(command, arguments, command.position);
             return;
         }
@@ -252,7 +261,19 @@ final class KeyVerbs {
      */
     private static void skipKey(QueuesCommand command, List<String> arguments) {
         JsonNode first = first(command, arguments, arguments.get(1));
-        skip(command, arguments.get(0), command.keyField(arguments.get(1)), first);
+        skip(command, arguments, first.path("sequence").asText());
+    }
+
+    private static void skipNamed(QueuesCommand command, List<String> arguments, long sequence) {
+        if (command.stuckKeys || command.position != null || command.dryRun) {
+            throw CtlException.usage("--sequence cannot be combined with --stuck-keys, --dry-run or --position");
+        } else if (command.tenant != null && arguments.size() == 1) {
+            throw CtlException.usage("this verb takes --tenant only with a key");
+        } else if (sequence < 0) {
+            throw CtlException.usage(
+                    "--sequence must be a message's sequence as stuck or peek shows it, not " + sequence);
+        }
+        skip(command, arguments, Long.toString(sequence));
     }
 
     private static void skipAt(QueuesCommand command, List<String> arguments, int position) {
@@ -262,21 +283,28 @@ final class KeyVerbs {
         JsonNode message = command.client()
                 .get(ManagementClient.path(
                         "queues", "quorum", command.vhost, arguments.get(0), "peek", Integer.toString(position)));
-        skip(command, arguments.get(0), JsonNodeFactory.instance.objectNode(), message);
+        skip(command, arguments, message.path("sequence").asText());
     }
 
-    private static void skip(QueuesCommand command, String queue, ObjectNode body, JsonNode message) {
-        String path = command.keysPath(queue, "skip");
-        body.put("drop", command.yes).set("if_sequence", message.get("sequence"));
+    private static void skip(QueuesCommand command, List<String> arguments, String sequence) {
+        ObjectNode body =
+                arguments.size() > 1 ? command.keyField(arguments.get(1)) : JsonNodeFactory.instance.objectNode();
         JsonNode result;
         try {
-            result = command.client().post(path, body);
+            result = sendSkip(command, arguments.get(0), body.put("if_sequence", sequence));
         } catch (ManagementException e) {
-            if (!e.document().path("error").asText().equals("no_dead_letter_target")) {
-                throw e;
+            String error = e.document().path("error").asText();
+            if (e.isOutcomeUnknown() || e.status() >= SERVER_ERROR || SKIPPED_WITH_ERROR.contains(error)) {
+                throw new CtlException(
+                        e.isOutcomeUnknown() ? CtlException.TIMEOUT : CtlException.UNAVAILABLE,
+                        "Error:\n" + e.getMessage()
+                                + "\nThis command repeats the skip, and takes no other message:\n    "
+                                + command.skipCommand(arguments, sequence));
+            } else if (command.sequence != null && error.equals("other_position")) {
+                // A repeat has one exit code, whether or not the key has further messages.
+                throw new CtlException(CtlException.DATA, "Error:\n" + e.getMessage());
             }
-            confirmDrop(command.console());
-            result = command.client().post(path, body.put("drop", true));
+            throw e;
         }
         boolean isKept = result.path("dead_lettered").asBoolean();
         int waiting = result.path(DEAD_LETTERS_WAITING).asInt();
@@ -284,6 +312,19 @@ final class KeyVerbs {
         command.print(
                 ok().put("dead_lettered", isKept).put(DEAD_LETTERS_WAITING, waiting),
                 "The message was " + (isKept ? outcome : "dropped.\n"));
+    }
+
+    private static JsonNode sendSkip(QueuesCommand command, String queue, ObjectNode body) {
+        String path = command.keysPath(queue, "skip");
+        try {
+            return command.client().post(path, body.put("drop", command.yes));
+        } catch (ManagementException e) {
+            if (!e.document().path("error").asText().equals("no_dead_letter_target")) {
+                throw e;
+            }
+            confirmDrop(command.console());
+            return command.client().post(path, body.put("drop", true));
+        }
     }
 
     static String waitingDeadLetters(QueuesCommand command, int count) {

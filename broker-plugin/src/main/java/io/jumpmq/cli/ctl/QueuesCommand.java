@@ -10,6 +10,7 @@ import io.jumpmq.cli.common.OutputOptions.Style;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.ring.ElasticCommands;
 import io.jumpmq.cli.ring.QueueChangeCommand;
+import io.jumpmq.management.api.NextCommand;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -120,6 +121,13 @@ public final class QueuesCommand extends VerbCommand {
             description = "For skip in a paused queue: the message that peek shows at this position.")
     @Nullable Integer position;
 
+    @Option(
+            names = "--sequence",
+            paramLabel = "N",
+            description =
+                    "For skip: only the message with this sequence, which stuck and peek show, so that a repeat takes no other. It needs a key unless the queue is paused.")
+    @Nullable Long sequence;
+
     @Option(names = "--stuck-keys", description = "For retry, resume and skip: all stuck keys, after a preview.")
     boolean stuckKeys;
 
@@ -208,6 +216,7 @@ public final class QueuesCommand extends VerbCommand {
         requireSupport(known, "--dry-run", dryRun);
         requireSupport(known, "--all", all);
         requireSupport(known, "--stuck-keys", stuckKeys);
+        requireSupport(known, "--sequence", sequence != null);
         requireSupport(known, "--for", duration != null);
         requireSupport(known, "--limit", limit != null);
         requireSupport(known, "--tenant", tenant != null);
@@ -235,6 +244,15 @@ public final class QueuesCommand extends VerbCommand {
     /** The API's path for an operation on a queue's keys. */
     String keysPath(String queue, String operation) {
         return ManagementClient.path("queues", vhost, queue, "keys") + "/" + operation;
+    }
+
+    /** This skip as a command that names its message, so that it is safe to repeat. */
+    String skipCommand(List<String> arguments, String sequence) {
+        NextCommand skip = new NextCommand(onThisBroker("queues skip"), vhost, arguments.toArray(String[]::new));
+        if (tenant != null) {
+            skip.with("--tenant", tenant);
+        }
+        return (hex ? skip.with("--hex") : skip).with("--sequence", sequence).toString();
     }
 
     /** The given options that override a tenant's rules, with their values. */

@@ -258,6 +258,11 @@ public abstract class VerbCommand implements Callable<Integer> {
         }
     }
 
+    /** Appends the options by which this command reaches its broker to the first words of another one. */
+    String onThisBroker(String words) {
+        return connect.quotedOptions().stream().reduce(words, (line, option) -> line + " " + option);
+    }
+
     Console console() {
         return console;
     }

@@ -1,6 +1,7 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.KeyOperations;
@@ -10,6 +11,7 @@ import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stats.StuckKeys;
+import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /queues/VHOST/NAME/keys}: lists stuck keys, and retries, pauses, resumes and skips one. */
@@ -31,6 +34,10 @@ final class KeyResources {
             "Does not count towards a delivery limit: it was released, or, with delayed retry,"
                     + " requeued by basic.nack or a consumer timeout. basic.reject counts."
                     + " A nack of a whole batch does not count as a first or last failure.";
+
+    private static final String UNCONFIRMED = "the message was skipped, but its dead letter is not confirmed after "
+            + KeyOperations.DEAD_LETTER_WAIT_MILLIS / 1_000
+            + " s. Its target may be missing, full, down or slow: check the dead-letter exchange and its queues";
 
     static final String KEYS = "/queues/{vhost}/{name}/keys/";
     static final int MAX_LISTED = 1_000;
@@ -146,7 +153,7 @@ final class KeyResources {
 
     private Answer skip(Call call, QueueRecord queue, byte[] key, Fields body) {
         KeyOperations.Peeked peeked = toSkip(queue, key, body);
-        requireDone(peeked.outcome(), queue);
+        requireSuccess(peeked.outcome(), queue, body);
         Delivery first = Objects.requireNonNull(peeked.first());
         boolean mayDrop = body.truth("drop", false);
         if (!mayDrop && !DeadLetterOutlook.isKept(call.vhost(), queue, first.message())) {
@@ -155,17 +162,51 @@ final class KeyResources {
                     "no_dead_letter_target",
                     "no queue would receive this dead letter of " + queue + ": set drop to true to discard it");
         }
-        long position = body.has("if_sequence") ? position(queue, body) : first.position();
         QueueLeader leader = leaders.leaderOf(queue);
-        Outcome outcome = carryOut(queue, Action.SKIP, key, position);
-        if (!mayDrop || outcome != Outcome.DEAD_LETTER_DROPPED) {
-            requireDone(outcome, queue);
+        Outcome outcome = carryOut(queue, Action.SKIP, key, first.position());
+        if (outcome == Outcome.DEAD_LETTER_UNCONFIRMED) {
+            throw error(
+                    outcome,
+                    queue + ": " + UNCONFIRMED + ". A repeat takes no other message if it names the sequence "
+                            + Sequences.of(queue, first.position()));
+        } else if (!mayDrop || outcome != Outcome.DEAD_LETTER_DROPPED) {
+            requireSuccess(outcome, queue, body);
         }
         return Answer.of(Map.of(
                 "dead_lettered",
                 outcome == Outcome.DONE,
                 DeadLetterOutlook.WAITING,
                 DeadLetterOutlook.countWaiting(leader)));
+    }
+
+    private void requireSuccess(Outcome outcome, QueueRecord queue, Fields body) {
+        if (body.has("if_sequence")) {
+            requireNotGone(leaders, outcome, queue, body.number("if_sequence", 0));
+        }
+        requireDone(outcome, queue);
+    }
+
+    /** Throws the outcome's error with a clearer reason, if a request has named a message that has left the queue. */
+    static void requireNotGone(LeaderRequests leaders, Outcome outcome, QueueRecord queue, long sequence) {
+        if ((outcome == Outcome.NO_MESSAGE || outcome == Outcome.OTHER_POSITION)
+                && messageAt(leaders, queue, sequence).isEmpty()) {
+            throw gone(outcome, queue, sequence);
+        }
+    }
+
+    private static HttpError gone(Outcome outcome, QueueRecord queue, long sequence) {
+        return error(
+                outcome,
+                queue + ": the message with the sequence " + sequence
+                        + " is gone: it has been skipped, acknowledged or removed, or was never in this queue. Nothing was changed");
+    }
+
+    private static Optional<Message> messageAt(LeaderRequests leaders, QueueRecord queue, long sequence) {
+        long position = Sequences.position(queue, sequence);
+        return leaders.browse(queue, position).messages().stream()
+                .filter(stored -> stored.position() == position)
+                .map(LogListener.Stored::message)
+                .findFirst();
     }
 
     /** The key of the message that a request names only by its sequence, which needs a paused queue. */
@@ -176,21 +217,17 @@ final class KeyResources {
                     "not_paused",
                     queue + " is not paused: pause it first, or name the key whose first message is to be skipped");
         }
-        long position = position(queue, body);
+        long sequence = body.number("if_sequence", 0);
         ElasticSettings elastic = queue.settings().elastic();
-        return leaders.browse(queue, position).messages().stream()
-                .filter(stored -> stored.position() == position)
-                .map(stored -> elastic == null
-                        ? stored.message().routingKey()
-                        : new MessageKeys(elastic).bytesOf(stored.message()))
-                .findFirst()
-                .orElseThrow(() -> new HttpError(404, "no_message", queue + " has no message with this sequence"));
+        return messageAt(leaders, queue, sequence)
+                .map(message -> elastic == null ? message.routingKey() : new MessageKeys(elastic).bytesOf(message))
+                .orElseThrow(() -> gone(Outcome.NO_MESSAGE, queue, sequence));
     }
 
     /** A key's first message, which in a plain queue must be failing. While the queue is paused, it may be any message. */
     private KeyOperations.Peeked toSkip(QueueRecord queue, byte[] key, Fields body) {
-        if (isPaused(queue) && body.has("if_sequence")) {
-            return leaders.peek(queue, key, position(queue, body));
+        if (body.has("if_sequence")) {
+            return leaders.peek(queue, key, Sequences.position(queue, body.number("if_sequence", 0)));
         }
         KeyOperations.Peeked first = leaders.peek(queue, key);
         return first.outcome() != Outcome.NO_MESSAGE || queue.isElastic() || !isPaused(queue)
@@ -207,10 +244,6 @@ final class KeyResources {
         return leaders.leaderOf(queue).pausePeriod() != null;
     }
 
-    private static long position(QueueRecord queue, Fields body) {
-        return Sequences.position(queue, body.number("if_sequence", 0));
-    }
-
     private Outcome carryOut(QueueRecord queue, Action action, byte[] key, long position) {
         return leaders.ask(queue, (leader, loop, reply) -> leader.keys().act(loop, action, key, position, reply));
     }
@@ -221,10 +254,7 @@ final class KeyResources {
             case DONE -> null;
             case DEAD_LETTER_DROPPED ->
                 "the message was skipped, but no queue took its dead letter, so it is lost. Check the dead-letter exchange and its queues";
-            case DEAD_LETTER_UNCONFIRMED ->
-                "the message was skipped, but its dead letter is not confirmed after "
-                        + KeyOperations.DEAD_LETTER_WAIT_MILLIS / 1_000
-                        + " s. Its target may be missing, full, down or slow. Do not skip again; check the dead-letter exchange and its queues";
+            case DEAD_LETTER_UNCONFIRMED -> UNCONFIRMED;
             case RELAYED -> "the message belongs to a retiring queue of its ring: skip it there";
             case NO_MESSAGE ->
                 queue.isElastic()
@@ -239,8 +269,12 @@ final class KeyResources {
             case NOT_ELASTIC -> "only an elastic queue can pause a key; any queue can be paused as a whole";
         };
         if (problem != null) {
-            int status = outcome == Outcome.NO_MESSAGE ? 404 : 409;
-            throw new HttpError(status, outcome.name().toLowerCase(Locale.ROOT), queue + ": " + problem);
+            throw error(outcome, queue + ": " + problem);
         }
+    }
+
+    private static HttpError error(Outcome outcome, String reason) {
+        int status = outcome == Outcome.NO_MESSAGE ? 404 : 409;
+        return new HttpError(status, outcome.name().toLowerCase(Locale.ROOT), reason);
     }
 }

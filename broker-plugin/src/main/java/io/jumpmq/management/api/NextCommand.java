@@ -8,14 +8,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A {@code jumpmq} command that an operator can paste into a shell, whatever characters its names have. */
-final class NextCommand {
+public final class NextCommand {
     private final String verb;
     private final List<String> names;
     private final List<String> options = new ArrayList<>();
     private @Nullable Needs needs;
 
-    /** @param verb two words, such as {@code queues stuck} */
-    NextCommand(String verb, String vhost, String... names) {
+    /** @param verb two words, such as {@code queues stuck}, and any options that are already quoted */
+    public NextCommand(String verb, String vhost, String... names) {
         this.verb = verb;
         this.names = List.of(names);
         if (!vhost.equals("/")) {
@@ -23,12 +23,12 @@ final class NextCommand {
         }
     }
 
-    NextCommand with(String flag) {
+    public NextCommand with(String flag) {
         options.add(flag);
         return this;
     }
 
-    NextCommand with(String option, String value) {
+    public NextCommand with(String option, String value) {
         options.addAll(value.startsWith("-") ? List.of(option + "=" + value) : List.of(option, value));
         return this;
     }

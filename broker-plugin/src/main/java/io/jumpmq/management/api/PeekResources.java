@@ -28,6 +28,8 @@ final class PeekResources {
      */
     private static final int MAX_POSITION = KeyOperations.MAX_SEARCHED;
 
+    private static final long ANY_SEQUENCE = -1;
+
     static final int MAX_PAYLOAD_BYTES = 50_000;
 
     /**
@@ -89,13 +91,19 @@ final class PeekResources {
 
     /**
      * Responds with the first message of the requested key. In a plain queue, it prefers a message of that key whose
-     * deliveries keep failing, because that is the message that an operator would remove by skipping the key.
+     * deliveries keep failing, because that is the message that an operator would remove by skipping the key. With
+     * {@code if_sequence}, it responds only with the message that a skip with this sequence would take.
      */
     private Answer first(Call call, QueueRecord queue) {
         requireRead(call);
         byte[] key = TenantKeys.full(queue, RingResources.key(call), call.query("tenant"));
-        KeyOperations.Peeked peeked = leaders.peek(queue, key);
-        if (!queue.isElastic() && peeked.outcome() == KeyOperations.Outcome.NO_MESSAGE) {
+        long sequence = call.number("if_sequence", ANY_SEQUENCE, 0, Long.MAX_VALUE);
+        KeyOperations.Peeked peeked = sequence == ANY_SEQUENCE
+                ? leaders.peek(queue, key)
+                : leaders.peek(queue, key, Sequences.position(queue, sequence));
+        if (sequence != ANY_SEQUENCE) {
+            KeyResources.requireNotGone(leaders, peeked.outcome(), queue, sequence);
+        } else if (!queue.isElastic() && peeked.outcome() == KeyOperations.Outcome.NO_MESSAGE) {
             return leaders.messages(queue)
                     .limit(MAX_POSITION)
                     .filter(stored -> hasKey(call.vhost(), queue, stored.message(), key))

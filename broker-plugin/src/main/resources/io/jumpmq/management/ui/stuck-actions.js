@@ -137,9 +137,9 @@ export class KeyActions {
         }
     }
 
-    /** Skips only the message that the operator has seen. */
+    /** Skips only the row's message, even if the row is out of date. A row without one stands for the key's first message. */
     async skip(row) {
-        const message = await this.first(row);
+        const message = await (row.sequence === null ? this.first(row) : this.#named(row));
         const send = async drop => {
             const body = { hex: row.hex, if_sequence: message.sequence, drop };
             const result = await this.#view.send("POST", this.path("skip"), { body }).catch(error => {
@@ -168,6 +168,15 @@ export class KeyActions {
                 await send(true);
             }
         }
+    }
+
+    async #named({ hex, sequence }) {
+        const message = await firstOfKey(this.#view, this.#vhost, this.#name, { hex, if_sequence: sequence });
+        // A leader of release 0.5.0 or earlier ignores if_sequence, and answers with the key's first message.
+        if (message.sequence !== sequence) {
+            throw new Error("The key has another first message now, so nothing was skipped.");
+        }
+        return message;
     }
 
     async #finish(text, kind) {

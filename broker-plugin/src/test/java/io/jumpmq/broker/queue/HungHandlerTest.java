@@ -56,7 +56,7 @@ class HungHandlerTest {
             assertThat(new String(stuck.get(0).key(), UTF_8)).isEqualTo("hangs");
         }
         assertThat(skippable()).containsExactly("hangs");
-        assertThat(test.queue.keys().figures().hangsAgain()).isEqualTo(restarts > 0);
+        assertThat(test.queue.keys().figures().hangsAgain() != null).isEqualTo(restarts > 0);
     }
 
     @Test
@@ -69,7 +69,7 @@ class HungHandlerTest {
         test.queue.reviewConsumers(test.now);
         assertThat(stuck()).hasSize(26).allMatch(StuckKey::mayBeHealthy);
         assertThat(skippable()).isEmpty();
-        assertThat(test.queue.keys().figures().hangsAgain()).isFalse();
+        assertThat(test.queue.keys().figures().hangsAgain()).isNull();
     }
 
     @Test
@@ -106,7 +106,7 @@ class HungHandlerTest {
         assertThat(second.unacknowledged()).isOne();
         assertThat(stuck()).isNotEmpty().allMatch(StuckKey::mayBeHealthy);
         assertThat(skippable()).isEmpty();
-        assertThat(test.queue.keys().figures().hangsAgain()).isFalse();
+        assertThat(test.queue.keys().figures().hangsAgain()).isNull();
     }
 
     @Test

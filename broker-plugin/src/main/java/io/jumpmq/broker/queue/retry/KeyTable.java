@@ -424,7 +424,7 @@ final class KeyTable implements Suspects.Turns {
         return new StuckFigures(
                 states.stuckCount(),
                 0,
-                false,
+                null,
                 crashing.size(),
                 parked.keys(),
                 pausedKeys,

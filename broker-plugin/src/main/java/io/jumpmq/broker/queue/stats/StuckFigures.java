@@ -1,11 +1,13 @@
 package io.jumpmq.broker.queue.stats;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * A queue's stuck keys, for metrics. In a plain queue, each failing message counts as a key.
  *
  * @param stuckKeys the keys that are retrying, paused, redelivered or, in an elastic queue, unacknowledged for too long
  * @param overdueKeys those of them that are unacknowledged for too long
- * @param hangsAgain whether one of the overdue keys has a redelivered message that is to blame for the hang
+ * @param hangsAgain the oldest overdue delivery whose message is redelivered and to blame for the hang; null if none is
  * @param crashingKeys those of them whose last attempt was a trial in which the consumer went away
  * @param parkedKeys the keys that wait for a retry, a postponed message or an operator while other keys pass them
  * @param postponedKeys the keys whose message a worker has postponed. They are not stuck
@@ -17,7 +19,7 @@ package io.jumpmq.broker.queue.stats;
 public record StuckFigures(
         int stuckKeys,
         int overdueKeys,
-        boolean hangsAgain,
+        @Nullable HungMessage hangsAgain,
         int crashingKeys,
         int parkedKeys,
         int pausedKeys,

@@ -1,0 +1,9 @@
+package io.jumpmq.broker.queue.stats;
+
+/**
+ * A redelivered message on which its consumer hangs.
+ *
+ * @param key the message's key in full. The caller must not change it
+ */
+@SuppressWarnings("ArrayRecordComponent") // The key is never changed, and records are not compared.
+public record HungMessage(byte[] key, long position) {}
