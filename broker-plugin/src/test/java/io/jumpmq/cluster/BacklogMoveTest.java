@@ -84,7 +84,7 @@ class BacklogMoveTest extends BacklogScenario {
         start(Map.of(), Map.of());
         limitB(1);
         retire();
-        assertThat(obstacle()).isEqualTo("queue 'b' is full");
+        assertThat(obstacle()).startsWith("queue 'b' is full");
 
         limitB(3);
         run(300);

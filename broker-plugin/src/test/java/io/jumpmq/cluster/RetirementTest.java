@@ -181,18 +181,90 @@ class RetirementTest extends SimulatedRing {
         assertAllInOrder("a");
     }
 
-    @Test
-    void aFullQueueDelaysTheMoveAndKeepsItsOrder() throws IOException {
-        start(Map.of(), Map.of(), Map.of("x-max-length", 60, "x-overflow", "reject-publish"));
+    static List<Map<String, Object>> lengthLimits() {
+        return List.of(
+                Map.of("x-max-length", 60, "x-overflow", "reject-publish"),
+                Map.of("x-max-length", 60),
+                Map.of("x-max-length", 60, "x-elastic", true, "x-overflow", "drop-head"),
+                Map.of("x-max-length-bytes", 360));
+    }
+
+    @ParameterizedTest
+    @MethodSource("lengthLimits")
+    void aFullQueueDelaysTheMoveAndKeepsItsOrder(Map<String, Object> limit) throws IOException {
+        start(Map.of(), Map.of(), limit);
         publish(100);
         command(RingCommands.retire("a"));
         run(3_000);
-        assertThat(progress().obstacle()).isEqualTo("queue 'b' is full");
+        assertThat(progress().obstacle()).isEqualTo("queue 'b' is full; consume from it, or raise its length limit");
         RingClient consumer = connect().consume("b", 0);
-        run(4_000);
+        List<String> bodies = new ArrayList<>();
+        for (int turn = 0; turn < 80; turn++) {
+            run(50);
+            consumer.held().forEach(body -> bodies.add(consumer.ack()));
+        }
         assertThat(retirements()).isEmpty();
-        consumer.close();
-        assertAllInOrder("b");
+        assertThat(bodies).hasSize(published);
+        assertInOrder(bodies);
+    }
+
+    @Test
+    void movedMessagesLeaveADropHeadQueueItsRoomForPublishers() throws IOException {
+        start(Map.of(), Map.of(), Map.of("x-max-length", 60));
+        publish(100);
+        int own = ready("b");
+        command(RingCommands.retire("a"));
+        run(3_000);
+        assertThat(ready("b")).isEqualTo(60);
+
+        for (int i = own; i < 60; i++) {
+            publisher.publish("", "b", "direct " + published++, 0);
+        }
+        run(100);
+        assertThat(ready("b")).isEqualTo(120 - own);
+
+        publisher.publish("", "b", "one too many", 0);
+        run(100);
+        assertThat(ready("b"))
+                .as("after the publishers alone have exceeded the limit")
+                .isEqualTo(60);
+    }
+
+    @Test
+    void aQueueThatAwaitsItsRetirementExpiresOnlyOnceItsBacklogHasMoved() throws IOException {
+        start(Map.of("x-retire-after", 1_000), Map.of("x-expires", 2_000), Map.of());
+        publish(100);
+        run(20_000);
+        assertThat(members()).containsExactly("a", "b");
+
+        RingClient consumer = connect().consume("b", 0);
+        run(20_000);
+        assertThat(node.vhost().queue("a")).isNull();
+        assertThat(consumer.held()).hasSize(100);
+    }
+
+    @Test
+    void aRetiredQueueExpiresOnlyOnceItsLateMessagesAreGone() throws IOException {
+        start(Map.of(), Map.of("x-expires", 10_000), Map.of());
+        command(RingCommands.retire("a"));
+        run(5_000);
+        assertThat(retirements()).isEmpty();
+        publisher.publish("", "a", "late", 0);
+        run(40_000);
+        assertThat(ready("a")).isOne();
+
+        command(RingCommands.retire("a"));
+        run(20_000);
+        assertThat(node.vhost().queue("a")).isNull();
+        assertThat(ready("b")).isOne();
+    }
+
+    @Test
+    void aQueueOfARingWithoutAutomaticRetirementExpiresWithItsMessages() throws IOException {
+        start(Map.of(), Map.of("x-expires", 2_000), Map.of());
+        publish(100);
+        run(3_000);
+        assertThat(node.vhost().queue("a")).isNull();
     }
 
     @Test

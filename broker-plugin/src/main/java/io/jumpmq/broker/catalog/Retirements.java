@@ -55,6 +55,12 @@ public final class Retirements {
         return Stream.concat(byQueue.values().stream(), finished.values().stream());
     }
 
+    /** Whether a queue has a running or a finished retirement. */
+    boolean includes(QueueRecord queue) {
+        // Read in this order, because a retirement enters the finished ones before it leaves the running ones.
+        return byQueue.containsKey(queue.id()) || finished.containsKey(queue.id());
+    }
+
     /** A queue's running or finished retirement. Call it on the catalog's loop. */
     @Nullable Retirement lastOf(QueueRecord queue) {
         return byQueue.getOrDefault(queue.id(), finished.get(queue.id()));

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -150,12 +151,21 @@ public final class VirtualHost {
 
     /** Whether a queue is on an ordered ring, or has yet to settle its messages from before a change of one. */
     public boolean hasOrderedKeys(QueueRecord queue) {
-        return !ringWaits.ofQueue(queue.id()).isEmpty()
-                || exchanges().stream()
-                        .anyMatch(exchange -> exchange.ordering() != null
-                                && exchange.router() instanceof ConsistentHashRouter ring
-                                && ring.state().weights().keySet().stream()
-                                        .anyMatch(member -> queue.equals(member.destination())));
+        return !ringWaits.ofQueue(queue.id()).isEmpty() || isOnRing(queue, exchange -> exchange.ordering() != null);
+    }
+
+    /** Whether a queue is on a ring with {@code x-retire-after}, is retiring, or has retired. */
+    public boolean isSubjectToRetirement(QueueRecord queue) {
+        return isOnRing(queue, exchange -> exchange.retireAfterMillis() > 0)
+                || retirements().includes(queue);
+    }
+
+    private boolean isOnRing(QueueRecord queue, Predicate<ExchangeRecord> selection) {
+        return exchanges().stream()
+                .anyMatch(exchange -> selection.test(exchange)
+                        && exchange.router() instanceof ConsistentHashRouter ring
+                        && ring.state().weights().keySet().stream()
+                                .anyMatch(member -> queue.equals(member.destination())));
     }
 
     public VhostLimits limits() {

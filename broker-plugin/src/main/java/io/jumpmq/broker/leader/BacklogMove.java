@@ -9,6 +9,7 @@ import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.dedup.Exemption;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -217,24 +218,27 @@ final class BacklogMove implements BacklogDrain, Transfer.Source, QueueTarget.Se
     }
 
     /**
-     * Returns the message as it is sent to the target queue, with its remaining TTL. It is exempt from deduplication.
-     * The target may remember its id, if an earlier drain moved the message from there, and must not discard the only
-     * copy.
+     * Returns the message as it is sent to the target queue, with its remaining TTL. A message without a TTL gets an
+     * endless one if the target might otherwise drop a message for it. It is exempt from deduplication: the target may
+     * remember its id, if an earlier drain moved the message from there, and must not discard the only copy.
      */
     private Message forTarget(Delivery delivery, QueueRecord target) {
         boolean deduplicates = target.settings().deduplication().isEnabled();
         Message message = deduplicates ? Exemption.grant(delivery.message()) : delivery.message();
         long expiry = core.moves().expiryOf(delivery);
-        return expiry == QueueEntry.NEVER
-                ? RemainingTtl.detach(message)
-                : RemainingTtl.attach(message, expiry - loop.nowMillis());
+        if (expiry != QueueEntry.NEVER) {
+            return RemainingTtl.attach(message, expiry - loop.nowMillis());
+        }
+        return new QueueLimits(target.settings()).mayDrop()
+                ? RemainingTtl.attach(message, QueueEntry.NEVER)
+                : RemainingTtl.detach(message);
     }
 
     // Transfer.Listener.
 
     @Override
     public void failed(PublishOutcome outcome, String reason) {
-        failure = reason;
+        failure = outcome == PublishOutcome.REFUSED ? reason + "; consume from it, or raise its length limit" : reason;
     }
 
     @Override

@@ -181,14 +181,24 @@ final class QueueDeletion {
     private void deleteUnused(UnusedReason reason, Runnable then) {
         if (!isOpen() || !core.isUnused(reason) || (reason == UnusedReason.EXPIRED && !mayExpire())) {
             then.run();
-            return;
-        }
-        propose("", outcome -> {
-            if (isOpen()) {
-                deleteUnusedLater(reason, RETRY_MILLIS);
-            }
+        } else if (reason == UnusedReason.EXPIRED && hasBacklogToMove()) {
+            // Restart x-expires in a later turn, because the core may be the caller.
+            mailbox.schedule(() -> core.touch(ownerLoop.nowMillis()), RETRY_MILLIS);
             then.run();
-        });
+        } else {
+            propose("", outcome -> {
+                if (isOpen()) {
+                    deleteUnusedLater(reason, RETRY_MILLIS);
+                }
+                then.run();
+            });
+        }
+    }
+
+    /** Whether the queue has messages that a retirement moves, now or later. {@code x-expires} must not delete those. */
+    private boolean hasBacklogToMove() {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        return (core.ready() > 0 || core.unacknowledged() > 0) && vhost != null && vhost.isSubjectToRetirement(queue);
     }
 
     /** A shovel's buffer never expires, although it has no consumer until the shovel reaches its destination. */

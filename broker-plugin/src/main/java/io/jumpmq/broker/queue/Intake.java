@@ -58,7 +58,8 @@ final class Intake {
         PublishSource source = ticket == null ? PublishSource.CLIENT : ticket.source();
         // Honour the remaining-TTL header only if the broker itself has sent the message; see RemainingTtl.
         long ttl = source == PublishSource.BROKER_RETRYING ? RemainingTtl.of(arriving) : QueueEntry.NEVER;
-        Message message = ttl == QueueEntry.NEVER ? arriving : RemainingTtl.detach(arriving);
+        boolean isMoved = ttl != QueueEntry.NEVER;
+        Message message = isMoved ? RemainingTtl.detach(arriving) : arriving;
         MessageId id = window.idOf(message);
         if (id != null && window.knows(id, message, nowMillis)) {
             if (window.discard(message, ticket)) {
@@ -66,7 +67,7 @@ final class Intake {
             }
             id = null; // A duplicate that is exempt from deduplication. Its id is already recorded.
         }
-        if (wouldOverflow(settings, message) || !ready.prepare(message, source != PublishSource.CLIENT)) {
+        if (wouldOverflow(settings, message, isMoved) || !ready.prepare(message, source != PublishSource.CLIENT)) {
             refuse(settings, message, ticket, nowMillis);
             return false;
         }
@@ -99,7 +100,7 @@ final class Intake {
         } else {
             store(id, entry, ticket, nowMillis);
             storage.countHeaders(entry);
-            gate.arriving(entry);
+            gate.arriving(entry, isMoved);
             ready.append(entry);
             feed.dropOverflow();
             feed.dropExpired(nowMillis);
@@ -130,9 +131,10 @@ final class Intake {
      * Whether the queue's length limit requires refusing the message. Under {@code at-least-once}, dead messages count
      * towards the limit until their dead letters are safe, as in RabbitMQ.
      */
-    private boolean wouldOverflow(QueueSettings settings, Message message) {
+    private boolean wouldOverflow(QueueSettings settings, Message message, boolean isMoved) {
         long dead = settings.deadLettersAtLeastOnce() ? 1 : 0;
-        return gate.requiresRefusal(dead * deadLetters.count() + 1, dead * deadLetters.bytes() + message.bodyBytes());
+        return gate.requiresRefusal(
+                dead * deadLetters.count() + 1, dead * deadLetters.bytes() + message.bodyBytes(), isMoved);
     }
 
     private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {

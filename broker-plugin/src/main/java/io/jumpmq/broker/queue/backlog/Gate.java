@@ -15,6 +15,9 @@ import java.util.ArrayDeque;
  *     amount until consumers have worked it off. When held messages alone exceed a limit, the gate {@linkplain #isFull
  *     is full}.
  * </ul>
+ *
+ * <p>It also prevents drops because of a retirement. A {@code drop-head} queue refuses a moved message that does not fit,
+ * and exempts one that does, since the move would otherwise leave no room for the queue's publishers.
  */
 public final class Gate {
     /**
@@ -35,8 +38,8 @@ public final class Gate {
     private QueueLimits limits;
     private long position = Backlog.NO_GATE;
 
-    // The part of the backlog that the length limits ignore. It grows with each message that the gate holds back, and
-    // never exceeds the backlog.
+    // The part of the backlog that the length limits ignore. It grows with each exempt message, and never exceeds the
+    // backlog.
     private long exemptCount;
     private long exemptBytes;
 
@@ -127,20 +130,29 @@ public final class Gate {
     // Length limits.
 
     /**
-     * Exempts a newly published message from the length limits if the gate holds it. Call it before the message enters
-     * the backlog.
+     * Exempts a newly published message from the length limits if the gate holds it, or if it is moved and the limits may
+     * drop messages. Call it before the message enters the backlog.
+     *
+     * @param isMoved whether the message comes from a retiring queue
      */
-    public void arriving(QueueEntry entry) {
+    public void arriving(QueueEntry entry, boolean isMoved) {
         shrinkExemption();
-        if (holds(entry.position())) {
+        if (holds(entry.position()) || (isMoved && limits.mayDrop())) {
             exemptCount++;
             exemptBytes += entry.bodyBytes();
         }
     }
 
-    /** Whether the queue must refuse a message that would add this much to its backlog. */
-    public boolean requiresRefusal(long addedCount, long addedBytes) {
+    /**
+     * Whether the queue must refuse a message that would add this much to its backlog.
+     *
+     * @param isMoved whether the message comes from a retiring queue, which keeps it until there is room
+     */
+    public boolean requiresRefusal(long addedCount, long addedBytes, boolean isMoved) {
         shrinkExemption();
+        if (isMoved && !isClosed() && limits.requireDrop(ready.count() + addedCount, ready.bytes() + addedBytes)) {
+            return true;
+        }
         return limits.requireRefusal(
                 ready.count() - exemptCount + addedCount, ready.bytes() - exemptBytes + addedBytes);
     }

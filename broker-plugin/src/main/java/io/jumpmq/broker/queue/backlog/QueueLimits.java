@@ -24,6 +24,11 @@ public final class QueueLimits {
         return ttlMillis == 0;
     }
 
+    /** Whether a length limit may drop the queue's oldest messages. */
+    public boolean mayDrop() {
+        return requireDrop(Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+
     public boolean isExceededBy(long count, long bytes) {
         return count > maxLength || bytes > maxBytes;
     }

@@ -6,7 +6,8 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 /**
  * Carries the rest of a message's time to live along when the broker moves the message to another queue, without
  * changing its expiration property. The value travels in an internal header, because the other queue may be on another
- * node. That queue removes the header.
+ * node. That queue removes the header. Only a retirement sends it, so it also marks a message that must not {@linkplain
+ * Gate#requiresRefusal displace} another.
  *
  * <p>A publisher can set the header too. So a queue honours it only in a publish that the broker retries after a
  * refusal, and each sender of such a publish first {@linkplain #attach replaces} or {@linkplain #detach removes} it.
@@ -16,8 +17,9 @@ public final class RemainingTtl {
 
     private RemainingTtl() {}
 
+    /** @param millis {@link QueueEntry#NEVER} becomes the longest TTL, which never ends either, but counts as present */
     public static Message attach(Message message, long millis) {
-        return message.with(message.header().with(HEADER, millis));
+        return message.with(message.header().with(HEADER, Math.min(millis, QueueEntry.NEVER - 1)));
     }
 
     /** The remaining TTL in milliseconds; {@link QueueEntry#NEVER} if the message carries none. */
