@@ -7,7 +7,9 @@ import io.jumpmq.broker.exchange.KeySource;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.stats.StuckKey;
+import io.jumpmq.broker.queue.tenant.TenantNames;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
@@ -50,11 +52,30 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
         boolean isKnown = elastic != null
                 && source.equals(new KeySource(elastic.hashHeader(), elastic.hashProperty()))
                 && reported.length < StuckKey.MAX_KEY_BYTES
-                && (key.length > 0 || (source.header() == null && source.property() == null))
+                && isCertain(ring, key);
+        return new RingKey(isKnown ? OptionalLong.of(ring.hash(key)) : OptionalLong.empty(), entrances);
+    }
+
+    /** The hash that a ring computes for a tenant's messages; empty unless it hashes the header that names the tenant. */
+    public static OptionalLong hashOfTenant(ConsistentHashRouter ring, QueueRecord queue, String tenant) {
+        ElasticSettings elastic = queue.settings().elastic();
+        TenantSettings tenants = elastic == null ? null : elastic.tenants();
+        byte[] name = tenant.getBytes(UTF_8);
+        boolean isKnown = tenants != null
+                && tenants.header() != null
+                && tenants.header().equals(ring.source().header())
+                && !TenantNames.mayBeShortened(tenant)
+                && isCertain(ring, name);
+        return isKnown ? OptionalLong.of(ring.hash(name)) : OptionalLong.empty();
+    }
+
+    /** Whether the text of the value that a ring hashes determines the hash. */
+    private static boolean isCertain(ConsistentHashRouter ring, byte[] text) {
+        KeySource source = ring.source();
+        return (text.length > 0 || (source.header() == null && source.property() == null))
                 && !(source.header() != null
                         && ring.state().algorithm() == HashAlgorithm.RABBITMQ
-                        && MAY_BE_TYPED.matcher(new String(key, UTF_8)).matches());
-        return new RingKey(isKnown ? OptionalLong.of(ring.hash(key)) : OptionalLong.empty(), entrances);
+                        && MAY_BE_TYPED.matcher(new String(text, UTF_8)).matches());
     }
 
     /** Returns a wildcard that stands for all keys of a queue. Call it on the catalog's loop. */

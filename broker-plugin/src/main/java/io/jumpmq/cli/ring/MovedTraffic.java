@@ -60,8 +60,13 @@ final class MovedTraffic {
         return !PauseReport.moving(preview).isEmpty();
     }
 
+    /** Whether the change may move a key whose messages wait for longer than its ordered ring does. */
+    boolean movesDelayedKeys() {
+        return !DelayReport.moving(preview).isEmpty();
+    }
+
     /**
-     * A line with the shares of keys and of messages, a line for each hot or paused key that moves, and an ordered
+     * A line with the shares of keys and of messages, a line for each hot, paused or delayed key that moves, and an ordered
      * ring's expected wait.
      */
     String text(double keyShare) {
@@ -70,7 +75,7 @@ final class MovedTraffic {
 
     /**
      * Returns the end of a line that the caller has begun: the conjunction and the share of messages that move, if that
-     * is known. Further lines name the hot and paused keys that move, the nodes that have not answered, and an ordered
+     * is known. Further lines name the hot, paused and delayed keys that move, the nodes that have not answered, and an ordered
      * ring's expected wait.
      */
     String textAfter(String conjunction) {
@@ -86,7 +91,10 @@ final class MovedTraffic {
         for (JsonNode node : preview.path("unanswered_nodes")) {
             text.append("node " + name(node) + " has not answered: its messages are not counted\n");
         }
-        return text + PauseReport.moving(preview) + OrderReport.estimate(preview.path("wait"));
+        return text
+                + PauseReport.moving(preview)
+                + DelayReport.moving(preview)
+                + OrderReport.estimate(preview.path("wait"));
     }
 
     private static String line(JsonNode key) {

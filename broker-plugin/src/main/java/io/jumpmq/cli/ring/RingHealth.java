@@ -49,7 +49,8 @@ final class RingHealth {
             "full_queues",
             "lost_order",
             "paused_keys",
-            "paused_keys_omitted");
+            "paused_keys_omitted",
+            "long_delays");
     private static final List<String> OF_DESTINATION = List.of(
             "node",
             "state",

@@ -125,6 +125,7 @@ public final class RingForecast<D> {
                 "moved_paused_keys_omitted",
                 Math.max(0, paused.size() - MAX_PAUSED_KEYS)
                         + status.path("paused_keys_omitted").asInt());
+        map.put("moved_long_delays", movedLongDelays());
         map.put("wait", status.path("ordered").asBoolean() ? longestWait() : null);
         map.put(
                 "unanswered_nodes",
@@ -163,6 +164,36 @@ public final class RingForecast<D> {
                 key.put("certain", isCertain);
                 key.put("to", to == null ? null : names.apply(to));
                 moved.add(key);
+            }
+        }
+        return moved;
+    }
+
+    /**
+     * The {@link RingDelays} whose keys the change moves, so that they lose their order. One whose hash is unknown is listed
+     * as uncertain if its queue loses any keys. A retiring queue's are left out, because its retirement waits for them.
+     */
+    private List<Map<String, @Nullable Object>> movedLongDelays() {
+        Map<String, D> losing = new HashMap<>();
+        for (D one : RingWarnings.losing(change)) {
+            JsonNode destination = destinations.apply(one);
+            if (!retiring.contains(one)
+                    && destination.path("destination_type").asText().equals("queue")) {
+                losing.put(destination.path("destination").asText(), one);
+            }
+        }
+        List<Map<String, @Nullable Object>> moved = new ArrayList<>();
+        for (JsonNode delay : status.path(RingDelays.FIELD)) {
+            D queue = losing.get(delay.path("queue").asText());
+            boolean isCertain = delay.hasNonNull("hash");
+            if (queue != null
+                    && (!isCertain || RingKey.mayLeave(OptionalLong.of(hash(delay)), queue::equals, change))) {
+                Map<String, @Nullable Object> map = new LinkedHashMap<>();
+                Stream.of("queue", "scope", "key", "hex")
+                        .forEach(field -> map.put(field, delay.path(field).textValue()));
+                map.put("milliseconds", delay.path("milliseconds").numberValue());
+                map.put("certain", isCertain);
+                moved.add(map);
             }
         }
         return moved;

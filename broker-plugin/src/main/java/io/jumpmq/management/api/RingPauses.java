@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The paused keys of the queues behind a ring. When the ring moves a paused key, the pause stays in the old queue (it
  * is <i>left behind</i>), and the key's new queue delivers its messages. A change that would do that needs the caller's
- * consent, and the ring's document lists the pauses that were left behind.
+ * consent, and the ring's document lists the pauses that were left behind. The same survey of the nodes gathers the
+ * {@link RingDelays}, which need no consent in the HTTP API.
  */
 final class RingPauses {
     static final String FIELD = "paused_keys";
@@ -57,38 +58,37 @@ final class RingPauses {
     private static final long FAILOVER_MILLIS = 10_000;
 
     /**
-     * The paused keys that the nodes have reported.
+     * What the nodes have reported. Call {@link #hide} before showing a list.
      *
+     * @param keys the paused keys, starting with those left behind
+     * @param delays the long delays, which a node of an earlier release does not report
      * @param failingOver the elastic queues that have not answered, although enough of their replicas are reachable
      */
-    private record Survey(List<Map<String, @Nullable Object>> keys, List<QueueRecord> failingOver) {}
+    record Survey(
+            List<Map<String, @Nullable Object>> keys,
+            List<Map<String, @Nullable Object>> delays,
+            List<QueueRecord> failingOver) {}
 
     private final Node node;
     private final LeaderRequests leaders;
+    private final RingDelays delays;
     private final Function<Call, List<ScatterGather.Part>> parts;
 
     RingPauses(Node node, ScatterGather gathering, LeaderRequests leaders) {
         this.node = node;
         this.leaders = leaders;
+        this.delays = new RingDelays(node, leaders);
         this.parts = gathering.each("paused keys of a ring", this::ownKeys);
     }
 
-    /**
-     * The paused keys on all reachable nodes, starting with those left behind. Call {@link #hide} before showing them.
-     */
-    List<Map<String, @Nullable Object>> all(Call call) {
-        return survey(call).keys;
-    }
-
-    /** As {@link #all}, but first waits for each queue that is failing over and would lose keys through this change. */
-    List<Map<String, @Nullable Object>> before(Call call, RingChange<RingMember> change) {
+    /** As {@link #survey}, but first waits for each queue that is failing over and would lose keys through this change. */
+    Survey before(Call call, RingChange<RingMember> change) {
         return complete(call, survey(call), change);
     }
 
-    private List<Map<String, @Nullable Object>> complete(Call call, Survey first, RingChange<RingMember> change) {
+    private Survey complete(Call call, Survey first, RingChange<RingMember> change) {
         return leaders.retry(
-                        first, () -> survey(call), survey -> !losesKeys(survey.failingOver, change), FAILOVER_MILLIS)
-                .keys;
+                first, () -> survey(call), survey -> !losesKeys(survey.failingOver, change), FAILOVER_MILLIS);
     }
 
     private boolean losesKeys(List<QueueRecord> queues, RingChange<RingMember> change) {
@@ -115,16 +115,20 @@ final class RingPauses {
                                 .anyMatch(queue -> RingKey.entrancesOf(queue).contains(exchange))));
     }
 
-    private Survey survey(Call call) {
+    /** Asks all reachable nodes. */
+    Survey survey(Call call) {
         List<QueueRecord> elastic = elasticQueues(call.visibleVhost());
-        if (elastic.isEmpty()) {
-            return new Survey(List.of(), List.of());
+        ExchangeRecord exchange = call.visibleVhost().exchange(exchangeOf(call));
+        if (elastic.isEmpty() && (exchange == null || exchange.ordering() == null)) {
+            return new Survey(List.of(), List.of(), List.of());
         }
+        List<Map<String, @Nullable Object>> longDelays = new ArrayList<>();
         List<Map<String, @Nullable Object>> keys = new ArrayList<>();
         Set<Object> answered = new HashSet<>();
         for (ScatterGather.Part part : parts.apply(call.withoutQuery().withoutBody())) {
             Map<String, @Nullable Object> document = Listing.map(part.document());
             keys.addAll(Listing.maps(document.get(FIELD)));
+            longDelays.addAll(Listing.maps(document.get(RingDelays.FIELD)));
             if (document.get(ANSWERED) instanceof List<?> queues) {
                 answered.addAll(queues);
             }
@@ -133,21 +137,25 @@ final class RingPauses {
         ReplicaHealth health = new ReplicaHealth(node);
         return new Survey(
                 keys,
+                longDelays,
                 elastic.stream()
                         .filter(queue -> !answered.contains(queue.name()))
                         .filter(health::canBeLed)
                         .toList());
     }
 
-    /** The fields of a ring's document that list its paused keys. */
+    /** The fields of a ring's document that list its paused keys and its long delays. */
     Map<String, @Nullable Object> document(Call call) {
-        List<Map<String, @Nullable Object>> all = all(call);
+        Survey survey = survey(call);
+        List<Map<String, @Nullable Object>> all = survey.keys;
         List<Map<String, @Nullable Object>> listed =
                 all.stream().limit(MAX_LISTED).toList();
         hide(call, listed);
+        hide(call, survey.delays);
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put(FIELD, listed);
         map.put(FIELD + "_omitted", all.size() - listed.size());
+        map.put(RingDelays.FIELD, survey.delays);
         return map;
     }
 
@@ -178,7 +186,7 @@ final class RingPauses {
         if (change == null) {
             return;
         }
-        List<Map<String, @Nullable Object>> paused = complete(call, survey, change);
+        List<Map<String, @Nullable Object>> paused = complete(call, survey, change).keys;
         List<Map<String, @Nullable Object>> moved = RingForecast.of(change, Json.node(Json.text(Map.of(FIELD, paused))))
                 .movedPausedKeys();
         if (!moved.isEmpty()) {
@@ -225,12 +233,13 @@ final class RingPauses {
 
     /**
      * The paused keys of the queues that this node leads, if the ring routes them there or did so before one of its
-     * last changes.
+     * last changes, and the long delays of those queues.
      */
     private Answer ownKeys(Call call) {
         VirtualHost vhost = call.visibleVhost();
         ExchangeRecord exchange = vhost.exchange(exchangeOf(call));
         List<Map<String, @Nullable Object>> all = new ArrayList<>();
+        List<Map<String, @Nullable Object>> longDelays = new ArrayList<>();
         List<String> answered = new ArrayList<>();
         if (exchange != null && exchange.router() instanceof ConsistentHashRouter ring) {
             for (QueueRecord queue : vhost.queues()) {
@@ -239,8 +248,9 @@ final class RingPauses {
                     answered.add(queue.name());
                 }
             }
+            longDelays.addAll(delays.own(exchange, ring));
         }
-        return Answer.of(Map.of(FIELD, all, ANSWERED, answered));
+        return Answer.of(Map.of(FIELD, all, RingDelays.FIELD, longDelays, ANSWERED, answered));
     }
 
     /** Adds a queue's paused keys, and returns whether the queue has answered. */

@@ -396,7 +396,7 @@ final class RingResources {
         if (call.awaitsAll()) {
             call.awaitAll();
         }
-        Map<String, @Nullable Object> document = status.change(call, change, pauses.all(call));
+        Map<String, @Nullable Object> document = status.change(call, change, pauses.survey(call));
         document.putAll(RingAgreement.of(views.apply(call.withoutBody())));
         return Answer.of(document);
     }

@@ -154,15 +154,15 @@ final class RingStatus {
     }
 
     /** Describes a change, with its effect on the ring's traffic and backlogs. */
-    Map<String, @Nullable Object> change(
-            Call call, RingChange<RingMember> change, List<Map<String, @Nullable Object>> pausedKeys) {
+    Map<String, @Nullable Object> change(Call call, RingChange<RingMember> change, RingPauses.Survey survey) {
         Call plain = call.withoutQuery().withoutBody();
         RingState<RingMember> before = change.before();
         Map<String, @Nullable Object> status = keys(new RingTraffic(counts.apply(plain), before), before);
         status.put(
                 "destinations", destinations(plain, List.copyOf(change.weights().keySet())));
         status.putAll(order.document(plain));
-        status.put(RingPauses.FIELD, pausedKeys);
+        status.put(RingPauses.FIELD, survey.keys());
+        status.put(RingDelays.FIELD, survey.delays());
         Map<String, @Nullable Object> map = RingDocuments.change(change, new RingReachability(node));
         ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
         List<RingWarnings.Warning> nested =
@@ -170,6 +170,7 @@ final class RingStatus {
         map.putAll(RingForecast.of(change, Json.node(Json.text(status))).document(nested));
         map.put("pins", RingDocuments.pins(call.visibleVhost(), call.at("exchange")));
         RingPauses.hide(call, Listing.maps(map.get("moved_paused_keys")));
+        RingPauses.hide(call, Listing.maps(map.get("moved_long_delays")));
         return visible(call, map, "moved_hot_keys");
     }
 

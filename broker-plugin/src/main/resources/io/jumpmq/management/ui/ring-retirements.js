@@ -4,6 +4,7 @@ import { h } from "./dom.js";
 import { count, percent } from "./format.js";
 import { help } from "./help.js";
 import { attempt, badge, card, confirm, notice, table } from "./parts.js";
+import { delayWarning } from "./ring-pauses.js";
 import { href } from "./routes.js";
 import { problemBadge, unservedBadge } from "./states.js";
 
@@ -21,6 +22,8 @@ export async function retire(view, ring, queue) {
         told: [
             h("p", null, "The queue leaves the ring, and each of its messages moves to its key's new queue, before that key's newer messages."),
             otherShare > 0 && h("p", null, `Another ${percent(otherShare)} of all keys move between the remaining queues. ${order}`),
+            // The retirement waits for the retiring queue's own delays.
+            delayWarning({ moved_long_delays: preview.moved_long_delays?.filter(delay => delay.queue !== queue) }),
         ],
         button: "Retire",
     });

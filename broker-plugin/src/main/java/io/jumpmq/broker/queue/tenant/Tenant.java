@@ -142,7 +142,7 @@ public abstract class Tenant {
      * trials concern only consumers. A relay passes the message to another queue, so no limit applies to it.
      */
     public final long opensAtMillis(Recipient recipient) {
-        long pausedMillis = Math.max(rules.pausedUntilMillis(), backOffEndMillis());
+        long pausedMillis = stoppedUntilMillis();
         if (recipient == Recipient.RELAY) {
             return pausedMillis;
         }
@@ -151,6 +151,11 @@ public abstract class Tenant {
         long waitMillis = isStoppedForOutage() ? QueueEntry.NEVER : Math.max(trialAtMillis, yieldsUntilMillis);
         return Math.max(
                 Math.max(pausedMillis, limitMillis), recipient == Recipient.CONSUMER ? waitMillis : Long.MIN_VALUE);
+    }
+
+    /** When both its pause and its back-off have ended; a past time if it has neither. */
+    public final long stoppedUntilMillis() {
+        return Math.max(rules.pausedUntilMillis(), backOffEndMillis());
     }
 
     private long backOffEndMillis() {
