@@ -213,6 +213,28 @@ const scenarios = {
     await window.close();
   },
 
+  async delays(browser) {
+    await declareRing('orders', {q1: 1, q2: 1});
+    await api('PUT', ['policies', '/', 'ordered'], {pattern: '^orders$', definition: {ordered: true}});
+    const {destination} = await locate('orders', 'key');
+    await api('POST', ['exchanges', '/', 'orders', 'publish'], {properties: {}, routing_key: 'key', payload: '', payload_encoding: 'string'});
+    await api('PUT', ['queues', '/', destination, 'pause'], {});
+    const window = await Window.open(browser);
+    const {page} = window;
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await window.visit('rings', '/', 'orders');
+
+    await page.getByLabel(`Weight of ${destination}`, {exact: true}).fill('0');
+    await page.getByText(`the keys of ${destination} (until resumed)`).waitFor();
+    await page.getByRole('button', {name: 'Apply'}).click();
+    await page.getByText('Move delayed keys?').waitFor();
+    assert.strictEqual((await locate('orders', 'key')).destination, destination);
+    await page.getByRole('button', {name: 'Move', exact: true}).click();
+    await page.getByText('Applied:').waitFor();
+    await window.close();
+  },
+
   async retirement(browser) {
     await declareRing('orders', {q1: 1, q2: 1});
     const {destination} = await locate('orders', 'key');

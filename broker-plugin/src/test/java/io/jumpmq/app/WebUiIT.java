@@ -123,6 +123,11 @@ class WebUiIT {
     }
 
     @Test
+    void asksBeforeAnOrderedRingMovesTheKeysOfAPausedQueue() throws Exception {
+        play("delays");
+    }
+
+    @Test
     void retiresAQueue() throws Exception {
         play("retirement");
     }

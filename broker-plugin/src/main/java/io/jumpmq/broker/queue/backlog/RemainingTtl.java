@@ -17,7 +17,7 @@ public final class RemainingTtl {
 
     private RemainingTtl() {}
 
-    /** @param millis {@link QueueEntry#NEVER} becomes the longest TTL, which never ends either, but counts as present */
+    /** Attaches a TTL. {@link QueueEntry#NEVER} becomes the longest one, which never ends either, but counts as present. */
     public static Message attach(Message message, long millis) {
         return message.with(message.header().with(HEADER, Math.min(millis, QueueEntry.NEVER - 1)));
     }
