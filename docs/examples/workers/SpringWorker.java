@@ -47,7 +47,7 @@ public class SpringWorker {
             HttpResponse<Void> response = HTTP.send(call, HttpResponse.BodyHandlers.discarding());
             if (response.statusCode() == 429) {
                 String seconds = response.headers().firstValue("Retry-After").filter(s -> s.matches("\\d{1,9}")).orElse("1");
-                request("back-off", message, 1000 * Long.parseLong(seconds));
+                request("back-off", message, 1000 * Math.max(1, Long.parseLong(seconds)));
                 throw new ImmediateRequeueAmqpException("HTTP 429"); // Returning would acknowledge a job that is not done.
             } else if (response.statusCode() >= 300) {
                 throw new IOException("HTTP " + response.statusCode());

@@ -25,7 +25,7 @@ public class Worker {
         HttpResponse<Void> response = HTTP.send(call, HttpResponse.BodyHandlers.discarding());
         if (response.statusCode() == 429) {
             String seconds = response.headers().firstValue("Retry-After").filter(s -> s.matches("\\d{1,9}")).orElse("1");
-            return 1000 * Long.parseLong(seconds);
+            return 1000 * Math.max(1, Long.parseLong(seconds));
         } else if (response.statusCode() >= 300) {
             throw new IOException("HTTP " + response.statusCode());
         }

@@ -18,7 +18,7 @@ def handle(body):
         if error.code != 429:
             raise
         seconds = error.headers.get('Retry-After', '')
-        return 1000 * (int(seconds) if seconds.isdigit() else 1)
+        return 1000 * max(1, int(seconds) if seconds.isdigit() else 0)
 
 
 def work(connection, pool):

@@ -262,7 +262,8 @@ final class BrokerRecovery {
         boolean isToJoin = !isMember && !settings.cluster.discovery().mayFound();
         if (isToJoin && !catalog.vhosts().isEmpty()) {
             throw new IllegalArgumentException(settings.dataDirectory
-                    + " is not empty, and joining would discard this node's data: use an empty --data-dir");
+                    + " is not empty, and joining would discard this node's data. To keep it, as after 'jumpmq store recover',"
+                    + " start without --join and without cluster_formation settings. To join, use an empty --data-dir");
         }
         return isToJoin;
     }

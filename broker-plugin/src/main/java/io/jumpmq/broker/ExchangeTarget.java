@@ -57,7 +57,7 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
         this.isCopy = isCopy;
         this.prepare = prepare;
         this.queues = new QueueTarget(
-                firehose.from(), broker.catalog(), vhost, broker.routers().routes(broker), pacing, this);
+                firehose.from(), broker.catalog(), broker.routers().routes(broker), pacing, this);
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -84,12 +85,30 @@ final class StoreRecoverCommand implements Callable<Integer> {
                                 .orElseThrow(() -> new UsageException(directory + " belongs to no cluster")));
             }
         }
+        if (plans.values().stream().map(RecoveryPlan::cluster).distinct().count() > 1) {
+            throw new UsageException(
+                    "these directories belong to different clusters, so none is the newest. A recovery founds a new cluster: choose a directory from after the last one");
+        }
         plans.forEach(this::show);
         Path newest = Collections.max(plans.entrySet(), Map.Entry.comparingByValue(RecoveryPlan.BY_AGE))
                 .getKey();
         console.print(
                 "Nothing was changed. The newest is " + newest + "; run this command again with only that one.\n");
+        plans.keySet().stream()
+                .filter(other -> !other.equals(newest))
+                .forEach(other -> showBeyond(
+                        other, Objects.requireNonNull(plans.get(other)), Objects.requireNonNull(plans.get(newest))));
         return ExitCodes.NO;
+    }
+
+    private void showBeyond(Path directory, RecoveryPlan plan, RecoveryPlan newest) {
+        List<RecoveryPlan.Queue> beyond = plan.queuesBeyond(newest);
+        if (!beyond.isEmpty()) {
+            console.print(
+                    "Keep " + directory
+                            + " too, because the newest lacks messages that it has. Recover it separately, start it without the cluster options, and consume or shovel these queues:\n");
+            beyond.forEach(queue -> console.print("  queue '" + queue.name() + "' in vhost '" + queue.vhost() + "'\n"));
+        }
     }
 
     private void show(Path directory, RecoveryPlan plan) {

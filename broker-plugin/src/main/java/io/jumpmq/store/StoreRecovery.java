@@ -37,7 +37,10 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
         CatalogRecovery.Found catalog = CatalogRecovery.read(disks.catalog(), damage.in(StoreDisks.CATALOG));
         if (new LeavingMark(disks.catalog()).isSet()) {
             damage.in(StoreDisks.CATALOG)
-                    .found(LeavingMark.NAME, 0, "a repair was interrupted while it made this node standalone");
+                    .found(
+                            LeavingMark.NAME,
+                            0,
+                            "a recovery or a repair was interrupted while it made this node standalone, and either command completes it");
         }
         SegmentRecovery messages =
                 SegmentRecovery.read(disks.messages(), supply, segmentBytes, damage.in(StoreDisks.MESSAGES));

@@ -51,7 +51,7 @@ class QueueTargetHandOverTest extends ReplicationScenario implements QueueTarget
         Loop loop = broker.loops().get(0);
         QueuePort port = vhost.queue("q").port();
         QueueTarget target =
-                new QueueTarget(loop, broker.catalog(), vhost, broker.queues().routes(), null, this);
+                new QueueTarget(loop, broker.catalog(), broker.queues().routes(), null, this);
         for (int bytes : List.of(1_000, 1)) {
             Message message =
                     BasicFormat.INSTANCE.message("", "q".getBytes(UTF_8), MessageProperties.NONE, new byte[bytes]);

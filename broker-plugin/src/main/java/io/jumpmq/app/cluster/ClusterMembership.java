@@ -232,7 +232,7 @@ public final class ClusterMembership implements Membership {
         } else {
             if (Holdings.of(self.id(), broker.catalog()).hasData()) {
                 throw new IllegalArgumentException(
-                        "the other nodes already form a cluster, and joining it would discard this node's data: use an empty --data-dir");
+                        "the other nodes already form a cluster, and joining it would discard this node's data. To keep it, start without cluster_formation settings. To join, use an empty --data-dir");
             }
             formation.join((host, port) -> node.join(host, port, opened.store()));
             report.at("catching up with the cluster's log");

@@ -13,7 +13,10 @@ public enum ConsumerReceipts {
     /** The argument of {@code basic.consume}, and the property of an AMQP 1.0 link. */
     public static final String ARGUMENT = "x-receipts";
 
-    /** @throws AmqpException PRECONDITION_FAILED if the argument's value is invalid */
+    /**
+     * Reads the argument.
+     *
+     * @throws AmqpException PRECONDITION_FAILED if the argument's value is invalid */
     public static ConsumerReceipts of(@Nullable Object value, QueueRecord queue) {
         if (value == null) {
             return BY_QUEUE;

@@ -75,7 +75,7 @@ final class BacklogMove implements BacklogDrain, Transfer.Source, QueueTarget.Se
         this.ring = ring;
         this.pacing = leader.node().backpressure().pacing(loop);
         QueueTarget target = new QueueTarget(
-                loop, context.commands().catalog(), vhost, context.queues().routes(), pacing, this);
+                loop, context.commands().catalog(), context.queues().routes(), pacing, this);
         this.transfer = new Transfer(this, target, Transfer.UNLIMITED, this);
         transfer.start();
     }

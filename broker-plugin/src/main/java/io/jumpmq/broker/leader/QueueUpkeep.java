@@ -48,7 +48,7 @@ final class QueueUpkeep {
 
     void afterWork() {
         if (mailbox.isOpen()) {
-            core.followClock(queues.clockOffsetMillis(), loop.nowMillis());
+            core.followClock(queues.clockOffsetMillis(loop), loop.nowMillis());
             retirement.update();
             gets.answer();
             if (core.suppliesShovels()) {

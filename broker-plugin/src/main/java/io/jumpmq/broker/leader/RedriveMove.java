@@ -82,7 +82,7 @@ final class RedriveMove implements Transfer.Source, QueueTarget.Sender, Transfer
         this.done = done;
         this.deadlineMillis = loop.nowMillis() + MAX_MILLIS;
         QueueTarget target = new QueueTarget(
-                loop, context.commands().catalog(), vhost, context.queues().routes(), null, this);
+                loop, context.commands().catalog(), context.queues().routes(), null, this);
         this.transfer = new Transfer(this, target, Transfer.UNLIMITED, this);
     }
 

@@ -26,7 +26,10 @@ public final class RefusedRequests {
     /** What the refusals of a series have in common. */
     public record Kind(Requester requester, RequestResult result, boolean isMistake) {}
 
-    /** @param connection the name of the connection that has sent the last of these requests */
+    /**
+     * Some refusals of one series.
+     *
+     * @param connection the name of the connection that has sent the last of these requests */
     public record Refusals(Kind kind, long count, long sinceMillis, String connection) {}
 
     private static final class Series {
@@ -50,7 +53,10 @@ public final class RefusedRequests {
     /** In the order of their last refusals. */
     private final Map<Kind, Series> series = new LinkedHashMap<>();
 
-    /** @param verb null if the request has no valid one */
+    /**
+     * Counts a refusal.
+     *
+     * @param verb null if the request has no valid one */
     public synchronized void add(
             Requester requester, String connection, @Nullable Verb verb, RequestResult result, long nowMillis) {
         Kind kind = new Kind(requester, result, result.isMistake(verb));

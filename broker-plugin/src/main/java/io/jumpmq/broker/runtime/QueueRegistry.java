@@ -27,6 +27,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,8 @@ public final class QueueRegistry {
     private List<Long> underReview = List.of();
 
     private volatile long clockOffsetMillis;
+
+    private final AtomicLong unreportedStepMillis = new AtomicLong();
     private volatile long newestQueue;
     private volatile boolean isExpirySuspended;
     private volatile boolean isForwarding = true;
@@ -297,20 +300,34 @@ public final class QueueRegistry {
     }
 
     /**
-     * Tells the queues if the system clock has been set. Call it about once a second, from one thread at a time.
+     * Checks whether the system clock has been set, and makes all queues follow it. Call it regularly, from any thread.
      *
-     * @return by how much it was set forward since the last call; 0 if it was not set
+     * @return by how much the clock has been set since the last call; 0 if it has not
      */
     public long followClock() {
-        Loop loop = context.commands().loop();
-        long offset = loop.wallMillis() - loop.clockMillis();
-        long step = offset - clockOffsetMillis;
-        if (Math.abs(step) < MIN_CLOCK_STEP_MILLIS) {
-            return 0;
+        clockOffsetMillis(context.commands().loop());
+        return unreportedStepMillis.getAndSet(0);
+    }
+
+    /**
+     * As {@link #clockOffsetMillis()}, after reading the clocks. A queue calls it after its work, so that it stores a step
+     * together with the messages that it confirms next.
+     */
+    public long clockOffsetMillis(Loop reader) {
+        long offset = reader.wallMillis() - reader.clockMillis();
+        if (Math.abs(offset - clockOffsetMillis) >= MIN_CLOCK_STEP_MILLIS) {
+            adoptOffset(reader);
         }
-        clockOffsetMillis = offset;
-        local.values().forEach(RunningQueue::wake);
-        return step;
+        return clockOffsetMillis;
+    }
+
+    private synchronized void adoptOffset(Loop reader) {
+        long step = reader.wallMillis() - reader.clockMillis() - clockOffsetMillis;
+        if (Math.abs(step) >= MIN_CLOCK_STEP_MILLIS) {
+            clockOffsetMillis = clockOffsetMillis + step;
+            unreportedStepMillis.addAndGet(step);
+            local.values().forEach(RunningQueue::wake);
+        }
     }
 
     /** Makes all local queues page out as many messages as they can, because memory is short. */

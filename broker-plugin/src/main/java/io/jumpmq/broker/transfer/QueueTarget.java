@@ -1,7 +1,6 @@
 package io.jumpmq.broker.transfer;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.loop.Loop;
@@ -63,7 +62,7 @@ public final class QueueTarget implements Transfer.Target {
 
     private final Loop loop;
     private final Catalog catalog;
-    private final VirtualHost vhost;
+
     private final RouteSource routes;
     private final @Nullable Pacing pacing;
     private final Sender sender;
@@ -85,11 +84,10 @@ public final class QueueTarget implements Transfer.Target {
     private boolean awaitsTurn;
 
     /** @param pacing the flow control; null for a short batch, which must not wait for credit or an alarm */
-    public QueueTarget(
-            Loop loop, Catalog catalog, VirtualHost vhost, RouteSource routes, @Nullable Pacing pacing, Sender sender) {
+    public QueueTarget(Loop loop, Catalog catalog, RouteSource routes, @Nullable Pacing pacing, Sender sender) {
         this.loop = loop;
         this.catalog = catalog;
-        this.vhost = vhost;
+
         this.routes = routes;
         this.pacing = pacing;
         this.sender = sender;

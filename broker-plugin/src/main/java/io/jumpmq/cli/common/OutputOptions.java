@@ -33,7 +33,7 @@ public final class OutputOptions {
             names = "--format",
             paramLabel = "FORMAT",
             description =
-                    "Output format: text (aligned), table (separated by tabs), json, csv or pretty_table. Default: text, but a verb of ctl, and a verb of queues that is piped, prints table.")
+                    "Output format: text (aligned), table (separated by tabs), json, csv or pretty_table. The default is text. 'ctl' prints table instead, and so does 'queues' if its output is piped.")
     private String format = "text";
 
     @Option(names = "--formatter", paramLabel = "FORMAT", description = "The same as --format.")

@@ -48,6 +48,8 @@ final class ClockComparison {
                 millis > 0 ? "ahead of" : "behind");
         return new Problem("node", null, node)
                 .is(ProblemKind.CLOCK_DIFFERS, null, cause)
-                .next("Synchronize the clocks, for example with NTP, while the nodes run.", "jumpmq cluster status");
+                .next(
+                        "Synchronize the clocks, for example with NTP, while the nodes run.",
+                        NodeProblems.CLUSTER_STATUS);
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The problems of whole nodes. */
 final class NodeProblems {
-    private static final String CLUSTER_STATUS = "jumpmq cluster status";
+    static final String CLUSTER_STATUS = "jumpmq cluster status";
     private static final String LONGEST_QUEUES = "jumpmq ctl list_queues name messages message_bytes memory";
     private static final double MEBIBYTE = 1 << 20;
 

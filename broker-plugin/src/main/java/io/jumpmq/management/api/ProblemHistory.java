@@ -94,18 +94,16 @@ public final class ProblemHistory {
     /**
      * Records the problems that exist now.
      *
-     * @param isComplete false if rows were left out, so that a missing problem may not have ended
+     * @param isComplete whether the rows have all problems of a type of object. If not, a missing problem may not have ended
      */
-    synchronized void record(List<Map<String, @Nullable Object>> rows, boolean isComplete, long nowMillis) {
-        if (isComplete) {
-            Set<Subject> present = subjects(rows);
-            List<Period> gone = current.values().stream()
-                    .filter(period -> !present.contains(period.subject))
-                    .toList();
-            for (Period period : gone) {
-                current.remove(period.subject);
-                ended.add(new Period(period.subject, period.severity, period.cause, period.startedAt, nowMillis));
-            }
+    synchronized void record(List<Map<String, @Nullable Object>> rows, Predicate<String> isComplete, long nowMillis) {
+        Set<Subject> present = subjects(rows);
+        List<Period> gone = current.values().stream()
+                .filter(period -> !present.contains(period.subject) && isComplete.test(period.subject.type))
+                .toList();
+        for (Period period : gone) {
+            current.remove(period.subject);
+            ended.add(new Period(period.subject, period.severity, period.cause, period.startedAt, nowMillis));
         }
         rows.forEach(row -> note(Period.of(row, nowMillis - Listing.number(row, "age_milliseconds"), nowMillis)));
         ended.removeIf(period -> period.endedAt < nowMillis - KEPT_MILLIS);

@@ -23,6 +23,9 @@ final class StepPermissions {
         Map<String, @Nullable Object> marked = new LinkedHashMap<>(row);
         Object needs = marked.remove(Problem.NEEDS);
         String missing = needs == null ? "" : missing(Needs.of(Listing.map(needs)), row, call);
+        if (NodeProblems.CLUSTER_STATUS.equals(row.get("command")) && !call.isMonitor()) {
+            missing = "the tag monitoring";
+        }
         marked.put("permitted", missing.isEmpty());
         if (!missing.isEmpty()) {
             marked.put("advice", row.get("advice") + " You lack " + missing + " for this step.");

@@ -17,7 +17,10 @@ public final class DiskForecast {
     /** Without a trend, the warning begins when the limit itself, or at most this much, is left above the limit. */
     private static final long MAX_MARGIN_BYTES = 1 << 30;
 
-    /** @param millisLeft until the limit is reached; null if the free space does not shrink */
+    /**
+     * Free space that is close to its limit.
+     *
+     * @param millisLeft until the limit is reached; null if the free space does not shrink */
     public record Shortage(
             long freeBytes, long limitBytes, @Nullable Long millisLeft) {}
 

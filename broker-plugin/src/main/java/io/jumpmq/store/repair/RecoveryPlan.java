@@ -1,5 +1,7 @@
 package io.jumpmq.store.repair;
 
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.catalog.replica.QueueSite;
@@ -12,15 +14,18 @@ import io.jumpmq.store.messages.MessageIndex;
 import io.jumpmq.store.messages.QueueIndex;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a cluster node keeps if it continues without the other nodes.
- *
+ * @param cluster its cluster's id; null if a recovery has already removed that
  * @param appliedIndex the number of the last change of the cluster's catalog that the node has applied
  * @param lastSteps how far its replicas have followed their leaders, summed over all of them
  */
-public record RecoveryPlan(long appliedIndex, long lastSteps, List<Queue> queues) {
+public record RecoveryPlan(@Nullable UUID cluster, long appliedIndex, long lastSteps, List<Queue> queues) {
 
     /** Orders the nodes of one cluster, the newest last. Each election of a queue's leader is a change of the catalog. */
     public static final Comparator<RecoveryPlan> BY_AGE =
@@ -37,19 +42,32 @@ public record RecoveryPlan(long appliedIndex, long lastSteps, List<Queue> queues
     /** A durable queue, with the number of its messages that the node has. */
     public record Queue(String vhost, String name, Part part, long messages) {}
 
+    /** The queues of which this node may have confirmed messages that another node lacks, however new that one is. */
+    public List<Queue> queuesBeyond(RecoveryPlan other) {
+        Set<List<String>> complete = other.queues.stream()
+                .filter(queue -> queue.part == Part.COMPLETE)
+                .map(queue -> List.of(queue.vhost, queue.name))
+                .collect(Collectors.toSet());
+        return queues.stream()
+                .filter(queue -> queue.messages > 0 && !complete.contains(List.of(queue.vhost, queue.name)))
+                .toList();
+    }
+
     static RecoveryPlan of(StoreRecovery found, @Nullable NodeId node) {
         MessageIndex index = found.messages().log().index();
-        List<Queue> queues = new CatalogReplay(found.catalog().changes())
-                .catalog().vhosts().stream()
-                        .flatMap(vhost -> vhost.queues().stream())
-                        .filter(QueueRecord::isRecoverable)
-                        .map(queue -> of(queue, node, index))
-                        .sorted(Comparator.comparing(Queue::vhost).thenComparing(Queue::name))
-                        .toList();
+        Catalog catalog = new CatalogReplay(found.catalog().changes()).catalog();
+        List<Queue> queues = catalog.vhosts().stream()
+                .flatMap(vhost -> vhost.queues().stream())
+                .filter(QueueRecord::isRecoverable)
+                .map(queue -> of(queue, node, index))
+                .sorted(Comparator.comparing(Queue::vhost).thenComparing(Queue::name))
+                .toList();
         long steps = index.progress().all().values().stream()
                 .mapToLong(Progress::step)
                 .sum();
-        return new RecoveryPlan(found.catalog().appliedIndex(), steps, queues);
+        Change.ClusterFounded founded = catalog.cluster().founded();
+        return new RecoveryPlan(
+                founded == null ? null : founded.id(), found.catalog().appliedIndex(), steps, queues);
     }
 
     private static Queue of(QueueRecord queue, @Nullable NodeId node, MessageIndex index) {

@@ -107,7 +107,7 @@ final class StoreRepair {
     List<Finding> recover(List<Finding> findings) throws IOException {
         LeavingMark.set(
                 disks.catalog(),
-                "Start this node first and without --join: it founds a new cluster. Then start new nodes with empty"
+                "Start this node first and without --join or cluster_formation settings: it founds a new cluster. Then start new nodes with empty"
                         + " data directories and --join; quorum queues get new replicas by themselves.");
         messages(ofSegments(findings));
         return catalogAlone();

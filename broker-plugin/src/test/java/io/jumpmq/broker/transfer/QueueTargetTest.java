@@ -125,7 +125,7 @@ class QueueTargetTest extends TransferScenario implements QueueTarget.Sender, Ro
     }
 
     private void begin(Pacing pacing) {
-        target = new QueueTarget(loop, node.broker().catalog(), node.vhost(), this, pacing, this);
+        target = new QueueTarget(loop, node.broker().catalog(), this, pacing, this);
         transfer = new Transfer(IDLE_SOURCE, target, Transfer.UNLIMITED, this);
         run(transfer::start);
     }

@@ -28,12 +28,12 @@ class ProblemHistoryTest {
 
     @Test
     void aProblemIsRememberedAtItsWorstForADayAfterItsEnd() {
-        history.record(List.of(hang(false)), true, 10_000);
-        history.record(List.of(hang(true)), true, 15_000);
-        history.record(List.of(hang(false)), true, 20_000);
+        history.record(List.of(hang(false)), type -> true, 10_000);
+        history.record(List.of(hang(true)), type -> true, 15_000);
+        history.record(List.of(hang(false)), type -> true, 20_000);
         assertThat(ended()).isEmpty();
 
-        history.record(List.of(), true, 25_000);
+        history.record(List.of(), type -> true, 25_000);
         assertThat(ended())
                 .singleElement()
                 .satisfies(row -> assertThat(row)
@@ -42,17 +42,17 @@ class ProblemHistoryTest {
                         .containsEntry("started_at", 9_000L)
                         .containsEntry("ended_at", 25_000L));
 
-        history.record(List.of(), true, 25_000 + 24 * 60 * MINUTE);
+        history.record(List.of(), type -> true, 25_000 + 24 * 60 * MINUTE);
         assertThat(ended()).hasSize(1);
-        history.record(List.of(), true, 25_001 + 24 * 60 * MINUTE);
+        history.record(List.of(), type -> true, 25_001 + 24 * 60 * MINUTE);
         assertThat(ended()).isEmpty();
     }
 
     @Test
     void aProblemThatReturnsSoonIsOneAndOneThatReturnsLaterIsTwo() {
         for (long start : new long[] {MINUTE, MINUTE + 30_000, 10 * MINUTE}) {
-            history.record(List.of(hang(false)), true, start);
-            history.record(List.of(), true, start + 5_000);
+            history.record(List.of(hang(false)), type -> true, start);
+            history.record(List.of(), type -> true, start + 5_000);
         }
 
         assertThat(ended())
@@ -62,17 +62,17 @@ class ProblemHistoryTest {
 
     @Test
     void aProblemThatAnIncompleteListLacksHasNotEnded() {
-        history.record(List.of(hang(false)), true, MINUTE);
-        history.record(List.of(), false, 2 * MINUTE);
+        history.record(List.of(hang(false)), type -> true, MINUTE);
+        history.record(List.of(), type -> false, 2 * MINUTE);
 
         assertThat(ended()).isEmpty();
     }
 
     @Test
     void muchInformationDoesNotDisplaceAnIncident() {
-        history.record(List.of(hang(true)), true, MINUTE);
+        history.record(List.of(hang(true)), type -> true, MINUTE);
         for (int i = 0; i < 2 * ProblemHistory.MAX_PROBLEMS; i++) {
-            history.record(List.of(row("q" + i, ProblemKind.PAUSED, false)), true, 2 * MINUTE + i);
+            history.record(List.of(row("q" + i, ProblemKind.PAUSED, false)), type -> true, 2 * MINUTE + i);
         }
 
         assertThat(ended()).hasSize(ProblemHistory.MAX_PROBLEMS);
@@ -86,10 +86,10 @@ class ProblemHistoryTest {
     @Test
     void whatTwoNodesRememberIsOneRowUnlessTheProblemStillExists() {
         ProblemHistory other = new ProblemHistory();
-        history.record(List.of(hang(false)), true, MINUTE);
-        other.record(List.of(hang(true)), true, MINUTE + 3_000);
-        history.record(List.of(), true, 2 * MINUTE);
-        other.record(List.of(), true, 2 * MINUTE + 3_000);
+        history.record(List.of(hang(false)), type -> true, MINUTE);
+        other.record(List.of(hang(true)), type -> true, MINUTE + 3_000);
+        history.record(List.of(), type -> true, 2 * MINUTE);
+        other.record(List.of(), type -> true, 2 * MINUTE + 3_000);
         List<Map<String, Object>> both = Stream.concat(ended().stream(), other.ended(row -> true).stream())
                 .toList();
 

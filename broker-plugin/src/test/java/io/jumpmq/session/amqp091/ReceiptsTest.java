@@ -146,6 +146,9 @@ class ReceiptsTest {
             assertThat(worker.headers.get(round).get("x-delivery-count")).isIn(null, 0L);
         }
         assertThat(worker.headers.get(0).has("x-postponed-count")).isFalse();
+        sender.request("postpone", worker.receipt(2), 0);
+        after(1_000);
+        assertThat(worker.headers.get(3).has("x-postponed-until")).isFalse();
         assertThat(List.of(worker.receipt(0), worker.receipt(1), worker.receipt(2)))
                 .doesNotHaveDuplicates();
     }

@@ -366,7 +366,7 @@ public final class Deliveries implements Claimable {
                     held,
                     dueMillis > nowMillis
                             ? ChosenTimes.with(counted, held.position(), dueMillis, storage.times())
-                            : counted);
+                            : ChosenTimes.without(counted));
         }
         QueueEntry entry = take(delivery);
         if (entry != null && !passesBack(entry, Settlement.RETURN)) {
