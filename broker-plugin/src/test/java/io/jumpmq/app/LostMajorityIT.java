@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.cli.CommandLineRun;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,6 +41,9 @@ class LostMajorityIT {
                 channel.queueBind(type, "ring", "1");
             }
             channel.queueDeclare("classic", true, false, false, Map.of());
+            channel.confirmSelect();
+            channel.basicPublish("", "classic", MessageProperties.PERSISTENT_BASIC, new byte[0]);
+            channel.waitForConfirmsOrDie();
         }
     }
 
@@ -77,6 +81,13 @@ class LostMajorityIT {
                         "queue 'quorum' in vhost '/' keeps",
                         "queue 'classic' in vhost '/' loses all",
                         "Nothing was changed");
+        String other = lost.directory().toString();
+        String compared =
+                CommandLineRun.of("store", "recover", directory, other).out();
+        assertThat(compared).contains("The newest is");
+        assertThat(compared.contains("Keep " + other + " too"))
+                .as(compared)
+                .isEqualTo(compared.contains("The newest is " + directory));
         assertThat(CommandLineRun.of("store", "recover", directory, "--yes").out())
                 .contains("Recovery complete");
 

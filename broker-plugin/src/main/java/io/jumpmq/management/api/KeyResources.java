@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 /** {@code /queues/VHOST/NAME/keys}: lists stuck keys, and retries, pauses, resumes and skips one. */
 final class KeyResources {
     private static final String UNCOUNTED =
-            "Does not count towards a delivery limit: it was released, or, with delayed retry,"
-                    + " requeued by basic.nack or a consumer timeout. basic.reject counts."
+            "Does not count towards a delivery limit: it was released, postponed or backed off."
+                    + " Outside the queue type elastic, a basic.nack or a consumer timeout does not count either with delayed retry; basic.reject does."
                     + " A nack of a whole batch does not count as a first or last failure.";
 
     private static final String UNCONFIRMED = "the message was skipped, but its dead letter is not confirmed after "

@@ -49,6 +49,13 @@ class ProblemHistoryTest {
     }
 
     @Test
+    void aQueuesProblemDoesNotEndWhileOnlyThoseOfNodesAreKnown() {
+        history.record(List.of(hang(false)), type -> true, 10_000);
+        history.record(List.of(), "node"::equals, 15_000);
+        assertThat(ended()).isEmpty();
+    }
+
+    @Test
     void aProblemThatReturnsSoonIsOneAndOneThatReturnsLaterIsTwo() {
         for (long start : new long[] {MINUTE, MINUTE + 30_000, 10 * MINUTE}) {
             history.record(List.of(hang(false)), type -> true, start);
