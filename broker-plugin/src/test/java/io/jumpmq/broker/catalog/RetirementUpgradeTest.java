@@ -22,8 +22,6 @@ import org.junit.jupiter.api.Test;
  */
 class RetirementUpgradeTest {
     private static final Command RETIRE = new Command.RetireQueues(V, "x", List.of("a"), OptionalLong.empty());
-    private static final Command POLICY = new Command.SetPolicy(
-            V, Policy.of("p", "", Policy.Target.EXCHANGES, 0, Map.of("retire-after", 1_000), false));
     private static final Command ADMIT_OLDER =
             new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), 5);
 
