@@ -30,7 +30,7 @@ class DocumentedKeysTest {
 
     /** Names that only look like keys: files, hosts, AMQP methods and exchanges, and API fields. */
     private static final Pattern OTHER = Pattern.compile(
-            ".*\\.(conf|config|md|json|jar|log|sum|txt|d|service|yml|xml|csv|example)|tls\\.(crt|key)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\..*");
+            ".*\\.(conf|config|md|json|jar|log|sum|txt|d|service|yml|xml|csv|example)|tls\\.(crt|key)|(ca|node)\\.(pem|key)|cluster\\.secret|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\..*");
 
     private static List<String> keys(String text) {
         return KEY.matcher(text)

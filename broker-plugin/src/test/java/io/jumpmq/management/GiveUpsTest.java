@@ -41,7 +41,7 @@ class GiveUpsTest extends KeyScenario {
                 .json()
                 .path("problems")
                 .valueStream()
-                .filter(row -> !row.path("kind").asText().equals("dead_letters_waiting"))
+                .filter(row -> !row.path("name").asText().equals("dead"))
                 .toList();
     }
 
