@@ -112,7 +112,8 @@ class QueueDrillsIT extends DrillScenario {
         assertThat(node.status("PUT", "parameters/shovel/%2F/s", shovel)).isEqualTo(201);
 
         Row row = awaitRow(node, SHOVEL_STOPPED).advises("Remove that cause, and restart the shovel");
-        assertThat(row.cause()).contains("ACCESS_REFUSED");
+        // In one attempt, the client may notice the closed socket before it reads the reason.
+        NodeProcess.await("the cause", () -> problems(node).out().contains("ACCESS_REFUSED"));
         paste("jumpmq ctl add_user mover secret --uri=" + node.uri());
         paste("jumpmq ctl set_permissions mover '.*' '.*' '.*' --uri=" + node.uri());
         row.paste();

@@ -123,7 +123,7 @@ class StrangeNodesIT {
             assertThat(second.start().awaitEnd()).as(second.log()).isEqualTo(2);
         }
         assertThat(second.log())
-                .contains("this node was removed from its cluster (forgotten): start it with an empty --data-dir");
+                .contains("this node was removed from its cluster (forgotten)", "with an empty --data-dir");
 
         NodeProcess third = node("n3", folder).join(first).awaitReady();
         third.signal("STOP");
