@@ -31,7 +31,7 @@ class OtherReleaseDrillsIT extends DrillScenario {
         NodeProcess.await("it has tenants", () -> first.status("GET", "queues/%2F/tenants/tenants", null) == 200);
 
         NodeProcess last = nodes.get(2).start();
-        NodeProcess.await("the old node is told", () -> last.log().contains("cannot share a cluster with"));
+        NodeProcess.await("the old node logs the refusal", () -> last.log().contains("cannot share a cluster with"));
         last.kill();
         last.use(null).start().awaitReady().stop();
         awaitRefusal(last.use(older).start(), "use the release that wrote it");

@@ -99,9 +99,8 @@ final class ContentWriter {
             return properties;
         }
         byte[] more = EncodedProperties.withTextHeader(properties, RECEIPT_NAME, receipt.encoded());
-        return connection.frameMax() == 0 || FrameWriter.headerLength(more) <= connection.frameMax()
-                ? more
-                : properties;
+        int payload = FrameWriter.headerLength(more) - FrameReader.OVERHEAD;
+        return payload <= FrameWriter.payloadMax(connection.frameMax()) ? more : properties;
     }
 
     /**

@@ -258,8 +258,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private void onSettled(Unsettled unsettled, Settlement how, @Nullable DeliveryRequest backOff) {
         timeouts.reached(unsettled);
         if (backOff != null) {
-            release(unsettled);
-            session.connection().ackBarrier().forget(record);
+            releaseForRequest(unsettled);
             queue.request(loop, unsettled.delivery(), backOff, unused -> {});
             return;
         } else if (how != Settlement.RETURN || !record.settings().isolatesFailures()) {
@@ -291,6 +290,12 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         timeouts.ended(unsettled);
         session.connection().deliveryMix().ended(record, unsettled.delivery());
         unsettled.hold().release();
+    }
+
+    /** Ends a delivery that a request returns to its queue, so that no settlement follows. */
+    private void releaseForRequest(Unsettled unsettled) {
+        release(unsettled);
+        session.connection().ackBarrier().forget(record);
     }
 
     private void settle(Unsettled unsettled, Settlement how) {
@@ -526,8 +531,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         if (asked.endsDelivery()) {
             takeBack(one);
             timeouts.reached(one);
-            release(one);
-            session.connection().ackBarrier().forget(record);
+            releaseForRequest(one);
         } else {
             timeouts.extend(one, asked.millis());
         }
