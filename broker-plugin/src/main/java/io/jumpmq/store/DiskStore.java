@@ -32,6 +32,7 @@ import io.jumpmq.store.writer.WriterContext;
 import io.microraft.persistence.RaftStoreSerializer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
@@ -72,9 +73,11 @@ public final class DiskStore {
             int readers,
             BiFunction<String, StoreFailure, ExecutorService> workers,
             long nowMillis,
-            LongSupplier nanoTime) {}
+            LongSupplier nanoTime,
+            LongSupplier secureRandom) {}
 
     private final Consumer<Throwable> onFailure;
+    private final LongSupplier secureRandom;
     private final StoreRecovery found;
     private final Incarnation incarnation;
     private final WriterContext context;
@@ -93,6 +96,7 @@ public final class DiskStore {
             Consumer<Throwable> onFailure)
             throws IOException {
         this.onFailure = onFailure;
+        this.secureRandom = environment.secureRandom;
         StoreFailure failure = new StoreFailure(this::failed);
         DiskCounters counters = new DiskCounters();
         StoreDisks disks =
@@ -162,7 +166,8 @@ public final class DiskStore {
                 Math.min(MAX_READERS, Runtime.getRuntime().availableProcessors()),
                 StoreThread::executor,
                 System.currentTimeMillis(),
-                System::nanoTime);
+                System::nanoTime,
+                () -> new SecureRandom().nextLong());
         try {
             return new DiskStore(guard, disks, settings, formats, real, onFailure);
         } catch (IOException | RuntimeException e) {
@@ -243,7 +248,7 @@ public final class DiskStore {
         MessageSegments segments = context.segments();
         found.messages().freeSpace();
         context.journal().belongTo(incarnation);
-        segments.begin(found.messages());
+        segments.begin(found.messages(), secureRandom);
         messages.logQuarantined();
         recorder.begin(catalog);
         segments.delete(found.deletedQueues(catalog));

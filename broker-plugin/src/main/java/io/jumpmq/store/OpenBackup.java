@@ -9,6 +9,7 @@ import io.jumpmq.store.catalog.CatalogJournal;
 import io.jumpmq.store.catalog.IncarnationFile;
 import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.format.LogSecret;
 import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;
@@ -99,6 +100,9 @@ final class OpenBackup implements Backup {
             if (names.contains(SegmentSummary.name(number))) {
                 add(MESSAGES, SegmentSummary.name(number), Long.MAX_VALUE);
             }
+        }
+        if (names.contains(LogSecret.NAME)) {
+            add(MESSAGES, LogSecret.NAME, Long.MAX_VALUE);
         }
         addManifest(MESSAGES, new Manifest(first, flushed.number(), 0), flushed);
     }

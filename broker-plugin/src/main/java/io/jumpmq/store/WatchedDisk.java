@@ -70,9 +70,9 @@ final class WatchedDisk extends ForwardingDisk {
     }
 
     @Override
-    public synchronized void recycle(String name, String next) throws IOException {
+    public synchronized boolean recycle(String name, String next) throws IOException {
         keys.remove(name);
-        super.recycle(name, next);
+        return super.recycle(name, next);
     }
 
     @Override

@@ -17,7 +17,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in memory. A {@linkplain #crash crash} keeps or loses each sector of each unflushed write at random. The disk
+ * A disk in memory. A {@linkplain #crash crash} keeps or loses each sector of each unflushed write at random,
+ * and may cut off any part of what was appended. The disk
  * can be made to fail at the n-th modifying call, or at the n-th call of one kind.
  *
  * <p>Its page cache behaves as Linux's does. A failed flush marks the unwritten bytes as clean: they can still be read,
@@ -57,6 +58,11 @@ public final class SimulatedDisk implements Disk {
     /** The previous content of each file name whose directory flush failed. A crash may restore it. */
     private final Map<String, Optional<Content>> unflushedNames = new HashMap<>();
 
+    /** The content of recycled files, by the name that each will get. */
+    private final Map<String, Content> recycled = new HashMap<>();
+
+    private int reuses;
+    private long writtenBytes;
     private long room = Long.MAX_VALUE / 2;
     private int callsUntilFailure = Integer.MAX_VALUE;
     private int changes;
@@ -73,6 +79,7 @@ public final class SimulatedDisk implements Disk {
         final SparseBytes now;
         final SparseBytes durable;
         final List<long[]> unflushed = new ArrayList<>();
+        int handles;
 
         /** The ranges that a failed flush has marked as clean. */
         final List<long[]> givenUp = new ArrayList<>();
@@ -172,6 +179,9 @@ public final class SimulatedDisk implements Disk {
                         found.copyFrom(content.now, (int) at, (int) end);
                     }
                 }
+            }
+            if (content.now.length() > content.durable.length() && random.nextBoolean()) {
+                found.resize(random.nextInt(content.durable.length(), content.now.length()));
             }
             after.files.put(name, new Content(found));
         });
@@ -281,8 +291,12 @@ public final class SimulatedDisk implements Disk {
     public synchronized File create(String name, long size, ByteBuffer head) throws IOException {
         change();
         boolean late = begin(Call.CREATE);
+        Content old = recycled.remove(name);
+        SparseBytes bytes = old == null ? new SparseBytes() : old.now.copy();
+        room += bytes.length();
         take(size - length(name));
-        SparseBytes bytes = new SparseBytes();
+        reuses += old == null ? 0 : 1;
+        writtenBytes += Math.max(head.remaining(), size - bytes.length());
         bytes.write(head, 0);
         bytes.resize((int) size);
         put(name, bytes, late);
@@ -327,6 +341,35 @@ public final class SimulatedDisk implements Disk {
         end(late, Call.DELETE);
     }
 
+    /** As a real disk does, it deletes a file that is still open. */
+    @Override
+    public synchronized boolean recycle(String name, String next) throws IOException {
+        Content content = files.get(name);
+        delete(name);
+        if (content == null || content.handles > 0) {
+            return false;
+        }
+        room -= content.now.length();
+        recycled.put(next, content);
+        return true;
+    }
+
+    @Override
+    public synchronized void deleteUnfinished() {
+        recycled.values().forEach(content -> room += content.now.length());
+        recycled.clear();
+    }
+
+    /** How many files were created with the content of a recycled one. */
+    public synchronized int reuses() {
+        return reuses;
+    }
+
+    /** The bytes that were written to files, including the zeros of new ones. */
+    public synchronized long writtenBytes() {
+        return writtenBytes;
+    }
+
     @Override
     public synchronized void replace(String name, ByteBuffer from) throws IOException {
         change();
@@ -351,6 +394,7 @@ public final class SimulatedDisk implements Disk {
         OpenFile(String name, Content content) {
             this.name = name;
             this.content = content;
+            content.handles++;
         }
 
         @Override
@@ -384,6 +428,7 @@ public final class SimulatedDisk implements Disk {
                 boolean late = begin(Call.WRITE);
                 long end = at + from.remaining();
                 take(Math.max(0, end - content.now.length()));
+                writtenBytes += from.remaining();
                 content.now.write(from, (int) at);
                 content.unflushed.add(new long[] {at, end});
                 SimulatedDisk.end(late, Call.WRITE);
@@ -438,7 +483,10 @@ public final class SimulatedDisk implements Disk {
 
         @Override
         public void close() {
-            closed = true;
+            synchronized (SimulatedDisk.this) {
+                content.handles -= closed ? 0 : 1;
+                closed = true;
+            }
         }
     }
 }

@@ -74,7 +74,8 @@ public final class SimulatedStore implements NodeStorage {
                         READERS,
                         (what, failure) -> tasks(what),
                         simulation.nowMillis(),
-                        () -> nanos += TICK_NANOS),
+                        () -> nanos += TICK_NANOS,
+                        new SplittableRandom(simulation.nowMillis())::nextLong),
                 this::failed);
         threads = new SteppedThreads(store.messages());
     }

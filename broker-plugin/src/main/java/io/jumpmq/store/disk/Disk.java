@@ -19,7 +19,8 @@ public interface Disk {
     List<String> list() throws IOException;
 
     /**
-     * Atomically and durably creates a fully allocated file that contains {@code head} followed by zeros.
+     * Atomically and durably creates a fully allocated file that contains {@code head} followed by zeros, or by the rest
+     * of the file that was {@linkplain #recycle recycled} for it.
      *
      * @throws FlushFailedException if the directory cannot be flushed; so do {@link #recycle} and {@link #replace}
      */
@@ -41,12 +42,15 @@ public interface Disk {
     void delete(String name) throws IOException;
 
     /**
-     * Deletes a file. The disk may instead keep its blocks, and reuse them when the file named {@code next} is
-     * {@linkplain #create created}.
+     * Removes a file's name. The disk keeps its blocks and their content if it can, and reuses them when the file named {@code
+     * next} is {@linkplain #create created}.
+     *
+     * @return false if the file was deleted instead
      */
-    default void recycle(String name, String next) throws IOException {
-        delete(name);
-    }
+    boolean recycle(String name, String next) throws IOException;
+
+    /** Deletes what an earlier process has left of the files that it was creating or recycling. */
+    void deleteUnfinished() throws IOException;
 
     /** Creates or replaces a file atomically and durably: a crash leaves either the old or the new content. */
     void replace(String name, ByteBuffer content) throws IOException;

@@ -100,8 +100,13 @@ public final class DiskStalls {
         }
 
         @Override
-        public void recycle(String name, String next) throws IOException {
-            run(0, () -> super.recycle(name, next));
+        public boolean recycle(String name, String next) throws IOException {
+            return call(0, () -> super.recycle(name, next));
+        }
+
+        @Override
+        public void deleteUnfinished() throws IOException {
+            run(0, super::deleteUnfinished);
         }
 
         @Override

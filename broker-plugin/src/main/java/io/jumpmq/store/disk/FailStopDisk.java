@@ -55,11 +55,11 @@ public final class FailStopDisk extends ForwardingDisk {
     }
 
     @Override
-    public void recycle(String name, String next) throws IOException {
+    public boolean recycle(String name, String next) throws IOException {
         synchronized (names) {
             check();
             try {
-                super.recycle(name, next);
+                return super.recycle(name, next);
             } catch (FlushFailedException e) {
                 throw fail(e);
             }

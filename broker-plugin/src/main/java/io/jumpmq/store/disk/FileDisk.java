@@ -12,6 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -38,6 +39,9 @@ public final class FileDisk implements Disk {
 
     /** Guarded by itself. */
     private final Set<ChannelFile> openFiles = new HashSet<>();
+
+    /** The files that will keep the content of a recycled one when they are created. */
+    private final Set<String> recycled = ConcurrentHashMap.newKeySet();
 
     /** Whether the directory may still have to be created before its first file. */
     private boolean isMissing;
@@ -69,13 +73,16 @@ public final class FileDisk implements Disk {
 
     @Override
     public List<String> list() throws IOException {
+        return names().stream().filter(name -> !name.endsWith(UNFINISHED)).toList();
+    }
+
+    private List<String> names() throws IOException {
         if (isMissing) {
             return List.of();
         }
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(Files::isRegularFile)
                     .map(file -> String.valueOf(file.getFileName()))
-                    .filter(name -> !name.endsWith(UNFINISHED))
                     .toList();
         } catch (IOException e) {
             throw FileFailure.of(directory, "listed", e);
@@ -84,13 +91,15 @@ public final class FileDisk implements Disk {
 
     @Override
     public File create(String name, long size, ByteBuffer head) throws IOException {
+        boolean isRecycled = recycled.remove(name);
         put(name, size, channel -> {
+            long from = isRecycled ? channel.size() : 0;
             // Writing zeros allocates the blocks, so that later flushes need not update the file's metadata.
             ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZERO_BYTES, size));
-            for (long at = 0; at < size; at += zeros.limit()) {
+            for (long at = from; at < size; at += zeros.limit()) {
                 zeros.clear().limit((int) Math.min(zeros.capacity(), size - at));
                 writeFully(channel, zeros, at);
-                if (at > 0 && at % ZEROS_PER_FLUSH == 0) {
+                if (at > from && (at - from) % ZEROS_PER_FLUSH == 0) {
                     channel.force(false);
                 }
             }
@@ -119,14 +128,14 @@ public final class FileDisk implements Disk {
      * deleted instead.
      */
     @Override
-    public void recycle(String name, String next) throws IOException {
+    public boolean recycle(String name, String next) throws IOException {
         Path file = directory.resolve(name);
         Path reused = directory.resolve(next + UNFINISHED);
         try {
             synchronized (openFiles) {
                 if (!handles(file).isEmpty() || !Files.isRegularFile(file)) {
                     change(() -> Files.deleteIfExists(file));
-                    return;
+                    return false;
                 }
                 change(() -> Files.move(file, reused, StandardCopyOption.ATOMIC_MOVE));
             }
@@ -134,6 +143,16 @@ public final class FileDisk implements Disk {
             change(() -> Directories.flushName(reused));
         } catch (IOException e) {
             throw FileFailure.of(file, "reused", e);
+        }
+        recycled.add(next);
+        return true;
+    }
+
+    @Override
+    public void deleteUnfinished() throws IOException {
+        for (String name :
+                names().stream().filter(name -> name.endsWith(UNFINISHED)).toList()) {
+            delete(name);
         }
     }
 

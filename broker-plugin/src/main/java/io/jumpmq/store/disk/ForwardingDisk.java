@@ -33,8 +33,13 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
-    public void recycle(String name, String next) throws IOException {
-        disk.recycle(name, next);
+    public boolean recycle(String name, String next) throws IOException {
+        return disk.recycle(name, next);
+    }
+
+    @Override
+    public void deleteUnfinished() throws IOException {
+        disk.deleteUnfinished();
     }
 
     @Override

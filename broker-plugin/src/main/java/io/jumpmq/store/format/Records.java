@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The record format of segments: a four-byte length, a four-byte CRC-32C, the payload, and zero padding to a multiple
- * of eight bytes. The checksum also covers the segment's number and the record's offset, so leftover data from a reused
- * file, or a record at the wrong offset, is never accepted. Numbers are big-endian.
+ * of eight bytes. The checksum also covers the file's salt and the record's offset, so leftover data from a reused
+ * file, or a record at the wrong offset, is never accepted. The salt is the file's number, combined with the {@linkplain
+ * Segment#secret secret} in a segment. Numbers are big-endian.
  */
 public final class Records {
     /** The size of the length and the checksum. */
@@ -52,7 +53,7 @@ public final class Records {
      */
     public static final byte RETURNED = 6;
 
-    /** How far the log was flushed when this record was written: {@code long segment, long offset}. */
+    /** How far its file was flushed when this record was written: {@code long salt, long offset}. */
     public static final byte FLUSHED = 7;
 
     /** The last position that a queue had delivered at shutdown: {@code long queue, long position}. */
@@ -248,8 +249,8 @@ public final class Records {
         return payload.put(rest).array();
     }
 
-    /** Consecutive records with these payloads, to be written at an offset of the file with this number. */
-    public static ByteBuffer encode(List<byte[]> payloads, long number, long offset) {
+    /** Consecutive records with these payloads, to be written at an offset of the file with this salt. */
+    public static ByteBuffer encode(List<byte[]> payloads, long salt, long offset) {
         int size = 0;
         for (byte[] payload : payloads) {
             size += padded(ENVELOPE + payload.length);
@@ -259,7 +260,7 @@ public final class Records {
         for (byte[] payload : payloads) {
             int start = out.position();
             out.position(start + ENVELOPE).put(payload);
-            records.seal(out, start, number, offset + start);
+            records.seal(out, start, salt, offset + start);
         }
         return out.flip();
     }
@@ -273,10 +274,10 @@ public final class Records {
      * Completes a record whose payload lies between {@code start + ENVELOPE} and the buffer's position: writes its
      * length and checksum, and pads it.
      */
-    public void seal(ByteBuffer out, int start, long segment, long offset) {
+    public void seal(ByteBuffer out, int start, long salt, long offset) {
         int end = out.position();
         out.putInt(start, end - start - ENVELOPE);
-        out.putInt(start + Integer.BYTES, checksum(out, start + ENVELOPE, end, segment, offset));
+        out.putInt(start + Integer.BYTES, checksum(out, start + ENVELOPE, end, salt, offset));
         while ((out.position() - start) % ALIGNMENT != 0) {
             out.put((byte) 0);
         }
@@ -286,10 +287,10 @@ public final class Records {
      * Writes the length and checksum of a record whose payload begins in the buffer and ends with a message body. The
      * caller adds the body and the padding.
      */
-    public void sealWithBody(ByteBuffer out, int start, byte[] body, long segment, long offset) {
+    public void sealWithBody(ByteBuffer out, int start, byte[] body, long salt, long offset) {
         int end = out.position();
         out.putInt(start, end - start - ENVELOPE + body.length);
-        checksum(out, start + ENVELOPE, end, segment, offset);
+        checksum(out, start + ENVELOPE, end, salt, offset);
         crc.update(body);
         out.putInt(start + Integer.BYTES, (int) crc.getValue());
     }
@@ -301,10 +302,16 @@ public final class Records {
         return (int) crc.getValue();
     }
 
-    private int checksum(ByteBuffer in, int from, int to, long segment, long offset) {
-        place.clear().putLong(segment).putLong(offset).flip();
+    /** Begins the checksum of a record, to which the caller adds the payload. It is valid until the next call of this object. */
+    CRC32C beginChecksum(long salt, long offset) {
+        place.clear().putLong(salt).putLong(offset).flip();
         crc.reset();
         crc.update(place);
+        return crc;
+    }
+
+    private int checksum(ByteBuffer in, int from, int to, long salt, long offset) {
+        beginChecksum(salt, offset);
         int position = in.position();
         int limit = in.limit();
         in.limit(to).position(from);
@@ -319,7 +326,7 @@ public final class Records {
      *
      * @param room the bytes from {@code at} to the end of the area that may hold records
      */
-    public int payloadLength(ByteBuffer in, int at, long room, long segment, long offset) {
+    public int payloadLength(ByteBuffer in, int at, long room, long salt, long offset) {
         if (in.limit() - at < ENVELOPE) {
             return room < ENVELOPE ? -1 : -2;
         }
@@ -330,7 +337,7 @@ public final class Records {
         if (in.limit() - at - ENVELOPE < length) {
             return -2;
         }
-        return in.getInt(at + Integer.BYTES) == checksum(in, at + ENVELOPE, at + ENVELOPE + length, segment, offset)
+        return in.getInt(at + Integer.BYTES) == checksum(in, at + ENVELOPE, at + ENVELOPE + length, salt, offset)
                 ? length
                 : -1;
     }

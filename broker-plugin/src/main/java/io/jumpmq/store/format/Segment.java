@@ -11,6 +11,9 @@ public final class Segment {
     public static final String SUFFIX = ".log";
     public static final int HEAD_BYTES = 32;
 
+    /** The offset in the header of the {@link #secret}, which is written together with the first record. */
+    public static final int SECRET_AT = HEAD_BYTES - Long.BYTES;
+
     private static final long MAGIC = 0x4a554d504d51_4d31L; // "JUMPMQM1"
 
     /** The oldest file format that can still be read. Version 1 had neither manifests nor flush watermarks. */
@@ -25,6 +28,9 @@ public final class Segment {
     public final long number;
     public final Disk.File file;
 
+    /** The value that no client knows, and that is part of each record's checksum; 0 up to format version 3. */
+    public final long secret;
+
     private long capacity;
     private long end = HEAD_BYTES;
     private long liveBytes;
@@ -35,13 +41,28 @@ public final class Segment {
      */
     public final Varints summary = new Varints();
 
-    public Segment(long number, Disk.File file) throws IOException {
+    public Segment(long number, Disk.File file, long secret) throws IOException {
         this.number = number;
+        this.secret = secret;
         this.file = file;
         this.capacity = file.size();
     }
 
-    /** The size of the file. */
+    /** The value that the checksums of this segment's records begin with. */
+    public long salt() {
+        return salt(number, secret);
+    }
+
+    public static long salt(long number, long secret) {
+        return number ^ secret;
+    }
+
+    /** Scans the records between these offsets. */
+    public SegmentScan scan(long from, long to) {
+        return new SegmentScan(file, salt(), from, to);
+    }
+
+    /** The size of the file, or the size to which it may grow. */
     public long capacity() {
         return capacity;
     }
@@ -102,9 +123,15 @@ public final class Segment {
 
     /** The content of a whole file: the header, then records with these payloads. */
     public static ByteBuffer content(long number, List<byte[]> payloads) {
-        ByteBuffer records = Records.encode(payloads, number, HEAD_BYTES);
+        return content(number, 0, payloads);
+    }
+
+    /** As {@link #content(long, List)}, for a segment with a secret. */
+    public static ByteBuffer content(long number, long secret, List<byte[]> payloads) {
+        ByteBuffer records = Records.encode(payloads, salt(number, secret), HEAD_BYTES);
         return ByteBuffer.allocate(HEAD_BYTES + records.limit())
                 .put(head(number))
+                .putLong(SECRET_AT, secret)
                 .put(records)
                 .flip();
     }

@@ -3,14 +3,21 @@ package io.jumpmq.store.format;
 import io.jumpmq.store.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
 
 /** Reads the records of a segment sequentially, and verifies each checksum. */
 public final class SegmentScan {
     private static final int WINDOW = 1 << 20;
 
+    /**
+     * A longer record is verified in parts before it is loaded, because the stale bytes of a reused file may claim any
+     * length.
+     */
+    private static final int MAX_UNVERIFIED = 4 * WINDOW;
+
     private final Records records = new Records();
     private final Disk.File file;
-    private final long number;
+    private final long salt;
     private final long to;
     private ByteBuffer window = ByteBuffer.allocate(0);
     private long windowStart;
@@ -24,12 +31,12 @@ public final class SegmentScan {
 
     /**
      * Creates a scan.
-     *
+     * @param salt see {@link Records}
      * @param to the offset beyond which no record may extend
      */
-    public SegmentScan(Disk.File file, long number, long from, long to) {
+    public SegmentScan(Disk.File file, long salt, long from, long to) {
         this.file = file;
-        this.number = number;
+        this.salt = salt;
         this.to = to;
         this.next = from;
         this.windowStart = from;
@@ -54,7 +61,12 @@ public final class SegmentScan {
      * @return false if there is none
      */
     public boolean skip() throws IOException {
-        for (long at = offset + Records.ALIGNMENT; at + Records.ENVELOPE < to; at += Records.ALIGNMENT) {
+        return skip(to);
+    }
+
+    /** As {@link #skip()}, but only to a record that begins at this offset or before it. */
+    public boolean skip(long last) throws IOException {
+        for (long at = offset + Records.ALIGNMENT; at <= last && at + Records.ENVELOPE < to; at += Records.ALIGNMENT) {
             if (find(at) > 0) {
                 next = at;
                 return true;
@@ -109,8 +121,8 @@ public final class SegmentScan {
             if (in + Records.ENVELOPE + 1 <= window.limit()
                     && window.getInt(in) == 1 + 2 * Long.BYTES
                     && window.get(in + Records.ENVELOPE) == Records.FLUSHED
-                    && records.payloadLength(window, in, to - at, number, at) > 0
-                    && window.getLong(in + Records.ENVELOPE + 1) == number
+                    && records.payloadLength(window, in, to - at, salt, at) > 0
+                    && window.getLong(in + Records.ENVELOPE + 1) == salt
                     && window.getLong(in + Records.ENVELOPE + 1 + Long.BYTES) > lost) {
                 return true;
             }
@@ -123,16 +135,32 @@ public final class SegmentScan {
             return -1;
         }
         int in = (int) (at - windowStart);
-        int found = in < 0 || in > window.limit() ? -2 : records.payloadLength(window, in, to - at, number, at);
+        int found = in < 0 || in > window.limit() ? -2 : records.payloadLength(window, in, to - at, salt, at);
         if (found == -2) {
             fill(at, Records.ENVELOPE);
-            found = records.payloadLength(window, 0, to - at, number, at);
+            found = records.payloadLength(window, 0, to - at, salt, at);
         }
         if (found == -2) {
-            fill(at, Records.ENVELOPE + (long) window.getInt(0));
-            found = records.payloadLength(window, 0, to - at, number, at);
+            int claimed = window.getInt(0);
+            if (claimed > MAX_UNVERIFIED && !hasValidChecksum(at, claimed)) {
+                return -1;
+            }
+            fill(at, Records.ENVELOPE + (long) claimed);
+            found = records.payloadLength(window, 0, to - at, salt, at);
         }
         return found;
+    }
+
+    /** Verifies the record at the start of the window, and moves the window over it. */
+    private boolean hasValidChecksum(long at, int payloadLength) throws IOException {
+        int expected = window.getInt(Integer.BYTES);
+        CRC32C crc = records.beginChecksum(salt, at);
+        long end = at + Records.ENVELOPE + payloadLength;
+        for (long from = at + Records.ENVELOPE; from < end; from += window.limit()) {
+            fill(from, 0);
+            crc.update(window.slice(0, (int) Math.min(window.limit(), end - from)));
+        }
+        return (int) crc.getValue() == expected;
     }
 
     private void fill(long at, long min) throws IOException {

@@ -127,7 +127,7 @@ public final class AssignmentTables {
         } catch (IOException e) {
             return null;
         }
-        int length = records.payloadLength(in.flip(), 0, location.size, location.segment.number, location.offset);
+        int length = records.payloadLength(in.flip(), 0, location.size, location.segment.salt(), location.offset);
         return length < Records.TABLE_FIXED
                 ? null
                 : Arrays.copyOfRange(in.array(), Records.ENVELOPE + Records.TABLE_FIXED, Records.ENVELOPE + length);

@@ -140,7 +140,7 @@ final class Compaction {
         }
         SegmentScan scan = carrying;
         if (scan == null) {
-            scan = new SegmentScan(oldest.file, oldest.number, Segment.HEAD_BYTES, oldest.end());
+            scan = oldest.scan(Segment.HEAD_BYTES, oldest.end());
             carrying = scan;
         }
         long begun = into.end();
@@ -148,7 +148,7 @@ final class Compaction {
             if (!carryNext(oldest, scan)) {
                 // The disk is full or a read has failed, so resume from this record later. Compaction must not use up
                 // the last free space.
-                carrying = new SegmentScan(oldest.file, oldest.number, scan.offset(), oldest.end());
+                carrying = oldest.scan(scan.offset(), oldest.end());
                 break;
             }
         }

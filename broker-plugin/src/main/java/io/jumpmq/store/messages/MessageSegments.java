@@ -9,16 +9,19 @@ import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.NotWrittenException;
 import io.jumpmq.store.format.DamageHandler;
+import io.jumpmq.store.format.LogSecret;
 import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;
 import io.jumpmq.value.ShortString;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,8 +40,8 @@ public final class MessageSegments {
     /** Provides the files for new segments. */
     public interface Supply {
         /**
-         * Returns the file for a new segment, with its header written.
-         *
+         * Returns the file for a new segment, with its header written. Any bytes may follow the header. Writes up to the file's
+         * size succeed on a full disk, but they may use up the prepared file.
          * @throws NotWrittenException if the disk is full
          */
         Disk.File take(long number, long size) throws IOException;
@@ -116,14 +119,18 @@ public final class MessageSegments {
      */
     public static MessageSegments open(Disk disk, Supply supply, long segmentBytes) throws IOException {
         SegmentRecovery found = SegmentRecovery.read(disk, supply, segmentBytes, DamageHandler.REFUSED);
-        found.log().begin(found);
+        found.log().begin(found, new SecureRandom()::nextLong);
         return found.log();
     }
 
-    /** Starts writing in a new segment, after recovery has filled this log's index. */
-    public void begin(SegmentRecovery found) throws IOException {
+    /**
+     * Starts writing in a new segment, after recovery has filled this log's index.
+     *
+     * @param random supplies the {@link LogSecret} if the log has none
+     */
+    public void begin(SegmentRecovery found, LongSupplier random) throws IOException {
         found.settle();
-        writer = new SegmentWriter(supply, segmentBytes, segments);
+        writer = new SegmentWriter(supply, segmentBytes, segments, found.secret(random));
         segments.begin(Manifest.open(disk));
         progress = new FlushProgress(Watermark.open(disk));
         writer.begin();
@@ -310,7 +317,7 @@ public final class MessageSegments {
             toldFlushed = flushed;
             writer.beginNote(FLUSHED_SIZE)
                     .put(Records.FLUSHED)
-                    .putLong(active.number)
+                    .putLong(active.salt())
                     .putLong(flushed);
             writer.endRecord();
         }

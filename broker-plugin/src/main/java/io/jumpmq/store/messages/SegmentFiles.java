@@ -15,8 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prepares the next segment's file in the background, so that the writing thread need not wait for it. It also runs the
- * other background file operations, called chores.
+ * Prepares the next segment's file in the background, so that the writing thread need not wait for it. That is the file of a
+ * discarded segment if there is one, or else a {@link GrowingFile}. Only if space is short is a file filled with zeros.
+ *
+ * <p>It also runs the other background file operations, called chores.
  */
 public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -29,6 +31,9 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     /** The first segment leaves this fraction (1/n) of its size free, for the other files that a start writes. */
     private static final int START_SHARE = 8;
+
+    /** A file grows only while this many segments would fit on the disk, so that the log itself never uses up the reserve. */
+    private static final int PLENTY_OF_SEGMENTS = 5;
 
     /** A prepared file. */
     private record Ready(long number, Disk.File file, long size) {}
@@ -49,6 +54,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     /** The name of the most recently discarded segment file, which is reused for the next segment. Guarded by this. */
     private @Nullable String discarded;
+
+    private final Reserve reserve;
+
+    /** The file that was taken last. */
+    private volatile Disk.@Nullable File taken;
 
     private volatile boolean preparing;
     private volatile boolean noRoom;
@@ -72,6 +82,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             Disk disk, long segmentBytes, ExecutorService chores, StoreFailure failure, LongSupplier nanoTime) {
         this.disk = disk;
         this.segmentBytes = segmentBytes;
+        this.reserve = new Reserve(disk, segmentBytes);
         this.chores = chores;
         this.failure = failure;
         this.nanoTime = nanoTime;
@@ -87,6 +98,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             next = null;
         }
         Disk.File file = next != null ? next.file : create(number, size);
+        taken = file;
         lastTaken = number;
         takenNanos = nanoTime.getAsLong();
         if (started) {
@@ -124,7 +136,14 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     @Override
     public long available() {
-        return (ready == null ? 0 : 1) + usableBytes / segmentBytes;
+        Ready next = ready;
+        int allocated =
+                (next == null || isGrowing(next.file) ? 0 : 1) + (reserve.exists() && !isGrowing(taken) ? 1 : 0);
+        return allocated + usableBytes / segmentBytes;
+    }
+
+    private static boolean isGrowing(Disk.@Nullable File file) {
+        return file instanceof GrowingFile growing && growing.isGrowing();
     }
 
     /** Starts preparing files. */
@@ -157,7 +176,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         if (before == null || before.size < size) {
             long number = lastTaken + 1;
             // A smaller prepared file stays available until this one replaces it.
-            Disk.File file = create(number, size);
+            Disk.File file = shouldGrow(size) ? createGrowing(number) : create(number, size);
             measure();
             ready = new Ready(number, file, size);
 
@@ -171,12 +190,40 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         noRoom = false;
     }
 
+    private boolean shouldGrow(long size) throws IOException {
+        return discarded == null && size == segmentBytes && disk.usableBytes() >= PLENTY_OF_SEGMENTS * segmentBytes;
+    }
+
+    private Disk.File createGrowing(long number) throws IOException {
+        reserve.allocate();
+        Disk.File empty = disk.create(Segment.name(number), Segment.HEAD_BYTES, Segment.head(number));
+        return new GrowingFile(empty, segmentBytes, this::relocate);
+    }
+
+    private synchronized Disk.File relocate(Disk.File file, long bytes, IOException cause) throws IOException {
+        LOG.warn("Cannot extend a message segment, so it moves into reserved space: {}", cause.getMessage());
+        Disk.File moved = reserve.replace(file, bytes);
+        Ready next = ready;
+        if (next != null && isGrowing(next.file)) { // It relied on the same reserve.
+            ready = null;
+            next.file.close();
+            disk.delete(next.file.name());
+        }
+        prepareNext(segmentBytes);
+        return moved;
+    }
+
+    /** Creates a fully allocated file. */
     private Disk.File create(long number, long size) throws IOException {
         String name = Segment.name(number);
         long usable = disk.usableBytes();
         if (usable < size) {
             deleteDiscarded();
             usable = disk.usableBytes();
+        }
+        if (usable < size && size == segmentBytes && reserve.exists() && !isGrowing(taken)) {
+            disk.recycle(reserve.release(), name);
+            return disk.create(name, size, Segment.head(number));
         }
         long needed = started ? size : size + size / START_SHARE;
         if (usable < needed) { // Do not try: that would briefly fill the disk.

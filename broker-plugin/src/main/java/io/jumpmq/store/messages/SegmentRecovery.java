@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.format.DamageHandler;
+import io.jumpmq.store.format.LogSecret;
 import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
@@ -15,7 +16,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the files of the message log and rebuilds its index. No file changes before {@link #settle}, so node startup
@@ -34,6 +37,7 @@ public final class SegmentRecovery {
     private final List<String> unused = new ArrayList<>();
 
     private final List<String> unreadSummaries = new ArrayList<>();
+    private @Nullable LogSecret storedSecret;
     private boolean isNew;
     private boolean isAdopted;
     private Watermark flushed = Watermark.NOTHING;
@@ -80,6 +84,10 @@ public final class SegmentRecovery {
     }
 
     private void read() throws IOException {
+        storedSecret = LogSecret.read(disk);
+        if (names.contains(Reserve.NAME)) {
+            unused.add(Reserve.NAME);
+        }
         List<Long> numbers = names.stream()
                 .map(Segment::number)
                 .filter(number -> number > 0)
@@ -135,9 +143,13 @@ public final class SegmentRecovery {
                 continue;
             }
             Disk.File file = disk.open(name);
-            found.add(new Segment(number, file));
+            found.add(segment(number, file));
             damage.attempt(() -> Segment.checkHead(file, number));
         }
+    }
+
+    private Segment segment(long number, Disk.File file) throws IOException {
+        return new Segment(number, file, LogSecret.of(file, number, storedSecret));
     }
 
     /**
@@ -148,7 +160,7 @@ public final class SegmentRecovery {
         for (int i = found.size() - 1; i >= 0; i--) {
             Segment segment = found.get(i);
             Segment before = i == 0 ? null : found.get(i - 1);
-            SegmentScan scan = new SegmentScan(segment.file, segment.number, Segment.HEAD_BYTES, segment.file.size());
+            SegmentScan scan = segment.scan(Segment.HEAD_BYTES, segment.file.size());
             if (scan.next() && scan.type() == Records.START) {
                 if (before != null && before.number == segment.number - 1) {
                     follow(before, segment, scan);
@@ -193,7 +205,7 @@ public final class SegmentRecovery {
             return 0;
         }
         try (Disk.File file = disk.open(next)) {
-            SegmentScan scan = new SegmentScan(file, number + 1, Segment.HEAD_BYTES, file.size());
+            SegmentScan scan = segment(number + 1, file).scan(Segment.HEAD_BYTES, file.size());
             return scan.next() && scan.type() == Records.START
                     ? scan.buffer().getLong(scan.payloadAt() + 1 + Long.BYTES)
                     : 0;
@@ -240,7 +252,7 @@ public final class SegmentRecovery {
         long size = segment.file.size();
         long to = hasEnd ? Math.min(segment.end(), size) : size;
         long min = hasEnd ? to : flushed.endIn(segment.number);
-        SegmentScan scan = new SegmentScan(segment.file, segment.number, Segment.HEAD_BYTES, to);
+        SegmentScan scan = segment.scan(Segment.HEAD_BYTES, to);
         Filling filling = new Filling(segment);
         boolean more;
         do {
@@ -256,7 +268,8 @@ public final class SegmentRecovery {
                 break;
             }
             long from = scan.offset();
-            more = scan.skip();
+            // A search through the stale bytes beyond the flushed records would take long, and would find nothing.
+            more = scan.skip(min) || (!hasEnd && scan.isMoreKnownFlushed() && scan.skip());
             damage.found(
                     segment.file.name(),
                     from,
@@ -281,6 +294,11 @@ public final class SegmentRecovery {
         found.stream().filter(this::wasRead).forEach(log.segments()::addSealed);
     }
 
+    /** The secret for new segments. It is stored now if there is no intact copy. */
+    long secret(LongSupplier random) throws IOException {
+        return (storedSecret != null ? storedSecret : LogSecret.create(disk, found, random)).value();
+    }
+
     /** Frees the space that holds no records, so that a start on a full disk can write its other files. */
     public void freeSpace() throws IOException {
         if (!isNew && !isAdopted) {
@@ -297,6 +315,7 @@ public final class SegmentRecovery {
             disk.delete(name);
         }
         unused.clear();
+        disk.deleteUnfinished();
         if (!found.isEmpty()) {
             found.get(found.size() - 1).truncate();
         }
@@ -324,7 +343,7 @@ public final class SegmentRecovery {
      * pages between recovery's read and the rewrite.
      */
     private void requireTail(Segment last, long end) throws IOException {
-        SegmentScan scan = new SegmentScan(last.file, last.number, tailStart, end);
+        SegmentScan scan = last.scan(tailStart, end);
         while (scan.nextOffset() < end) {
             if (!scan.next()) {
                 throw new IOException("messages/" + last.file.name() + " changed at offset " + scan.offset()

@@ -36,6 +36,7 @@ final class SegmentWriter {
     private final long segmentBytes;
     private final int reserved;
     private final SegmentTable segments;
+    private final long secret;
     private final Records records = new Records();
 
     private Segment active;
@@ -44,11 +45,17 @@ final class SegmentWriter {
     /** The buffer offset of the record that is being built. */
     private int start;
 
-    private long written = Segment.HEAD_BYTES;
+    /** The file offset of the buffer's first byte. */
+    private long written;
+
+    /** Whether a record has been appended since the last {@link #write}. */
+    private boolean hasNewRecords;
+
     private boolean stopped;
 
     /** Takes a file for the next segment. The caller must then call {@link #begin}. */
-    SegmentWriter(Supply supply, long segmentBytes, SegmentTable segments) throws IOException {
+    SegmentWriter(Supply supply, long segmentBytes, SegmentTable segments, long secret) throws IOException {
+        this.secret = secret;
         this.supply = supply;
         this.segmentBytes = segmentBytes;
         this.reserved = (int) Math.min(MAX_RESERVE, segmentBytes / RESERVED_SHARE);
@@ -56,7 +63,7 @@ final class SegmentWriter {
         this.buffer = ByteBuffer.allocateDirect((int) Math.min(BUFFER, segmentBytes));
         Segment last = segments.newest();
         long number = last == null ? 1 : last.number + 1;
-        this.active = new Segment(number, firstFile(number));
+        this.active = new Segment(number, firstFile(number), secret);
     }
 
     /** On a full disk the first segment is smaller, so that the node starts and its queues can be drained. */
@@ -80,8 +87,8 @@ final class SegmentWriter {
     }
 
     private void begin(@Nullable Segment before) {
-        written = Segment.HEAD_BYTES;
-        start = buffer.position();
+        written = Segment.SECRET_AT;
+        start = buffer.putLong(secret).position();
         buffer.position(start + Records.ENVELOPE);
         buffer.put(Records.START)
                 .putLong(before == null ? 0 : before.number)
@@ -104,8 +111,8 @@ final class SegmentWriter {
     }
 
     /** Whether a message of this size fits into space that is already allocated. */
-    boolean hasRoom(int size) {
-        return active.end() + size + reserved <= active.capacity() || supply.isReady(fileBytes(size + reserved));
+    boolean hasRoom(int size) throws IOException {
+        return fits(size + reserved) || isNextFileReady(size + reserved);
     }
 
     /**
@@ -123,7 +130,7 @@ final class SegmentWriter {
     }
 
     /** As {@link #hasRoom}, for compaction. If there can be no further file, it may use half of the reserve to free one. */
-    boolean hasRoomForCopy(int size) {
+    boolean hasRoomForCopy(int size) throws IOException {
         return hasRoom(size) || (supply.available() == 0 && fits(size + reserved / 2));
     }
 
@@ -136,17 +143,22 @@ final class SegmentWriter {
      * Whether a record other than a message, such as a deletion, fits into space that is already allocated: the current
      * segment, or a file that is prepared for the next one.
      */
-    boolean hasRoomForNote(int size) {
+    boolean hasRoomForNote(int size) throws IOException {
         return fits(size + reserved / RANGE_SHARE) || hasNextFile(size);
     }
 
     /** As {@link #hasRoomForNote}, for the deletion of a range, which may use the last of the reserve. */
-    boolean hasRoomForRange(int size) {
+    boolean hasRoomForRange(int size) throws IOException {
         return fits(size) || hasNextFile(size);
     }
 
-    private boolean hasNextFile(int size) {
-        return stopped || supply.isReady(fileBytes(size));
+    private boolean hasNextFile(int size) throws IOException {
+        return stopped || isNextFileReady(size);
+    }
+
+    private boolean isNextFileReady(int size) throws IOException {
+        empty(); // On a full disk, this write may use up the prepared file.
+        return supply.isReady(fileBytes(size));
     }
 
     /** Whether this many bytes fit into the active segment. */
@@ -201,7 +213,8 @@ final class SegmentWriter {
      */
     long endRecord() {
         long offset = active.end();
-        records.seal(buffer, start, active.number, offset);
+        records.seal(buffer, start, active.salt(), offset);
+        hasNewRecords = true;
         active.appended(buffer.position() - start);
         return offset;
     }
@@ -210,7 +223,8 @@ final class SegmentWriter {
     long endRecord(byte[] body) throws IOException {
         long offset = active.end();
         int length = buffer.position() - start + body.length;
-        records.sealWithBody(buffer, start, body, active.number, offset);
+        records.sealWithBody(buffer, start, body, active.salt(), offset);
+        hasNewRecords = true;
         put(body, body.length);
         put(PADDING, Records.padded(length) - length);
         active.appended(Records.padded(length));
@@ -234,12 +248,12 @@ final class SegmentWriter {
      */
     private void roll(int needed) throws IOException {
         long number = active.number + 1;
-        Disk.File file = supply.take(number, fileBytes(needed));
         empty();
+        Disk.File file = supply.take(number, fileBytes(needed));
         active.file.flush();
         Segment before = active;
         segments.addSealed(before);
-        active = new Segment(number, file);
+        active = new Segment(number, file, secret);
         segments.add(active);
         begin(before);
     }
@@ -250,9 +264,10 @@ final class SegmentWriter {
      * @return the commit to flush for durability; null if there were no records
      */
     @Nullable Commit write() throws IOException {
-        if (buffer.position() == 0) {
+        if (!hasNewRecords) {
             return null;
         }
+        hasNewRecords = false;
         empty();
         return end();
     }

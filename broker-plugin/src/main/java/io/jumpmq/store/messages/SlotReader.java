@@ -105,7 +105,8 @@ public final class SlotReader {
         window.flip();
         for (Slot slot : run) {
             int at = (int) (slot.offset() - first.offset());
-            int payload = records.payloadLength(window, at, slot.size(), slot.segment().number, slot.offset());
+            int payload = records.payloadLength(
+                    window, at, slot.size(), slot.segment().salt(), slot.offset());
             MessageFormat format = payload < 0 ? null : formats.get(Records.format(window, at + Records.ENVELOPE));
             if (format == null) {
                 read.damaged.add(slot);

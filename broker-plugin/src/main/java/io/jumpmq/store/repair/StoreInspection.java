@@ -278,7 +278,7 @@ public final class StoreInspection implements AutoCloseable {
             }
             for (Segment segment : log.segments().all()) {
                 boolean wasRead = found.messages().wasRead(segment);
-                walk(StoreDisks.MESSAGES, segment.file.name(), segment.number, segment.end(), wasRead ? null : segment);
+                walk(StoreDisks.MESSAGES, segment.file.name(), segment.salt(), segment.end(), wasRead ? null : segment);
             }
             for (DamagedMessage message : log.index().quarantine().messages()) {
                 String what = describe(message.queue(), message.position()) + " cannot be read and is quarantined";
@@ -310,13 +310,13 @@ public final class StoreInspection implements AutoCloseable {
          * @param summed the file's segment, if recovery has read only its summary file, so that any damage must be
          *     reported here; null if recovery has read the file itself and already reported its damage
          */
-        private void walk(String directory, String name, long number, long end, @Nullable Segment summed)
+        private void walk(String directory, String name, long salt, long end, @Nullable Segment summed)
                 throws IOException {
             String path = directory + "/" + name;
             try (Disk.File file = disks.of(directory).open(name)) {
                 files++;
                 bytes += file.size();
-                SegmentScan scan = new SegmentScan(file, number, Segment.HEAD_BYTES, Math.min(file.size(), end));
+                SegmentScan scan = new SegmentScan(file, salt, Segment.HEAD_BYTES, Math.min(file.size(), end));
                 boolean more = true;
                 while (more) {
                     while (scan.next()) {

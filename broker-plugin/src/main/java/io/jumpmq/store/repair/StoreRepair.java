@@ -205,7 +205,7 @@ final class StoreRepair {
             keep(disks.messages(), segment.file.name());
             salvage(segment, payloads);
         }
-        ByteBuffer content = Segment.content(number, payloads);
+        ByteBuffer content = Segment.content(number, segment == null ? 0 : segment.secret, payloads);
         disks.messages().delete(SegmentSummary.name(number));
         disks.messages().replace(Segment.name(number), content);
         return content.limit();
@@ -214,7 +214,7 @@ final class StoreRepair {
     private static void salvage(Segment segment, List<byte[]> into) throws IOException {
         long size = segment.file.size();
         long to = segment.end() > Segment.HEAD_BYTES ? Math.min(segment.end(), size) : size;
-        SegmentScan scan = new SegmentScan(segment.file, segment.number, Segment.HEAD_BYTES, to);
+        SegmentScan scan = segment.scan(Segment.HEAD_BYTES, to);
         do {
             while (scan.next()) {
                 byte type = scan.type();
@@ -235,7 +235,7 @@ final class StoreRepair {
      * rewritten. The record's size does not change.
      */
     private void moveStart(Segment segment, byte[] start) throws IOException {
-        segment.file.write(Records.encode(List.of(start), segment.number, Segment.HEAD_BYTES), Segment.HEAD_BYTES);
+        segment.file.write(Records.encode(List.of(start), segment.salt(), Segment.HEAD_BYTES), Segment.HEAD_BYTES);
         segment.file.flush();
     }
 

@@ -130,7 +130,7 @@ class FailStopDiskTest {
     void noFlushSucceedsAfterTheFlushOfARecycledFileHasFailed() throws IOException {
         Disk recycling = new FailStopDisk(new ForwardingDisk(linux) {
             @Override
-            public void recycle(String name, String next) throws IOException {
+            public boolean recycle(String name, String next) throws IOException {
                 throw new FlushFailedException("cannot flush " + next, new IOException());
             }
         });

@@ -83,6 +83,7 @@ public class MessageSegmentsTest {
     private static final class Subject {
         final SplittableRandom random;
         final SimulatedDisk disk;
+        final SuppliedLog supplied;
         final MessageSegments log;
         final Ledger ledger;
         final long[] next = new long[QUEUES + 1];
@@ -91,7 +92,8 @@ public class MessageSegmentsTest {
             this.random = new SplittableRandom(seed);
             this.disk = disk;
             this.ledger = ledger;
-            this.log = MessageSegments.open(disk, supply(disk), SEGMENT);
+            this.supplied = new SuppliedLog(disk, SEGMENT, seed * 0x9e3779b97f4a7c15L);
+            this.log = supplied.log;
             for (long queue = 1; queue <= QUEUES; queue++) {
                 next[(int) queue] = log.index().recovered(queue, false).last() + 1;
             }
@@ -99,6 +101,7 @@ public class MessageSegmentsTest {
 
         /** Performs one random operation, which is often a flush. */
         void step() throws IOException {
+            supplied.prepare();
             long queue = 1L + random.nextInt(QUEUES);
             NavigableMap<Long, String> messages = ledger.now(queue);
             switch (random.nextInt(10)) {

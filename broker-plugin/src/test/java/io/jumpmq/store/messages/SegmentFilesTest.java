@@ -46,7 +46,9 @@ class SegmentFilesTest {
                 return new ForwardingFile(super.create(name, size, head)) {
                     @Override
                     public void close() {
-                        closed.add(name);
+                        if (!name.equals(Reserve.NAME)) {
+                            closed.add(name);
+                        }
                     }
                 };
             }
@@ -141,6 +143,7 @@ class SegmentFilesTest {
 
     @Test
     void twoPreparationsThatOverlapCreateOneFile() throws IOException {
+        disk.room(3 * SIZE); // Too little for a file that grows, which would need the reserve too.
         files.start();
         files.take(2, SIZE);
         int changes = disk.changes();

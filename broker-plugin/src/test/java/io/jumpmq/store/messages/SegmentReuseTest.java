@@ -57,15 +57,27 @@ class SegmentReuseTest {
     }
 
     @Test
-    void theNextSegmentReusesTheFileAndKeepsNothingOfItsContent() throws IOException {
+    void theNextSegmentReusesTheFileAndOverwritesOnlyItsHeader() throws IOException {
         Path link = Files.createLink(directory.resolve("link"), directory.resolve(FIRST));
 
         files.take(2, SIZE).close();
 
         Path second = directory.resolve(Segment.name(2));
         assertThat(Files.isSameFile(link, second)).isTrue();
-        assertThat(second).hasBinaryContent(Arrays.copyOf(Segment.head(2).array(), SIZE));
+        assertThat(second)
+                .hasBinaryContent(ByteBuffer.wrap(Arrays.copyOf(content, SIZE))
+                        .put(Segment.head(2))
+                        .array());
         assertThat(directory.resolve(FIRST)).doesNotExist();
+    }
+
+    @Test
+    void aStartDeletesAFileThatWasRecycledButNotYetCreated() throws IOException {
+        disk.recycle(FIRST, Segment.name(7));
+
+        new FileDisk(directory).deleteUnfinished();
+
+        assertThat(directory).isEmptyDirectory();
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.jumpmq.store.StoreFiles;
 import io.jumpmq.store.catalog.CatalogRecovery;
 import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.DamagedException;
+import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.SegmentSummary;
 import io.jumpmq.store.repair.StoreDamageTest.Life;
@@ -41,7 +42,8 @@ class RepairFaultsTest {
      */
     private static Map<String, byte[]> damage(StoreFiles files) throws IOException {
         Map<String, byte[]> damaged = new HashMap<>();
-        String segment = first(files, Segment.SUFFIX);
+        String segment =
+                "messages/" + Segment.name(Manifest.read(files.messages()).first());
         files.delete(segment + SegmentSummary.SUFFIX);
         for (String path : List.of(segment, first(files, ".journal"))) {
             byte[] content = files.content(path).clone();

@@ -28,6 +28,7 @@ import io.jumpmq.store.messages.MessageSegments.Commit;
 import io.jumpmq.store.messages.MessageSegmentsTest;
 import io.jumpmq.store.messages.SegmentSummary;
 import io.jumpmq.store.messages.SlotReader;
+import io.jumpmq.store.messages.SuppliedLog;
 import io.jumpmq.store.repair.StoreInspection.Effect;
 import io.jumpmq.store.repair.StoreInspection.Finding;
 import io.jumpmq.store.repair.StoreInspection.Report;
@@ -96,8 +97,10 @@ class StoreDamageTest {
                         .isTrue();
                 journal.flush();
             }
-            log = MessageSegments.open(files.messages(), MessageSegmentsTest.supply(files.messages()), SEGMENT);
+            SuppliedLog supplied = new SuppliedLog(files.messages(), SEGMENT, seed * 0x9e3779b97f4a7c15L);
+            log = supplied.log;
             for (int i = 0; i < 600; i++) {
+                supplied.prepare();
                 step(i);
             }
             flush();
@@ -173,7 +176,7 @@ class StoreDamageTest {
             CatalogJournal.open(files.catalog(), found.catalog(), 4096)
                     .snapshot(known.catalog().snapshot(), Set.of());
             log = found.messages().log();
-            log.begin(found.messages());
+            log.begin(found.messages(), new SplittableRandom(SEED)::nextLong);
             Set<Long> deleted = new HashSet<>(found.catalog().queues());
             known.catalog().snapshot().stream()
                     .filter(Change.QueueDeclared.class::isInstance)
