@@ -1108,12 +1108,12 @@
                   <reportsDirectory>${project.build.directory}/pit-reports/disk</reportsDirectory>
                   <targetClasses>
                     <param>~io.jumpmq.store.disk.(DiskStalls|FailStopDisk|FileDisk|FileKey|StoreFailure)\b.*</param>
-                    <param>~io.jumpmq.store.messages.SegmentFiles\b.*</param>
+                    <param>~io.jumpmq.store.messages.(GrowingFile|Reserve|SegmentFiles)\b.*</param>
                     <param>~io.jumpmq.store.writer.(DeferredMessages|Parking|StoreFlusher|StoreMaintenance|StoreWriter|WriteBatch|WriteResult|WriteRound)\b.*</param>
                   </targetClasses>
                   <targetTests>
                     <param>io.jumpmq.store.disk.*Test</param>
-                    <param>~io.jumpmq.store.messages.(SegmentFiles|SegmentReuse)Test</param>
+                    <param>~io.jumpmq.store.messages.(SegmentFiles|SegmentReuse|UnzeroedSegments)Test</param>
                     <param>io.jumpmq.store.writer.*Test</param>
                   </targetTests>
                 </configuration>

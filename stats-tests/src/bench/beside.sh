@@ -92,12 +92,6 @@ start_afresh() {
     started=$!
 }
 
-# summary NAME BROKER: the median (of an even number the lower one), the least, the most.
-summary() {
-    awk -F '|' -v name="$1" -v broker="$2" '$1 == name && $2 == broker { print $3 }' "$folder/figures" | sort -g \
-        | awk '{ all[NR] = $1 < 100 ? sprintf("%.3g", $1) : sprintf("%.0f", $1) } END { print all[int((NR + 1) / 2)], "(" all[1] "–" all[NR] ")" }'
-}
-
 order=(JumpMQ RabbitMQ)
 for _ in $(seq "${2:-5}"); do
     for broker in "${order[@]}"; do

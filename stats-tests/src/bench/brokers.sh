@@ -19,6 +19,12 @@ cpu() {
         | awk -v hz="$(getconf CLK_TCK)" '{ sub(/.*\) /, ""); sum += $12 + $13 } END { printf "%d", sum * 1000 / hz }'
 }
 
+# summary NAME BROKER: the median (of an even number the lower one), the least, the most.
+summary() {
+    awk -F '|' -v name="$1" -v broker="$2" '$1 == name && $2 == broker { print $3 }' "$folder/figures" | sort -g \
+        | awk '{ all[NR] = $1 < 100 ? sprintf("%.3g", $1) : sprintf("%.0f", $1) } END { print all[int((NR + 1) / 2)], "(" all[1] "–" all[NR] ")" }'
+}
+
 # costs CLASS ARGUMENT…: compiles and runs a client that uses Costs.java.
 costs() {
     local class=$1 jar=$root/broker-plugin/target/jumpmq.jar sources=$root/stats-tests/src/bench/java/io/jumpmq/bench

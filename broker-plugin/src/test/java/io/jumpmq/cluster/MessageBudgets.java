@@ -55,6 +55,9 @@ class MessageBudgets {
     private static final int BACKLOG_KEYS = 20_000;
     private static final int BACKLOG_CONSUMERS = 4;
 
+    private static final int LARGE_BATCH = 1_000;
+    private static final long SMALL_SEGMENT = 4 << 20;
+
     private enum Count {
         // The smallest object takes 16 bytes, so one more object per message exceeds the margin.
         ALLOCATED_BYTES(8),
@@ -63,7 +66,9 @@ class MessageBudgets {
         WRITES(0.005),
         FLUSHES(0.005),
         READS(0.005),
-        READ_BYTES(50);
+        READ_BYTES(50),
+        // Unlike the written bytes, these include the zeros of new files.
+        DISK_BYTES(20);
 
         /** How far the count per message may exceed its budget. */
         final double margin;
@@ -94,6 +99,8 @@ class MessageBudgets {
         for (String type : List.of("quorum", "elastic")) {
             workloads.put(type + "_backlog", new Workload(type).measureDrain());
         }
+        workloads.put("quorum_flowing", new Workload("quorum", SMALL_SEGMENT).measureDisk(true));
+        workloads.put("quorum_filling", new Workload("quorum", SMALL_SEGMENT).measureDisk(false));
         for (Map.Entry<String, Map<Count, Double>> workload : workloads.entrySet()) {
             workload.getValue().forEach((count, measured) -> {
                 String name = workload.getKey() + "." + count.name().toLowerCase(Locale.ROOT);
@@ -136,10 +143,13 @@ class MessageBudgets {
         private long allocatedBytes;
 
         Workload(String type) throws IOException {
+            this(type, StoreSettings.DEFAULT.segmentBytes());
+        }
+
+        Workload(String type, long segmentBytes) throws IOException {
             cluster.network().faults(SimulatedNetwork.Faults.NONE);
             for (int i = 0; i < 3; i++) {
-                ClusteredNode added =
-                        cluster.add(node -> node.limits(TransferLimits.DEFAULT, StoreSettings.DEFAULT.segmentBytes()));
+                ClusteredNode added = cluster.add(node -> node.limits(TransferLimits.DEFAULT, segmentBytes));
                 cluster.await("the start of " + added.name(), 30_000, added::hasBegun);
             }
             cluster.run(5_000);
@@ -191,7 +201,7 @@ class MessageBudgets {
         Map<Count, Double> measureDrain() {
             SplittableRandom random = new SplittableRandom(1);
             while (published < BACKLOG) {
-                publishBatch(() -> random.nextInt(BACKLOG_KEYS), BACKLOG_BODY);
+                publishBatch(BATCH, () -> random.nextInt(BACKLOG_KEYS), BACKLOG_BODY);
             }
             Map<Count, Long> before = totals();
             for (int i = 0; i < BACKLOG_CONSUMERS; i++) {
@@ -204,6 +214,25 @@ class MessageBudgets {
                 consumer.listen();
             }
             return perMessage(before, BACKLOG, EnumSet.of(Count.READS, Count.READ_BYTES));
+        }
+
+        /** Returns the bytes that the three disks receive for a message of 1 kB, in large batches and over several segments. */
+        Map<Count, Double> measureDisk(boolean isConsumed) {
+            if (isConsumed) {
+                consumer.send(1, new Method.BasicQos(0, LARGE_BATCH, false));
+                consume("c", false);
+                run(2_000);
+            }
+            Map<Count, Long> before = Map.of();
+            while (published < 2 * MESSAGES) {
+                before = published == MESSAGES ? totals() : before;
+                if (isConsumed) {
+                    passBatch(LARGE_BATCH, BACKLOG_BODY);
+                } else {
+                    publishBatch(LARGE_BATCH, () -> published % KEYS, BACKLOG_BODY);
+                }
+            }
+            return perMessage(before, MESSAGES, EnumSet.of(Count.DISK_BYTES));
         }
 
         private void consume(String tag, boolean noAck) {
@@ -220,12 +249,12 @@ class MessageBudgets {
 
         private void pass(int messages) {
             for (int i = 0; i < messages; i += BATCH) {
-                passBatch();
+                passBatch(BATCH, BODY);
             }
         }
 
-        private void publishBatch(LongSupplier keys, String body) {
-            for (int i = 0; i < BATCH; i++, published++) {
+        private void publishBatch(int batch, LongSupplier keys, String body) {
+            for (int i = 0; i < batch; i++, published++) {
                 publisher.publish(1, "amq.topic", "jobs." + keys.getAsLong(), SimulatedClient.PERSISTENT, body);
             }
             run(80);
@@ -233,11 +262,11 @@ class MessageBudgets {
             assertThat(confirmed).as("confirmed messages").isEqualTo(published);
         }
 
-        private void passBatch() {
-            publishBatch(() -> published % KEYS, BODY);
+        private void passBatch(int batch, String body) {
+            publishBatch(batch, () -> published % KEYS, body);
             consumer.listen();
             assertThat(delivered).as("delivered messages").isEqualTo(published);
-            for (long tag = delivered - BATCH + 1; tag <= delivered; tag++) {
+            for (long tag = delivered - batch + 1; tag <= delivered; tag++) {
                 consumer.send(1, new Method.BasicAck(tag, false));
             }
             run(20);
@@ -266,7 +295,11 @@ class MessageBudgets {
                     Count.READS,
                     ofAllDisks(disk -> disk.reads().count()),
                     Count.READ_BYTES,
-                    ofAllDisks(disk -> disk.reads().bytes()));
+                    ofAllDisks(disk -> disk.reads().bytes()),
+                    Count.DISK_BYTES,
+                    cluster.nodes().stream()
+                            .mapToLong(node -> node.disks().writtenBytes())
+                            .sum());
         }
 
         private long ofAllDisks(ToLongFunction<DiskCounters> count) {

@@ -92,6 +92,11 @@ public final class SimulatedDisks {
         limited = bytes < UNLIMITED;
     }
 
+    /** The bytes that the message disk has received. */
+    public long writtenBytes() {
+        return messages.writtenBytes();
+    }
+
     /** Sets whether the message disk is too full for a new segment. */
     public void fillMessageDisk(boolean full) {
         messages.room(full ? 0 : UNLIMITED);
