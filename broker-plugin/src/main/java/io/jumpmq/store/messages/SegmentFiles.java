@@ -216,15 +216,16 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     /** Creates a fully allocated file. */
     private Disk.File create(long number, long size) throws IOException {
         String name = Segment.name(number);
+        if (discarded == null && size == segmentBytes && reserve.exists() && !isGrowing(taken)) {
+            disk.recycle(reserve.release(), name); // Space is short, and no file needs the reserve any more.
+            return disk.create(name, size, Segment.head(number));
+        }
         long usable = disk.usableBytes();
         if (usable < size) {
             deleteDiscarded();
             usable = disk.usableBytes();
         }
-        if (usable < size && size == segmentBytes && reserve.exists() && !isGrowing(taken)) {
-            disk.recycle(reserve.release(), name);
-            return disk.create(name, size, Segment.head(number));
-        }
+
         long needed = started ? size : size + size / START_SHARE;
         if (usable < needed) { // Do not try: that would briefly fill the disk.
             throw new NotWrittenException("messages/" + name, needed, usable);

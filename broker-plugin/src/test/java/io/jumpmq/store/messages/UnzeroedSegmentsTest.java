@@ -221,6 +221,32 @@ class UnzeroedSegmentsTest {
     }
 
     @Test
+    void aSegmentOfAnEarlierReleaseHasNoSecretEvenIfItsHeaderIsDamaged() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        byte[] garbage = new byte[512];
+        Arrays.fill(garbage, (byte) 9);
+        Disk.File file = disk.create("segment", garbage.length, ByteBuffer.wrap(garbage));
+        LogSecret stored = LogSecret.create(disk, List.of(new Segment(7, file, 0)), () -> SECRET);
+
+        assertThat(LogSecret.of(file, 7, stored)).isZero();
+        assertThat(LogSecret.of(file, 8, stored)).isEqualTo(SECRET);
+    }
+
+    @Test
+    void aLogThatFillsTheDiskItselfUsesTheReserveAsItsLastSegment() throws IOException {
+        Story story = new Story(8, SEGMENT, SECRET);
+        story.disk.room(10L * SEGMENT);
+        story.disk.duringCalls(() -> assertThat(story.log.segments().count()).isLessThan(20));
+        while (story.publish(1_000)) {
+            story.confirm();
+        }
+
+        assertThat(story.disk.list()).doesNotContain(Reserve.NAME);
+        assertThat(story.disk.usableBytes()).isLessThan(SEGMENT);
+        story.assertConfirmedAreOn(story.disk.flushed(), "on a full disk");
+    }
+
+    @Test
     void aGrowingSegmentOutlastsADiskThatAnotherProgramFills() throws IOException {
         int segment = 2 * GrowingFile.STEP;
         for (int seed = 1; seed <= 12; seed++) {
