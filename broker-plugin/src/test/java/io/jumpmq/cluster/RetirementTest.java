@@ -230,6 +230,47 @@ class RetirementTest extends SimulatedRing {
                 .isEqualTo(60);
     }
 
+    /** Fills b to its limit of 60 with moved messages, and lets publishers use its room too. */
+    private void fillBeyondTheLimit(boolean isElastic) throws IOException {
+        start(Map.of(), Map.of(), Map.of("x-max-length", 60, "x-overflow", "drop-head", "x-elastic", isElastic));
+        publish(60);
+        command(RingCommands.retire("a"));
+        run(3_000);
+        assertThat(retirements()).isEmpty();
+        publish(20);
+        run(500);
+        assertThat(ready("b")).isEqualTo(80);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestartDropsNothingFromAQueueThatMovedMessagesKeepAboveItsLimit(boolean isElastic) throws IOException {
+        fillBeyondTheLimit(isElastic);
+
+        for (int restart = 0; restart < 2; restart++) {
+            crash();
+            publish(1);
+            run(500);
+            assertThat(ready("b")).isEqualTo(published);
+        }
+        assertAllInOrder("b");
+    }
+
+    @Test
+    void theLimitAppliesAfterARestartOnceTheMovedMessagesAreGone() throws IOException {
+        fillBeyondTheLimit(false);
+        assertAllInOrder("b");
+        clients.get(clients.size() - 1).close();
+        publish(60);
+        run(500);
+
+        crash();
+        publish(1);
+        run(500);
+
+        assertThat(ready("b")).isEqualTo(60);
+    }
+
     @Test
     void aQueueThatAwaitsItsRetirementExpiresOnlyOnceItsBacklogHasMoved() throws IOException {
         start(Map.of("x-retire-after", 1_000), Map.of("x-expires", 2_000), Map.of());

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.backlog;
 
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -18,6 +19,8 @@ import java.util.ArrayDeque;
  *
  * <p>It also prevents drops because of a retirement. A {@code drop-head} queue refuses a moved message that does not fit,
  * and exempts one that does, since the move would otherwise leave no room for the queue's publishers.
+ *
+ * <p>The log records that such a queue has exempt messages, so that its next leader does not drop them.
  */
 public final class Gate {
     /**
@@ -25,6 +28,8 @@ public final class Gate {
      * TTL.
      */
     private static final int MAX_RELEASES = 100;
+
+    private static final byte[] PRESENT = {1};
 
     /** The gate released the positions from {@code first} to below {@code end} at this time. */
     private record Release(long first, long end, long atMillis) {}
@@ -42,6 +47,8 @@ public final class Gate {
     // backlog.
     private long exemptCount;
     private long exemptBytes;
+
+    private boolean isExemptionStored;
 
     public Gate(QueueSettings settings, Backlog ready, QueueStorage storage) {
         this.limits = new QueueLimits(settings);
@@ -141,6 +148,18 @@ public final class Gate {
             exemptCount++;
             exemptBytes += entry.bodyBytes();
         }
+        storeExemption();
+    }
+
+    /** The record precedes every message that the exemption lets the queue take beyond its limit. */
+    private void storeExemption() {
+        boolean isNeeded = exemptCount > 0 && limits.mayDrop();
+        if (isNeeded && !isExemptionStored) {
+            storage.states().save(StateSlot.LIMIT_EXEMPTION, PRESENT);
+        } else if (!isNeeded && isExemptionStored) {
+            storage.states().clear(StateSlot.LIMIT_EXEMPTION);
+        }
+        isExemptionStored = isNeeded;
     }
 
     /**
@@ -168,6 +187,7 @@ public final class Gate {
         } else if (exemptCount > 0 && !isClosed() && !hasReleased()) {
             exemptCount = 0;
             exemptBytes = 0;
+            storeExemption();
         }
         return true;
     }
@@ -208,8 +228,8 @@ public final class Gate {
 
     /**
      * Restores the gate that an earlier leader has stored, once the backlog has recovered. It then moves the gate to
-     * {@code next}, the position that the current ring waits require. The log does not say how many messages were held
-     * back, so if any may have been, the whole backlog is exempt from the length limits.
+     * {@code next}, the position that the current ring waits require. The log does not say how many messages were exempt
+     * from the length limits, so if any may have been, the whole backlog is.
      *
      * @param encoded empty if no leader has stored its gate
      */
@@ -222,7 +242,8 @@ public final class Gate {
         if (next != position || isClosed()) {
             moveTo(next, ready.firstPosition(), nowMillis);
         }
-        if (isClosed() || hasReleased()) {
+        isExemptionStored = storage.states().get(StateSlot.LIMIT_EXEMPTION).length > 0;
+        if (isClosed() || hasReleased() || isExemptionStored) {
             exemptCount = ready.count();
             exemptBytes = ready.bytes();
         }

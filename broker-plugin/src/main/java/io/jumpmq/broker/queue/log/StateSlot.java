@@ -38,7 +38,10 @@ public enum StateSlot {
     /** The positions of the latest messages that an operator has skipped while a consumer had them. */
     SKIPPED(12),
     /** The corrections of the stored times; see {@link StoredTimes}. */
-    CLOCK_STEPS(13);
+    CLOCK_STEPS(13),
+
+    /** Present while a part of the backlog is exempt from a length limit that drops messages. */
+    LIMIT_EXEMPTION(14);
 
     /** The slot's number in stored records. It must not change. */
     final byte number;
