@@ -121,6 +121,27 @@ class ManagementCommandsTest {
     }
 
     @Test
+    void aRetirementSaysThatItDefersTheExpiryOfItsQueue() throws Exception {
+        topology();
+        ok("ctl", "set_policy", "expiry", "^q1$", "{\"expires\": 600000}");
+        try (Connection connection = connect()) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            ok("ring", "drain", "orders", "q1", "--move", "--yes");
+            channel.basicPublish("", "q1", null, new byte[1]);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+        }
+
+        assertThat(ok("ring", "show", "orders").out())
+                .contains("q1 has 1 message and no consumer. It does not expire until it is empty.");
+
+        ok("ctl", "clear_policy", "expiry");
+        assertThat(ok("ring", "show", "orders").out())
+                .contains("q1 has 1 message")
+                .doesNotContain("expire");
+    }
+
+    @Test
     void aRingWithADeferredBindingIsSound() throws Exception {
         topology();
         try (Connection connection = connect()) {

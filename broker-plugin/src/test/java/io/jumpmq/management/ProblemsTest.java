@@ -544,15 +544,17 @@ class ProblemsTest extends KeyScenario {
     @Test
     @Tag("slow")
     void anAbandonedQueueIsReportedEverywhereUntilItsCommandHasRetiredIt() throws Exception {
-        channel.exchangeDeclare("shards", "x-consistent-hash", false, true, null);
+        channel.exchangeDeclare("shards", "x-consistent-hash", false, true, Map.of("x-retire-after", 600_000));
         for (String queue : List.of("served", "left")) {
-            declare(queue, Map.of());
+            declare(queue, queue.equals("left") ? Map.of("x-expires", 600_000) : Map.of());
             channel.queueBind(queue, "shards", "100");
         }
         for (int key = 0; key < 50; key++) {
             publish("shards", "k" + key, Map.of(), "m");
         }
         await().atMost(Duration.ofMinutes(1)).until(() -> kinds(api), List.of("no_consumers", "no_consumers")::equals);
+        String deferral = "It does not expire until it is empty.";
+        assertThat(run("problems").out()).containsOnlyOnce(deferral);
         assertThat(run("ring", "check", "shards").code()).isZero();
 
         consume("served", 0);
@@ -562,7 +564,7 @@ class ProblemsTest extends KeyScenario {
         CommandLineRun check = run("ring", "check", "shards");
         assertThat(check.code()).isEqualTo(1);
         assertThat(check.out()).contains("is not sound", command);
-        assertThat(run("ring", "show", "shards").out()).contains(command);
+        assertThat(run("ring", "show", "shards").out()).contains(command, deferral);
         assertThat(run("ring", "list").out()).contains(command);
         assertThat(api.get("queues/%2F/left").json().path("verdict").asText()).isEqualTo("no_consumers");
         assertThat(api.get("queues/%2F/left").json().path("problem").asText()).isEqualTo("abandoned");

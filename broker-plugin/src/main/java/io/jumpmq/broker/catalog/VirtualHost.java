@@ -154,10 +154,14 @@ public final class VirtualHost {
         return !ringWaits.ofQueue(queue.id()).isEmpty() || isOnRing(queue, exchange -> exchange.ordering() != null);
     }
 
-    /** Whether a queue is on a ring with {@code x-retire-after}, is retiring, or has retired. */
-    public boolean isSubjectToRetirement(QueueRecord queue) {
-        return isOnRing(queue, exchange -> exchange.retireAfterMillis() > 0)
-                || retirements().includes(queue);
+    /**
+     * Whether a queue's {@code x-expires} waits until the queue is empty. That is so if it is on a ring with {@code
+     * x-retire-after}, is retiring, or has retired.
+     */
+    public boolean defersExpiry(QueueRecord queue) {
+        return queue.settings().expiresMillis().isPresent()
+                && (isOnRing(queue, exchange -> exchange.retireAfterMillis() > 0)
+                        || retirements().includes(queue));
     }
 
     private boolean isOnRing(QueueRecord queue, Predicate<ExchangeRecord> selection) {

@@ -198,7 +198,7 @@ final class QueueDeletion {
     /** Whether the queue has messages that a retirement moves, now or later. {@code x-expires} must not delete those. */
     private boolean hasBacklogToMove() {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
-        return (core.ready() > 0 || core.unacknowledged() > 0) && vhost != null && vhost.isSubjectToRetirement(queue);
+        return (core.ready() > 0 || core.unacknowledged() > 0) && vhost != null && vhost.defersExpiry(queue);
     }
 
     /** A shovel's buffer never expires, although it has no consumer until the shovel reaches its destination. */

@@ -24,11 +24,12 @@ final class RetirementReport {
             long messages = one.path("messages").asLong();
             text.append(String.format(
                     Locale.ROOT,
-                    "WARNING: the retired queue %s has %,d message%s and no consumer."
+                    "WARNING: the retired queue %s has %,d message%s and no consumer.%s"
                             + " 'jumpmq ring drain --move' empties it.%n",
                     RingReport.printable(one.path("queue").asText()),
                     messages,
-                    messages == 1 ? "" : "s"));
+                    messages == 1 ? "" : "s",
+                    expiry(one)));
         }
         return text.toString();
     }
@@ -40,15 +41,20 @@ final class RetirementReport {
             long messages = one.path("messages").asLong();
             text.append(String.format(
                     Locale.ROOT,
-                    "WARNING: the queue %s has %,d message%s, and has had no consumer for %,d s."
+                    "WARNING: the queue %s has %,d message%s, and has had no consumer for %,d s.%s"
                             + " Start its consumer, or retire it with: %s%n",
                     RingReport.printable(one.path("queue").asText()),
                     messages,
                     messages == 1 ? "" : "s",
                     one.path("milliseconds").asLong() / 1000,
+                    expiry(one),
                     one.path("command").asText()));
         }
         return text.toString();
+    }
+
+    private static String expiry(JsonNode queue) {
+        return queue.path("expiry_deferred").asBoolean() ? " It does not expire until it is empty." : "";
     }
 
     static String progress(JsonNode retirement) {
@@ -64,7 +70,8 @@ final class RetirementReport {
                 : "";
         String bind =
                 retirement.path("bind_deferred").asBoolean() ? "; it was bound again, and returns afterwards" : "";
-        return RingReport.printable(retirement.path("queue").asText() + counts + obstacle + bind);
+        String expiry = retirement.path("expiry_deferred").asBoolean() ? "; it does not expire until it is empty" : "";
+        return RingReport.printable(retirement.path("queue").asText() + counts + obstacle + bind + expiry);
     }
 
     /**

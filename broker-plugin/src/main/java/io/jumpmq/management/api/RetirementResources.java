@@ -98,20 +98,28 @@ final class RetirementResources {
             progress.apply(call.withoutQuery().withoutBody())
                     .forEach(part -> byQueue.putAll(Listing.map(part.document())));
         }
-        return all.stream().map(one -> document(one, byQueue.get(one.queue()))).toList();
+        return all.stream()
+                .map(one -> document(call, one, byQueue.get(one.queue())))
+                .toList();
     }
 
-    private static Map<String, @Nullable Object> document(Retirement retirement, @Nullable Object reported) {
+    private static Map<String, @Nullable Object> document(Call call, Retirement retirement, @Nullable Object reported) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("queue", retirement.queue());
         map.put("epoch", retirement.ringEpoch());
         map.put("detour", retirement.hasDetour());
         map.put("bind_deferred", !retirement.binds().isEmpty());
+        map.put("expiry_deferred", defersExpiry(call, retirement));
         map.putAll(
                 reported == null
                         ? counts(null, null, "the queue's leader has not reported", false)
                         : Listing.map(reported));
         return map;
+    }
+
+    private static boolean defersExpiry(Call call, Retirement retirement) {
+        QueueRecord queue = call.visibleVhost().queue(retirement.queue());
+        return queue != null && call.visibleVhost().defersExpiry(queue);
     }
 
     private static Map<String, @Nullable Object> counts(
@@ -165,7 +173,15 @@ final class RetirementResources {
             QueueLeader leader = localLeader(call, retirement);
             QueueFigures figures = leader == null ? null : leader.figures();
             if (figures != null && figures.ready() > 0 && figures.consumers() == 0) {
-                byQueue.put(retirement.queue(), Map.of("queue", retirement.queue(), "messages", figures.ready()));
+                byQueue.put(
+                        retirement.queue(),
+                        Map.of(
+                                "queue",
+                                retirement.queue(),
+                                "messages",
+                                figures.ready(),
+                                "expiry_deferred",
+                                defersExpiry(call, retirement)));
             }
         }
         return Answer.of(byQueue);

@@ -38,9 +38,13 @@ final class UnservedProblem {
         Problem problem = new Problem("queue", queue.vhost(), queue.name()).with("exchange", queue.exchange());
         String backlog = " has " + Problem.counted(queue.messages(), "message") + " and no consumer";
         String ofRing = "This queue of the ring '" + queue.exchange() + "'" + backlog;
+        String expiry = queue.isExpiryDeferred() ? " It does not expire until it is empty." : "";
         return switch (queue.state()) {
             case ABANDONED ->
-                problem.is(ProblemKind.ABANDONED, queue.millis(), ofRing + ", while other queues have consumers.")
+                problem.is(
+                                ProblemKind.ABANDONED,
+                                queue.millis(),
+                                ofRing + ", while other queues have consumers." + expiry)
                         .next(
                                 "Start its consumer. If that is gone for good, retire the queue: its messages move"
                                         + " to the ring's other queues, in order.",
@@ -49,14 +53,15 @@ final class UnservedProblem {
                 problem.is(
                                 ProblemKind.STRANDED,
                                 queue.millis(),
-                                "The queue was retired from the ring '" + queue.exchange() + "', but" + backlog + ".")
+                                "The queue was retired from the ring '" + queue.exchange() + "', but" + backlog + "."
+                                        + expiry)
                         .next("Move its messages to the ring's queues.", UnservedQueues.retirement(queue));
             case UNBOUND ->
                 problem.is(
                                 ProblemKind.UNBOUND,
                                 queue.millis(),
                                 "The queue was unbound from the ordered ring '" + queue.exchange() + "', but" + backlog
-                                        + ". The queues that took its keys wait for these messages.")
+                                        + ". The queues that took its keys wait for these messages." + expiry)
                         .next(
                                 "Start its consumer, or move its messages to the ring's queues.",
                                 UnservedQueues.retirement(queue));
@@ -64,7 +69,7 @@ final class UnservedProblem {
                 problem.is(
                                 ProblemKind.NO_CONSUMERS,
                                 queue.millis(),
-                                "The queue" + backlog + ". It has just restarted or changed its leader.")
+                                "The queue" + backlog + ". It has just restarted or changed its leader." + expiry)
                         .next(
                                 "Start its consumer, unless that is about to reconnect.",
                                 new NextCommand("ring show", queue.vhost(), queue.exchange()));
@@ -74,10 +79,11 @@ final class UnservedProblem {
                                 true,
                                 queue.millis(),
                                 ofRing
-                                        + ". Whether the ring's other queues have consumers is unknown, because a node has not reported.")
+                                        + ". Whether the ring's other queues have consumers is unknown, because a node has not reported."
+                                        + expiry)
                         .next("Start its consumer.", new NextCommand("ring show", queue.vhost(), queue.exchange()));
             case RING_UNSERVED ->
-                problem.is(ProblemKind.NO_CONSUMERS, true, queue.millis(), ofRing + ".")
+                problem.is(ProblemKind.NO_CONSUMERS, true, queue.millis(), ofRing + "." + expiry)
                         .next(
                                 "Start the ring's consumers.",
                                 new NextCommand("ring show", queue.vhost(), queue.exchange()));

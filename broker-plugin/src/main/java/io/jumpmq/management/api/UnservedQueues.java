@@ -1,6 +1,7 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.node.Node;
@@ -39,7 +40,14 @@ final class UnservedQueues {
         RING_UNKNOWN
     }
 
-    record Queue(String vhost, String exchange, String name, State state, long messages, long millis) {}
+    record Queue(
+            String vhost,
+            String exchange,
+            String name,
+            State state,
+            long messages,
+            long millis,
+            boolean isExpiryDeferred) {}
 
     private final List<Queue> all = new ArrayList<>();
     private final Map<List<String>, List<Queue>> abandonedByRing;
@@ -58,7 +66,8 @@ final class UnservedQueues {
                     String.valueOf(queue.get("queue")),
                     state(queue, served.contains(ring) ? State.ABANDONED : otherwise),
                     Listing.number(queue, "messages"),
-                    Listing.number(queue, "milliseconds")));
+                    Listing.number(queue, "milliseconds"),
+                    Boolean.TRUE.equals(queue.get("expiry_deferred"))));
         }
         all.sort(Comparator.comparing(Queue::name));
         abandonedByRing = all.stream()
@@ -108,11 +117,12 @@ final class UnservedQueues {
                 "queues",
                 own.stream()
                         .filter(RingQueue::mayBeUnserved)
-                        .map(UnservedQueues::document)
+                        .map(one -> document(node, one))
                         .toList()));
     }
 
-    private static Map<String, Object> document(RingQueue one) {
+    private static Map<String, Object> document(Node node, RingQueue one) {
+        VirtualHost vhost = node.broker().catalog().vhost(one.ring().vhost());
         return Map.of(
                 "vhost", one.ring().vhost(),
                 "exchange", one.ring().name(),
@@ -120,6 +130,7 @@ final class UnservedQueues {
                 "membership", one.membership().name(),
                 "new_leader", !one.isUnserved(),
                 "messages", one.figures().ready(),
+                "expiry_deferred", vhost != null && vhost.defersExpiry(one.queue()),
                 "milliseconds", one.unusedMillis());
     }
 
@@ -135,6 +146,7 @@ final class UnservedQueues {
                         "queue", queue.name,
                         "messages", queue.messages,
                         "milliseconds", queue.millis,
+                        "expiry_deferred", queue.isExpiryDeferred,
                         "command", retirement(queue).toString()))
                 .toList();
     }

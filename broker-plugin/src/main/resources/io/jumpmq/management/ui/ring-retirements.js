@@ -83,6 +83,7 @@ export function retirementsCard(view, ring) {
         const move = row.obstacle === null ? [badge("moving")] : [row.blocked ? problemBadge("retirement_blocked") : badge("waiting"), " ", row.obstacle];
         return row.bind_deferred ? [...move, " (bound again; returns afterwards)"] : move;
     };
+    const defersExpiry = row => row.expiry_deferred || ring.abandoned?.some(one => one.queue === row.queue && one.expiry_deferred);
     const action = row => {
         if (row.isStranded) {
             return button("Drain", row.queue, () => moveLateMessages(view, ring, row.queue));
@@ -93,7 +94,7 @@ export function retirementsCard(view, ring) {
     };
     const columns = [
         { title: "Queue", cell: row => h("a", { href: href("queues", ring.vhost, row.queue) }, row.queue) },
-        { title: "State", cell: state },
+        { title: "State", cell: row => [state(row), defersExpiry(row) && " (does not expire until it is empty)"].flat() },
         { title: "Messages", numeric: true, cell: row => count(row.messages) },
         { title: "Moved", numeric: true, cell: row => (row.isBound || row.isStranded ? "" : count(row.moved)) },
         { title: "Actions", cell: action },
