@@ -161,6 +161,26 @@ class ConsumerDrillsIT extends DrillScenario {
         finish(node);
     }
 
+    @Drill(BEHIND)
+    @Tag("sweep")
+    void behindAnExtendedJobThatHangs() throws Exception {
+        start(ELASTIC);
+        publish(node, 3, 1);
+        DrillJobs.Handler hangsOnTheFirst = (channel, job) -> {
+            DrillJobs.request(channel, job, "extend", 600_000);
+            return !job.getProperties().getMessageId().equals("job-1;");
+        };
+        Connection hung = jobs.work(node, Q, 10, hangsOnTheFirst);
+
+        Row row = awaitRow(node, BEHIND).advises("restart its consumer once", "jumpmq queues skip");
+        assertThat(row.paste()).contains("key-0");
+        hung.abort();
+        jobs.work(node, Q, 10, hangsOnTheFirst);
+        paste(quoted(row.advice(), "queues skip").replace("QUEUE KEY", "work key-0") + " --uri=" + node.uri());
+
+        finish(node, 1);
+    }
+
     @Drill(HANGING)
     @Tag("sweep")
     void hanging() throws Exception {

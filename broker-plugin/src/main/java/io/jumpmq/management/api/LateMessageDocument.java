@@ -14,6 +14,11 @@ final class LateMessageDocument {
     /** A longer key is cut in a sentence. The document has all of it. */
     private static final int MAX_QUOTED = 80;
 
+    /** An extended delivery is never listed as stuck, so the operator takes its key from the running ones. */
+    private static final String HANG_ADVICE = "If a job hangs, restart its consumer once, by force if it waits for that"
+            + " job. If the hang returns, a message causes it: skip that message with 'jumpmq queues skip QUEUE KEY'."
+            + " A consumer with one handler then needs another restart.";
+
     private LateMessageDocument() {}
 
     /**
@@ -103,16 +108,17 @@ final class LateMessageDocument {
                         : "Check the service behind this tenant.";
             case GATE -> "Let the queues that have lost keys finish their older messages.";
             case MEMORY -> QueueProblems.KEY_MEMORY_ADVICE;
-            case ORDER -> "Find that delivery among the running ones. If its handler hangs, restart its consumer.";
+            case ORDER -> "Find that delivery among the running ones. " + HANG_ADVICE;
             case QUEUE ->
                 late.isRequested()
                         ? "Resume the queue or raise its limit, unless this wait is intended."
-                        : "Let the consumers finish their running deliveries, or restart the one that hangs.";
+                        : "Let the consumers finish their running deliveries. " + HANG_ADVICE;
             case CONSUMER ->
-                "Add consumers or make them faster, and check the running deliveries for jobs that hang."
+                "Add consumers or make them faster, and check the running deliveries."
                         + (balance.movesByLag()
                                 ? ""
-                                : " Set the policy key balance to auto, so that any consumer with room can take it.");
+                                : " Set the policy key balance to auto, so that any consumer with room can take it.")
+                        + " " + HANG_ADVICE;
             case NONE ->
                 "If this lasts while consumers are idle, it is a fault of the broker: move the queue's leader, or restart its node.";
         };

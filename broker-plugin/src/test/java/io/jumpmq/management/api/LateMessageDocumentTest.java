@@ -3,6 +3,7 @@ package io.jumpmq.management.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.TenantFigures;
@@ -58,6 +59,13 @@ class LateMessageDocumentTest {
 
         assertThat(TenantDocuments.floodingTenant(behind, new TenantFigures(2, 0, null, null, small, occupation)))
                 .isEqualTo(floods ? small : null);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ORDER", "QUEUE", "CONSUMER"})
+    void aWaitForARunningJobEndsWithASkipIfThatJobHangsAgain(Obstacle obstacle) {
+        assertThat(LateMessageDocument.remedy(late(null, obstacle, false, false), Balance.AUTO))
+                .contains("restart its consumer once", "'jumpmq queues skip QUEUE KEY'");
     }
 
     @Test
