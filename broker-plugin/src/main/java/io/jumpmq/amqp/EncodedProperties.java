@@ -4,8 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.Unpooled;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EncodedProperties {
     private static final int PERSISTENT = 2;
+    private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
     /** Headers in properties of this size are decoded once for all queues that a thread serves one after the other. */
     private static final int LARGE_BYTES = 1 << 10;
@@ -91,25 +95,79 @@ public final class EncodedProperties {
         return replaced(properties, PropertiesCodec.HEADERS, headers.isEmpty() ? null : headers.encoded());
     }
 
+    /**
+     * Whether the headers are flat, have only {@linkplain FieldTable#withStandardTypes standard types}, and have none of
+     * these names. It decodes none of them.
+     */
+    public static boolean hasPlainHeaders(byte[] properties, byte[][] excludedNames) {
+        if (!has(properties, PropertiesCodec.HEADERS)) {
+            return true;
+        }
+        int table = at(properties, PropertiesCodec.HEADERS);
+        int end = afterBlock(properties, table);
+        int name = table + Integer.BYTES + 1;
+        while (name < end) {
+            int type = name + Byte.toUnsignedInt(properties[name - 1]);
+            for (byte[] excluded : excludedNames) {
+                if (excluded.length == type - name
+                        && Arrays.equals(properties, name, type, excluded, 0, excluded.length)) {
+                    return false;
+                }
+            }
+            int next = afterPlainValue(properties, type);
+            if (next < 0) {
+                return false;
+            }
+            name = next + 1;
+        }
+        return true;
+    }
+
+    /** Where the value ends whose type is at this index; -1 for a table, an array or the type L. */
+    private static int afterPlainValue(byte[] properties, int type) {
+        int value = type + 1;
+        return switch (properties[type]) {
+            case 'V' -> value;
+            case 't', 'b', 'B' -> value + 1;
+            case 's', 'u' -> value + Short.BYTES;
+            case 'I', 'i', 'f' -> value + Integer.BYTES;
+            case 'D' -> value + 1 + Integer.BYTES;
+            case 'l', 'd', 'T' -> value + Long.BYTES;
+            case 'S', 'x' -> afterBlock(properties, value);
+            default -> -1;
+        };
+    }
+
     /** Returns a copy with a further header, whose name the others do not have. It decodes none of them. */
     public static byte[] withTextHeader(byte[] properties, byte[] name, byte[] text) {
+        return withHeader(properties, name, 'S', Integer.BYTES + text.length)
+                .putInt(text.length)
+                .put(text)
+                .array();
+    }
+
+    /** As {@link #withTextHeader}, for a 64-bit integer. */
+    public static byte[] withLongHeader(byte[] properties, byte[] name, long value) {
+        return withHeader(properties, name, 'l', Long.BYTES).putLong(value).array();
+    }
+
+    /** Returns a copy with a further header, positioned where the caller must put its value. */
+    private static ByteBuffer withHeader(byte[] properties, byte[] name, char type, int valueBytes) {
         int table = at(properties, PropertiesCodec.HEADERS);
         boolean hasTable = has(properties, PropertiesCodec.HEADERS);
         int entries = hasTable ? table + Integer.BYTES : table;
-        int end = hasTable ? after(properties, table, PropertiesCodec.HEADERS) : table;
-        int tableBytes = end - entries + 1 + name.length + 1 + Integer.BYTES + text.length;
-        return ByteBuffer.allocate(table + Integer.BYTES + tableBytes + properties.length - end)
+        int end = hasTable ? afterBlock(properties, table) : table;
+        int tableBytes = end - entries + 1 + name.length + 1 + valueBytes;
+        int rest = table + Integer.BYTES + tableBytes;
+        return ByteBuffer.allocate(rest + properties.length - end)
+                .put(rest, properties, end, properties.length - end)
                 .put(properties, 0, table)
+                .putShort(0, (short) (PropertiesCodec.flags(properties) | PropertiesCodec.HEADERS))
                 .putInt(tableBytes)
                 .put(properties, entries, end - entries)
                 .put((byte) name.length)
                 .put(name)
-                .put((byte) 'S')
-                .putInt(text.length)
-                .put(text)
-                .put(properties, end, properties.length - end)
-                .putShort(0, (short) (PropertiesCodec.flags(properties) | PropertiesCodec.HEADERS))
-                .array();
+                .put((byte) type);
     }
 
     /** Returns a copy without the expiration. */
@@ -162,12 +220,16 @@ public final class EncodedProperties {
 
     private static int after(byte[] properties, int at, int flag) {
         return switch (flag) {
-            case PropertiesCodec.HEADERS ->
-                at + Integer.BYTES + ByteBuffer.wrap(properties).getInt(at);
+            case PropertiesCodec.HEADERS -> afterBlock(properties, at);
             case PropertiesCodec.DELIVERY_MODE, PropertiesCodec.PRIORITY -> at + 1;
             case PropertiesCodec.TIMESTAMP -> at + Long.BYTES;
             default -> at + 1 + Byte.toUnsignedInt(properties[at]);
         };
+    }
+
+    /** Where a value ends that begins with its length in 32 bits. */
+    private static int afterBlock(byte[] properties, int at) {
+        return at + Integer.BYTES + (int) INT.get(properties, at);
     }
 
     /**

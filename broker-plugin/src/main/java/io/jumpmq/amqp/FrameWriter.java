@@ -76,6 +76,11 @@ public final class FrameWriter {
         end(out.put(body, from, length));
     }
 
+    /** Whether a content header with these properties fits into one frame. It cannot be split. */
+    public static boolean headerFits(byte[] properties, int frameMax) {
+        return headerLength(properties) - FrameReader.OVERHEAD <= payloadMax(frameMax);
+    }
+
     /** The longest payload of a frame; a {@code frameMax} of 0 means any size. */
     public static int payloadMax(int frameMax) {
         return frameMax == 0 ? Integer.MAX_VALUE : frameMax - FrameReader.OVERHEAD;

@@ -1,9 +1,12 @@
 package io.jumpmq.amqp;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -89,6 +92,53 @@ class EncodedPropertiesTest {
                         "u",
                         "a",
                         "k"));
+    }
+
+    @Test
+    void anAddedHeaderKeepsTheOtherHeadersAndProperties() {
+        for (MessageProperties before : List.of(CROWD, MessageProperties.NONE)) {
+            byte[] encoded = PropertiesCodec.encode(before);
+            FieldTable expected =
+                    EncodedProperties.headers(encoded).with("n", 7L).with("t", "text");
+
+            byte[] counted = EncodedProperties.withLongHeader(encoded, new byte[] {'n'}, 7);
+
+            assertThat(EncodedProperties.withTextHeader(counted, new byte[] {'t'}, "text".getBytes(UTF_8)))
+                    .isEqualTo(PropertiesCodec.encode(before.with(expected)));
+        }
+    }
+
+    /** Each value is in hex, and would be misread as further entries if its length were wrong. */
+    @ParameterizedTest
+    @CsvSource({
+        "V, '', true",
+        "t, 01, true",
+        "b, 7f, true",
+        "B, 7f, true",
+        "s, 7f7f, true",
+        "u, 7f7f, true",
+        "I, 7f7f7f7f, true",
+        "i, 7f7f7f7f, true",
+        "f, 7f7f7f7f, true",
+        "D, 7f7f7f7f7f, true",
+        "l, 7f7f7f7f7f7f7f7f, true",
+        "d, 7f7f7f7f7f7f7f7f, true",
+        "T, 7f7f7f7f7f7f7f7f, true",
+        "S, 000000017f, true",
+        "x, 000000017f, true",
+        "L, 7f7f7f7f7f7f7f7f, false",
+        "F, 00000000, false",
+        "A, 00000000, false"
+    })
+    void headersArePlainUnlessATypeOrANameNeedsDecoding(char type, String value, boolean isPlain) {
+        byte[] encoded = HexFormat.of().parseHex(HexFormat.of().toHexDigits((byte) type) + value);
+        FieldTable headers = FieldTable.EMPTY.with(Map.of("", new FieldTable.Item(encoded, null)));
+        byte[] properties = PropertiesCodec.encode(CROWD.with(headers.with(Map.of("z", true))));
+
+        assertThat(EncodedProperties.hasPlainHeaders(properties, new byte[][] {{'y'}}))
+                .isEqualTo(isPlain);
+        assertThat(EncodedProperties.hasPlainHeaders(properties, new byte[][] {{'y'}, {'z'}}))
+                .isFalse();
     }
 
     @Test

@@ -21,6 +21,7 @@ public record Receipt(NodeId node, long holder, long tag) {
     public static final String HEADER = "x-receipt";
 
     private static final int BYTES = 4 * Long.BYTES;
+    private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
     private static final Pattern TEXT = Pattern.compile("[A-Za-z0-9_-]{43}");
 
     /** Null unless the value of a header is a receipt. */
@@ -38,14 +39,12 @@ public record Receipt(NodeId node, long holder, long tag) {
 
     /** The text in ASCII. */
     public byte[] encoded() {
-        return Base64.getUrlEncoder()
-                .withoutPadding()
-                .encode(ByteBuffer.allocate(BYTES)
-                        .putLong(node.value().getMostSignificantBits())
-                        .putLong(node.value().getLeastSignificantBits())
-                        .putLong(holder)
-                        .putLong(tag)
-                        .array());
+        return ENCODER.encode(ByteBuffer.allocate(BYTES)
+                .putLong(node.value().getMostSignificantBits())
+                .putLong(node.value().getLeastSignificantBits())
+                .putLong(holder)
+                .putLong(tag)
+                .array());
     }
 
     @Override

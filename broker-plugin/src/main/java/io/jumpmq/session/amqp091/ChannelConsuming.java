@@ -374,7 +374,7 @@ final class ChannelConsuming {
                 delivery.redelivered(),
                 consumer.encoded(message.exchange()),
                 ours,
-                writer.propertiesOf(ours, delivery, queue, receipt));
+                DeliveredProperties.of(ours, delivery, queue, receipt, connection.frameMax()));
         owesWindows |= consumer.wrote(message.footprint());
     }
 
@@ -393,8 +393,7 @@ final class ChannelConsuming {
             return;
         }
         Message ours = message.in(BasicFormat.INSTANCE);
-        writer.deliver(
-                consumer.tag(), settling.skip(), false, NO_EXCHANGE, ours, ContentWriter.propertiesOfReply(ours));
+        writer.deliver(consumer.tag(), settling.skip(), false, NO_EXCHANGE, ours, DeliveredProperties.ofReply(ours));
     }
 
     private void onWritten() {

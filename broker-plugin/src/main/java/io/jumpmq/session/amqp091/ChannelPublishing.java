@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp091;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.amqp.EncodedProperties;
+import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.broker.Authorization;
@@ -378,9 +379,19 @@ final class ChannelPublishing {
         if (wrong != null) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid expiration '" + expiration + "': " + wrong);
         }
-        return ReplyAddresses.PSEUDO_QUEUE.equals(decoded.replyTo())
-                ? BasicFormat.INSTANCE.header(EncodedProperties.withReplyTo(header.encoded(), replies.address()))
-                : header;
+        return ReplyAddresses.PSEUDO_QUEUE.equals(decoded.replyTo()) ? withReplyAddress(header) : header;
+    }
+
+    /** Unlike the broker's headers, the address cannot be left out of a delivery whose frame is full. */
+    private MessageHeader withReplyAddress(MessageHeader header) {
+        byte[] properties = EncodedProperties.withReplyTo(header.encoded(), replies.address());
+        if (!FrameWriter.headerFits(properties, connection.frameMax())) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "the message's properties exceed frame_max (" + connection.frameMax()
+                            + " bytes) once they have the reply address; send smaller headers");
+        }
+        return BasicFormat.INSTANCE.header(properties);
     }
 
     /** Returns RabbitMQ's error text for an invalid expiration, or null if it is valid. */

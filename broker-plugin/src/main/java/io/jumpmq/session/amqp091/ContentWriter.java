@@ -1,25 +1,16 @@
 package io.jumpmq.session.amqp091;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.jumpmq.amqp.EncodedProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.message.MessageHeader;
-import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.request.Receipt;
-import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,9 +23,6 @@ final class ContentWriter {
 
     /** The space reserved for a method frame that carries an exchange name and a routing key. */
     private static final int NAME_AND_KEY = 640;
-
-    private static final String DELIVERY_COUNT = "x-delivery-count";
-    private static final byte[] RECEIPT_NAME = Receipt.HEADER.getBytes(UTF_8);
 
     private final int number;
     private final OpenConnection connection;
@@ -74,7 +62,7 @@ final class ContentWriter {
         writeShort(out, message.routingKey());
         out.writeInt(left);
         FrameWriter.end(out, start);
-        content(propertiesOf(message, delivery, queue, receipt), message.body());
+        content(DeliveredProperties.of(message, delivery, queue, receipt, connection.frameMax()), message.body());
     }
 
     void giveBack(Message message, String why) {
@@ -87,69 +75,6 @@ final class ContentWriter {
         writeShort(out, message.routingKey());
         FrameWriter.end(out, start);
         content(message.header().encoded(), message.body());
-    }
-
-    /**
-     * The properties to deliver, with the receipt if there is one. It is left out if it would make them exceed a frame,
-     * because the client could then never receive the message.
-     */
-    byte[] propertiesOf(Message message, Delivery delivery, QueueRecord queue, @Nullable Receipt receipt) {
-        byte[] properties = propertiesOf(message, delivery, queue, receipt != null);
-        if (receipt == null) {
-            return properties;
-        }
-        byte[] more = EncodedProperties.withTextHeader(properties, RECEIPT_NAME, receipt.encoded());
-        int payload = FrameWriter.headerLength(more) - FrameReader.OVERHEAD;
-        return payload <= FrameWriter.payloadMax(connection.frameMax()) ? more : properties;
-    }
-
-    /**
-     * The published properties without BCC, internal headers and another delivery's receipt, plus the delivery count if
-     * the queue counts deliveries. The headers have only {@linkplain FieldTable#withStandardTypes standard types}.
-     */
-    private static byte[] propertiesOf(Message message, Delivery delivery, QueueRecord queue, boolean getsReceipt) {
-        MessageHeader header = message.header();
-        boolean counts = queue.settings().countsDeliveries();
-        if (!counts && !header.mayHaveCopies()) {
-            return header.encoded();
-        }
-        FieldTable headers = header.headers();
-        Map<String, @Nullable Object> changes = new HashMap<>();
-        if (headers.get("BCC") instanceof List) { // A BCC that is no list is ordinary user data.
-            changes.put("BCC", null);
-        }
-        for (String name : DeadLetter.INTERNAL_HEADERS) {
-            if (headers.has(name)) {
-                changes.put(name, null);
-            }
-        }
-        if (headers.has(Receipt.HEADER) && (getsReceipt || Receipt.parse(headers.get(Receipt.HEADER)) != null)) {
-            changes.put(Receipt.HEADER, null);
-        }
-        if (counts) {
-            Long count = delivery.reportedCount(queue.settings().retry());
-            if (count != null || headers.has(DELIVERY_COUNT)) {
-                changes.put(DELIVERY_COUNT, count);
-            }
-            if (delivery.redelivered()) {
-                changes.put("x-acquired-count", (long) Math.max(0, delivery.acquiredCount()));
-            }
-        }
-        return changes.isEmpty()
-                ? withStandardTypes(header, headers)
-                : EncodedProperties.withHeaders(
-                        header.encoded(), headers.with(changes).withStandardTypes());
-    }
-
-    /** The properties of a direct reply, which passes no queue. */
-    static byte[] propertiesOfReply(Message message) {
-        return withStandardTypes(message.header(), message.header().headers());
-    }
-
-    @SuppressWarnings("ReferenceEquality") // Equal tables may differ in their types.
-    private static byte[] withStandardTypes(MessageHeader header, FieldTable headers) {
-        FieldTable standard = headers.withStandardTypes();
-        return standard == headers ? header.encoded() : EncodedProperties.withHeaders(header.encoded(), standard);
     }
 
     private void content(byte[] properties, byte[] body) {

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReceiptsTest {
     private static final Map<String, Object> ELASTIC = Map.of("x-queue-type", "elastic", "x-consumer-timeout", 10_000);
     private static final String CONFIRMED = "basic.ack";
+    private static final int MAX_PAYLOAD = FrameWriter.payloadMax(ConnectionSettings.DEFAULT.frameMaxBytes());
 
     private final SteppedBroker broker = new SteppedBroker();
     private final Peer worker = new Peer();
@@ -87,6 +88,7 @@ class ReceiptsTest {
                     last = Method.read(payload);
                     heard.add(describe(last));
                 } else if (reader.type() == FrameReader.HEADER && !(last instanceof Method.BasicReturn)) {
+                    assertThat(reader.payloadLength()).isLessThanOrEqualTo(MAX_PAYLOAD);
                     headers.add(EncodedProperties.headers(ByteBufUtil.getBytes(payload.skipBytes(12))));
                 }
             }
@@ -95,15 +97,24 @@ class ReceiptsTest {
     }
 
     private static ByteBuf publishing(int channel, String exchange, String key, Map<String, Object> headers) {
+        return publishing(channel, exchange, key, encoded(headers));
+    }
+
+    private static ByteBuf publishing(int channel, String exchange, String key, byte[] properties) {
         ByteBuf out = Unpooled.buffer();
         FrameWriter.method(out, channel, new Method.BasicPublish(exchange, key, true, false));
-        FrameWriter.content(
-                out,
-                channel,
-                PropertiesCodec.encode(MessageProperties.NONE.with(FieldTable.of(headers))),
-                new byte[0],
-                0);
+        FrameWriter.content(out, channel, properties, new byte[0], 0);
         return out;
+    }
+
+    private static byte[] encoded(Map<String, Object> headers) {
+        return PropertiesCodec.encode(MessageProperties.NONE.with(FieldTable.of(headers)));
+    }
+
+    /** Headers that leave this many bytes of their frame free. */
+    private static Map<String, Object> leaving(int freeBytes) {
+        int usedBytes = FrameWriter.headerLength(encoded(Map.of("pad", ""))) - FrameReader.OVERHEAD;
+        return Map.of("pad", "x".repeat(MAX_PAYLOAD - usedBytes - freeBytes));
     }
 
     private static String describe(Method method) {
@@ -151,6 +162,39 @@ class ReceiptsTest {
         assertThat(worker.headers.get(3).has("x-postponed-until")).isFalse();
         assertThat(List.of(worker.receipt(0), worker.receipt(1), worker.receipt(2)))
                 .doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 30, 60, 100, 150, 300, 600})
+    void theBrokersHeadersNeverMakeADeliveryExceedItsFrame(int freeBytes) {
+        declare(Map.of("x-queue-type", "elastic", "x-dead-letter-exchange", "amq.fanout"));
+        sender.publish("amq.fanout", "a", leaving(freeBytes));
+        worker.consume(false, Map.of());
+
+        worker.send(publishing(1, "amq.delivery", "postpone", Map.of("tag", 1, "ms", 1_000)));
+        worker.send(1, new Method.BasicNack(1, false, true));
+        assertThat(after(2_000)).containsExactly("a");
+        worker.send(1, new Method.BasicNack(2, false, true));
+        assertThat(after(5_000)).containsExactly("a");
+        assertThat(worker.send(1, new Method.BasicNack(3, false, false))).containsExactly("a");
+
+        assertThat(worker.headers).hasSize(4).allMatch(headers -> headers.has("pad"));
+        assertThat(worker.headers.get(1).has("x-postponed-count")).isEqualTo(freeBytes >= 100);
+        assertThat(worker.headers.get(3).has("x-death")).isEqualTo(freeBytes >= 150);
+        assertThat(worker.headers.get(3).has("x-receipt")).isEqualTo(freeBytes == 600);
+    }
+
+    @Test
+    void aRequestIsRefusedIfItsReplyAddressWouldExceedTheFrame() {
+        declare(Map.of());
+        String pseudoQueue = "amq.rabbitmq.reply-to";
+        sender.send(2, new Method.BasicConsume(pseudoQueue, "", false, true, false, false, FieldTable.EMPTY));
+        byte[] properties = EncodedProperties.withReplyTo(encoded(leaving(30)), pseudoQueue);
+
+        assertThat(sender.send(publishing(2, "amq.fanout", "a", properties)))
+                .singleElement()
+                .asString()
+                .contains("PRECONDITION_FAILED", "frame_max");
     }
 
     @Test
