@@ -1,14 +1,14 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.broker.catalog.ConsumerTimeout;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
+import io.jumpmq.session.Extensions;
+import io.jumpmq.session.Handlers;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,11 +27,7 @@ final class AcknowledgementTimeouts {
     private final OpenConnection connection;
     private final ChannelSettling settling;
 
-    private record Extension(long millis, long dueMillis) {}
-
-    /** The deliveries for which the client has asked for more time, by tag. */
-    private final Map<Long, Extension> extensions = new HashMap<>(0);
-
+    private final Extensions extensions = new Extensions();
     private final Handlers sharedHandler = new Handlers(1);
 
     private long nextLookMillis = NEVER;
@@ -60,28 +56,21 @@ final class AcknowledgementTimeouts {
         }
     }
 
-    /** Starts a delivery's timeout again, with this duration unless an operator policy's is shorter. */
+    /** See {@link Extensions#extend}. */
     void extend(long tag, Unacked held, long millis) {
-        long boundedMillis = ConsumerTimeout.bounded(millis, held.queue());
-        long dueMillis = connection.nowMillis() + boundedMillis;
-        boolean isFirst = extensions.put(tag, new Extension(boundedMillis, dueMillis)) == null;
+        long dueMillis = extensions.extend(tag, held.queue(), millis, connection.nowMillis(), () -> reached(tag, held));
         nextLookMillis = Math.min(nextLookMillis, dueMillis);
-        if (isFirst) { // A repetition is no progress, and must not restart the timeouts of later deliveries.
-            reached(tag, held);
-        }
     }
 
     boolean isExtended(long tag) {
-        return extensions.containsKey(tag);
+        return extensions.has(tag);
     }
 
     /** Notes that a delivery is settled or taken back. */
     void ended(long tag, Unacked held) {
-        if (!extensions.isEmpty() && extensions.remove(tag) != null) {
+        if (extensions.has(tag)) {
             long nowMillis = connection.nowMillis();
-            handlersOf(held)
-                    .afterExtensions
-                    .settled(tag, nowMillis, held.source().timeoutMillis(connection.context()));
+            extensions.end(tag, handlersOf(held), nowMillis, held.source().timeoutMillis(connection.context()));
             nextLookMillis = Math.min(nextLookMillis, nowMillis);
         }
     }
@@ -94,7 +83,7 @@ final class AcknowledgementTimeouts {
     /** The time from which a delivery's timeout runs. A task with a countdown counts as delivered when it is due. */
     private long startOf(long tag, Unacked held) {
         ChannelConsumer consumer = held.consumer();
-        long freeMillis = handlersOf(held).afterExtensions.startOf(tag, held.deliveredMillis());
+        long freeMillis = handlersOf(held).startOf(tag, held.deliveredMillis());
         if (consumer == null || !held.queue().settings().retry().incidents().timesOutMessages()) {
             return freeMillis;
         }
@@ -137,19 +126,6 @@ final class AcknowledgementTimeouts {
         return first.stream().findFirst();
     }
 
-    /**
-     * When a delivery times out. Its time does not run while it may be waiting in the client's buffer.
-     *
-     * @param mayWait whether earlier, extended deliveries occupy all its handlers
-     */
-    private long due(long tag, Unacked delivery, boolean mayWait) {
-        Extension extended = extensions.get(tag);
-        if (delivery.isTakenBack() || (extended == null && mayWait && !isPassed(tag, delivery))) {
-            return NEVER;
-        }
-        return extended == null ? due(startOf(tag, delivery), delivery.source()) : extended.dueMillis;
-    }
-
     private long due(long startMillis, Unacked.Source source) {
         long timeout = source.timeoutMillis(connection.context());
         return timeout == 0 ? NEVER : startMillis + timeout;
@@ -188,13 +164,13 @@ final class AcknowledgementTimeouts {
     private void look(long nowMillis) {
         nextLookMillis = settling.outstanding() == 0 ? NEVER : nowMillis + LOOK_MILLIS;
         Map<Long, Unacked> late = new LinkedHashMap<>();
-        Map<Handlers, Integer> occupied = new HashMap<>();
+        Extensions.Review review = extensions.review();
         settling.forEach((tag, delivery) -> {
-            Handlers handlers = handlersOf(delivery);
-            long due = due(tag, delivery, occupied.getOrDefault(handlers, 0) >= handlers.count);
-            if (extensions.containsKey(tag)) {
-                occupied.merge(handlers, 1, Integer::sum);
+            if (delivery.isTakenBack()) {
+                return;
             }
+            long usualMillis = due(startOf(tag, delivery), delivery.source());
+            long due = review.dueMillis(tag, handlersOf(delivery), isPassed(tag, delivery), usualMillis);
             if (due <= nowMillis) {
                 late.put(tag, delivery);
             }
@@ -213,8 +189,7 @@ final class AcknowledgementTimeouts {
             return;
         }
         ChannelConsumer consumer = delivery.consumer();
-        Extension extension = extensions.get(tag);
-        long timeout = extension == null ? delivery.source().timeoutMillis(connection.context()) : extension.millis;
+        long timeout = extensions.timeoutMillis(tag, delivery.source().timeoutMillis(connection.context()));
         connection.context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
         boolean isTransactional = channel.mode() instanceof TransactionMode;
         if (isPassed(tag, delivery) && !isTransactional) {

@@ -15,6 +15,7 @@ import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.ConsumerProgress;
+import io.jumpmq.session.Handlers;
 import io.jumpmq.value.FieldTable;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;

@@ -5,7 +5,6 @@ import io.jumpmq.broker.catalog.ConsumerReceipts;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
@@ -18,17 +17,14 @@ import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.broker.request.Receipt;
-import io.jumpmq.broker.request.RequestResult;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.DeliveryInfo;
-import io.jumpmq.session.DeliveryRequests;
 import io.jumpmq.session.DeliveryTimeoutException;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.HandBack;
-import io.jumpmq.session.ReceiptIssuer;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -80,8 +76,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private final LinkCredit credit;
     private final MaxMessageSize maxMessageSize;
     private final LinkTimeouts timeouts;
-    private final ConsumerReceipts wantedReceipts;
-    private final ReceiptIssuer receipts;
+    private final LinkRequests requests;
     private final UnackedDeliveries<Unsettled> held = new UnackedDeliveries<>();
 
     /** Whether deliveries are sent pre-settled. */
@@ -151,8 +146,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         Subscription.requireUnreserved(link.getName());
         this.queue = record.port();
         this.maxMessageSize = MaxMessageSize.of(link);
-        this.wantedReceipts = ConsumerProperties.receipts(link, record);
-        this.receipts = new ReceiptIssuer(session.connection(), this::onRequest);
+        ConsumerReceipts wantedReceipts = ConsumerProperties.receipts(link, record);
         this.presettled = link.getRemoteSenderSettleMode() == SenderSettleMode.SETTLED;
         // If the client limits the message size, even a pre-settled message must stay in the queue until it is written,
         // so that one that is too large can be requeued.
@@ -167,6 +161,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 ConsumerProperties.member(link, record));
         this.timeouts = new LinkTimeouts(
                 link, session.connection().context(), record, terms.member().concurrency());
+        this.requests = new LinkRequests(this, record, queue, wantedReceipts, held, timeouts);
         session.connection().context().broker().consuming(record, FieldTable.EMPTY, presettled);
         this.subscribed = session.connection().awaited(() -> {});
         this.number = queue.subscribe(loop, terms, this);
@@ -240,10 +235,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             Delivery delivery = unsettled.delivery();
             DeliveryRequest backOff = null;
             if (said instanceof Modified modified && modified.getMessageAnnotations() != null) {
-                backOff = meaning(said) == Settlement.REJECT ? null : Notes.backOff(modified.getMessageAnnotations());
-                if (backOff != null) {
-                    DeliveryRequests.requireSupported(backOff, record, session.connection());
-                }
+                backOff = meaning(said) == Settlement.REJECT ? null : requests.backOffIn(modified);
                 annotate(delivery, modified.getMessageAnnotations());
             }
             about.disposition(said);
@@ -258,8 +250,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private void onSettled(Unsettled unsettled, Settlement how, @Nullable DeliveryRequest backOff) {
         timeouts.reached(unsettled);
         if (backOff != null) {
-            releaseForRequest(unsettled);
-            queue.request(loop, unsettled.delivery(), backOff, unused -> {});
+            requests.backOff(unsettled, backOff);
             return;
         } else if (how != Settlement.RETURN || !record.settings().isolatesFailures()) {
             returnReleased(isStopping);
@@ -286,16 +277,11 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 .departure(record, one.delivery(), one.sinceMillis(), loop.nowMillis());
     }
 
-    private void release(Unsettled unsettled) {
+    /** Stops counting a delivery that has ended. */
+    void release(Unsettled unsettled) {
         timeouts.ended(unsettled);
         session.connection().deliveryMix().ended(record, unsettled.delivery());
         unsettled.hold().release();
-    }
-
-    /** Ends a delivery that a request returns to its queue, so that no settlement follows. */
-    private void releaseForRequest(Unsettled unsettled) {
-        release(unsettled);
-        session.connection().ackBarrier().forget(record);
     }
 
     private void settle(Unsettled unsettled, Settlement how) {
@@ -421,7 +407,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         Message message = delivery.message();
         Message ours = message.in(Amqp10Format.INSTANCE);
         long tag = held.nextTag();
-        Receipt receipt = !presettled && wantedReceipts.areGivenBy(record) ? receipts.receiptOf(tag) : null;
+        Receipt receipt = presettled ? null : requests.receiptOf(tag);
         CompositeReadableBuffer encoded = new CompositeReadableBuffer()
                 .append(beforeBody(ours, delivery, receipt))
                 .append(ours.body());
@@ -508,34 +494,11 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     /** Settles a delivery in the client's place. The client's own outcome is then ignored. */
-    private void takeBack(Unsettled one) {
+    void takeBack(Unsettled one) {
         held.take(one.tag());
         one.transfer().disposition(Released.getInstance());
         one.transfer().settle();
         session.connection().flushLater();
-    }
-
-    /** Carries out a request that names one of this link's deliveries by its receipt. */
-    private void onRequest(long tag, DeliveryRequest asked, Receiver<RequestResult> done) {
-        Unsettled one = held.get(tag);
-        if (one == null) {
-            done.receive(RequestResult.SETTLED);
-            return;
-        }
-        RequestResult refusal = DeliveryRequests.whyUnsupported(
-                asked, record, session.connection().context());
-        if (refusal != null) {
-            done.receive(refusal);
-            return;
-        }
-        if (asked.endsDelivery()) {
-            takeBack(one);
-            timeouts.reached(one);
-            releaseForRequest(one);
-        } else {
-            timeouts.extend(one, asked.millis());
-        }
-        queue.request(loop, one.delivery(), asked, reply -> done.receive(DeliveryRequests.resultOf(reply)));
     }
 
     Optional<CurrentDelivery> currentDelivery() {
@@ -560,7 +523,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     @Override
     public void close(Departure departure, Runnable then) {
         closed = true;
-        receipts.close();
+        requests.close();
         returnReleased(true);
         HandBack handBack = new HandBack(loop, departure);
         handBack.leave(queue, number);

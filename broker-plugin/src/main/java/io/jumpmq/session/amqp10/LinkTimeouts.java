@@ -1,17 +1,15 @@
 package io.jumpmq.session.amqp10;
 
-import io.jumpmq.broker.catalog.ConsumerTimeout;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.session.CurrentDelivery;
+import io.jumpmq.session.Extensions;
+import io.jumpmq.session.Handlers;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 import org.apache.qpid.proton.engine.Sender;
 
 /** Finds the deliveries of a consuming link that have exceeded the consumer timeout, or their own extension. */
@@ -19,22 +17,13 @@ final class LinkTimeouts {
     /** A delivery that has had {@code millis} to be settled. */
     record Overdue(Unsettled unsettled, long millis) {}
 
-    private record Extension(Unsettled unsettled, long millis, long dueMillis) {}
-
     private final Sender link;
     private final ConnectionContext context;
     private final QueueRecord queue;
     private final OptionalLong ownMillis;
-
-    /** How many deliveries the client is assumed to process at once. */
-    private final int handlers;
-
+    private final Handlers handlers;
     private final ConsumerProgress progress = new ConsumerProgress();
-
-    /** The extended deliveries that have ended. Later ones may have waited for them in the client's buffer. */
-    private final ConsumerProgress afterExtensions = new ConsumerProgress();
-
-    private final NavigableMap<Long, Extension> extensions = new TreeMap<>();
+    private final Extensions extensions = new Extensions();
 
     /** @param concurrency 0 if the client has stated none */
     LinkTimeouts(Sender link, ConnectionContext context, QueueRecord queue, int concurrency) {
@@ -42,7 +31,7 @@ final class LinkTimeouts {
         this.context = context;
         this.queue = queue;
         this.ownMillis = ConsumerProperties.timeoutMillis(link, queue);
-        this.handlers = Math.max(1, concurrency);
+        this.handlers = new Handlers(Math.max(1, concurrency));
     }
 
     /** The consumer timeout; 0 for no limit. */
@@ -62,52 +51,39 @@ final class LinkTimeouts {
         return progress.hasPassed(one.tag());
     }
 
-    /** Starts a delivery's timeout again, with this duration unless an operator policy's is shorter. */
+    /** See {@link Extensions#extend}. */
     void extend(Unsettled one, long millis) {
-        long boundedMillis = ConsumerTimeout.bounded(millis, queue);
-        Extension extension = new Extension(one, boundedMillis, context.loop().nowMillis() + boundedMillis);
-        if (extensions.put(one.tag(), extension) == null) { // A repetition is no progress.
-            reached(one);
-        }
+        extensions.extend(one.tag(), queue, millis, context.loop().nowMillis(), () -> reached(one));
     }
 
     boolean isExtended(Unsettled one) {
-        return extensions.containsKey(one.tag());
+        return extensions.has(one.tag());
     }
 
     /** Notes that a delivery is settled or taken back. */
     void ended(Unsettled one) {
-        if (!extensions.isEmpty() && extensions.remove(one.tag()) != null) {
-            afterExtensions.settled(one.tag(), context.loop().nowMillis(), millis());
+        if (isExtended(one)) {
+            extensions.end(one.tag(), handlers, context.loop().nowMillis(), millis());
         }
     }
 
     private long startOf(Unsettled one) {
-        return progress.startOf(one.tag(), afterExtensions.startOf(one.tag(), one.sinceMillis()));
+        return progress.startOf(one.tag(), handlers.startOf(one.tag(), one.sinceMillis()));
     }
 
-    /** A delivery's time does not run while earlier, extended ones occupy all handlers. */
+    /** The deliveries that have timed out, the oldest first. */
     List<Overdue> overdue(long nowMillis) {
         List<Overdue> found = new ArrayList<>(0);
         long timeout = millis();
-        int occupied = 0;
-        for (var next = link.head();
-                timeout > 0 && next != null && next.getContext() instanceof Unsettled one;
-                next = next.next()) {
-            if (isExtended(one)) {
-                occupied++;
-            } else if ((occupied < handlers || isPassed(one)) && nowMillis - startOf(one) > timeout) {
-                found.add(new Overdue(one, timeout));
-            } else {
-                break;
+        Extensions.Review review = extensions.review();
+        for (var next = link.head(); next != null && next.getContext() instanceof Unsettled one; next = next.next()) {
+            long usualMillis = timeout == 0 ? Extensions.NEVER : startOf(one) + timeout + 1;
+            if (review.dueMillis(one.tag(), handlers, isPassed(one), usualMillis) <= nowMillis) {
+                found.add(new Overdue(one, extensions.timeoutMillis(one.tag(), timeout)));
+            } else if (extensions.isEmpty()) {
+                break; // The later ones are not due either.
             }
         }
-        for (Extension extension : extensions.values()) {
-            if (extension.dueMillis <= nowMillis) {
-                found.add(new Overdue(extension.unsettled, extension.millis));
-            }
-        }
-        found.sort(Comparator.comparingLong(one -> one.unsettled.tag()));
         return found;
     }
 
