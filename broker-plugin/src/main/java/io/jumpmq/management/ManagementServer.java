@@ -25,6 +25,7 @@ import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.Principal;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.watch.DaemonThreads;
 import io.undertow.predicate.Predicates;
 import io.undertow.server.HttpHandler;
 import io.undertow.server.HttpServerExchange;
@@ -52,7 +53,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -124,10 +124,10 @@ public final class ManagementServer implements AutoCloseable {
     private final Control control;
     private final String prefix;
     private final Cors cors;
-    private final ScheduledExecutorService sampler = timer("jumpmq-statistics");
+    private final ScheduledExecutorService sampler = DaemonThreads.timer("jumpmq-statistics");
 
     /** The list of problems can wait for other nodes, so it has a thread of its own. */
-    private final ScheduledExecutorService problemSampler = timer("jumpmq-problems");
+    private final ScheduledExecutorService problemSampler = DaemonThreads.timer("jumpmq-problems");
 
     private final HttpThreads threads;
     private final HttpMemory memory = HttpMemory.forTransfers();
@@ -156,14 +156,6 @@ public final class ManagementServer implements AutoCloseable {
         this.cors = cors;
         this.site = site(node, authenticator, null);
         this.root = handler(site);
-    }
-
-    private static ScheduledExecutorService timer(String name) {
-        return Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        });
     }
 
     private static Site site(Node node, Authenticator authenticator, @Nullable HttpError stopped) {

@@ -6,6 +6,7 @@ import com.nimbusds.jose.JWSObject;
 import io.jumpmq.security.Authenticator.Outcome;
 import io.jumpmq.security.Backend;
 import io.jumpmq.security.Token;
+import io.jumpmq.watch.DaemonThreads;
 import java.text.ParseException;
 import java.time.Clock;
 import java.time.Duration;
@@ -38,11 +39,12 @@ public final class TokenBackend implements Backend.Tokens {
      * flight.
      */
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-            THREADS, THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread thread = new Thread(task, "jumpmq-oauth");
-                thread.setDaemon(true);
-                return thread;
-            });
+            THREADS,
+            THREADS,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            DaemonThreads.named("jumpmq-oauth"));
 
     /** Creates the backend. It starts no thread and sends no request before the first token arrives. */
     public TokenBackend(List<ResourceServer> servers, Clock clock) {

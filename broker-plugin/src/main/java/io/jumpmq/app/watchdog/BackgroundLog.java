@@ -1,5 +1,6 @@
 package io.jumpmq.app.watchdog;
 
+import io.jumpmq.watch.DaemonThreads;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -22,11 +23,7 @@ public final class BackgroundLog {
             1,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(MAX_WAITING),
-            task -> {
-                Thread thread = new Thread(task, "jumpmq-log");
-                thread.setDaemon(true);
-                return thread;
-            },
+            DaemonThreads.named("jumpmq-log"),
             new ThreadPoolExecutor.DiscardPolicy());
 
     private BackgroundLog() {}

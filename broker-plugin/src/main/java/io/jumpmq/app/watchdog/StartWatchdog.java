@@ -1,8 +1,8 @@
 package io.jumpmq.app.watchdog;
 
+import io.jumpmq.watch.DaemonThreads;
 import io.jumpmq.watch.WatchedThread;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -12,8 +12,7 @@ import java.util.function.Predicate;
 public final class StartWatchdog {
 
     private final Consumer<String> onHang;
-    private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(task -> Watchdog.daemon(task, "jumpmq-watchdog"));
+    private final ScheduledExecutorService timer = DaemonThreads.timer("jumpmq-watchdog");
 
     /** @param onHang receives the reason, at most once */
     public StartWatchdog(Consumer<String> onHang) {

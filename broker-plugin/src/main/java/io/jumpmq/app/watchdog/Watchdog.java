@@ -4,12 +4,12 @@ import io.jumpmq.app.cluster.Membership;
 import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.store.disk.DiskStalls;
+import io.jumpmq.watch.DaemonThreads;
 import io.jumpmq.watch.WatchedThread;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -46,8 +46,7 @@ public final class Watchdog {
     private final boolean pausesInMinority;
     private final Actions actions;
     private final StuckThreads threads;
-    private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "jumpmq-watchdog"));
+    private final ScheduledExecutorService timer = DaemonThreads.timer("jumpmq-watchdog");
 
     /** Completes when a shutdown has ended, or has been given up. */
     private final CompletableFuture<@Nullable Void> stopped = new CompletableFuture<>();
@@ -78,12 +77,6 @@ public final class Watchdog {
                         .map(one -> new TurnTimer(one, ThreadSample::of, mayWaitForDisk))
                         .toList(),
                 (text, stack) -> BackgroundLog.write(() -> LOG.warn("{}", text, stack)));
-    }
-
-    static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 
     /** Starts the periodic checks. The first one is done when this returns. */
@@ -194,7 +187,10 @@ public final class Watchdog {
             schedule();
         }
         CompletableFuture.runAsync(
-                        steps, task -> daemon(task, "jumpmq-shutdown").start())
+                        steps,
+                        task -> DaemonThreads.named("jumpmq-shutdown")
+                                .newThread(task)
+                                .start())
                 .whenComplete((done, failure) -> {
                     if (failure == null) {
                         stopped.complete(null);

@@ -6,6 +6,7 @@ import io.jumpmq.broker.request.RefusedRequests;
 import io.jumpmq.management.api.NodeResources;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.StuckQueue;
+import io.jumpmq.watch.DaemonThreads;
 import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Set;
@@ -35,11 +36,8 @@ public final class AlarmLog implements AutoCloseable {
     private final Node node;
     private final DropLog drops;
     private final StuckLog stuck = new StuckLog(SERVER::warn);
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "jumpmq-alarms");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("jumpmq-alarms"));
 
     /** The alarms whose start has been logged, but not their end. */
     private final Set<Congestion> told = EnumSet.noneOf(Congestion.class);
