@@ -259,6 +259,11 @@ final class WaitInvariants {
             return ElasticHash.bucket(hash, settings.buckets());
         }
 
+        /** Whether the queue has sent its last job, which the ledger counts as waiting until a client has it. */
+        private boolean isBacklogInFlight() {
+            return leader.figures().ready() == 0 && leader.figures().unacknowledged() > 0;
+        }
+
         void checkVerdict() {
             Term term = terms.compute(
                     queue.name(),
@@ -266,7 +271,9 @@ final class WaitInvariants {
             WaitingJobs.Key oldest =
                     Collections.min(waiting.waitingKeys, Comparator.comparingLong(WaitingJobs.Key::sinceMillis));
             long waitedMillis = nowMillis - Math.max(oldest.sinceMillis(), term.sinceMillis);
-            if (waitedMillis >= LATE_MILLIS && nowMillis >= stalledMillis.getOrDefault(node, 0L) + REPORT_MILLIS) {
+            if (waitedMillis >= LATE_MILLIS
+                    && nowMillis >= stalledMillis.getOrDefault(node, 0L) + REPORT_MILLIS
+                    && !isBacklogInFlight()) {
                 ElasticFigures figures = Objects.requireNonNull(leader.elasticFigures());
                 counts.add(IS_REPORTED);
                 counts.add("late messages with the verdict "
