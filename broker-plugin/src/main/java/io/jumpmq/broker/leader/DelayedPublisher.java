@@ -42,8 +42,8 @@ final class DelayedPublisher implements DelayOutput, Forwarder.Failures {
     }
 
     @Override
-    public long wallMillis() {
-        return loop.wallMillis();
+    public long clockMillis() {
+        return loop.clockMillis();
     }
 
     @Override

@@ -21,6 +21,7 @@ final class QueueUpkeep {
     private final PendingGets gets;
     private final CreditGrants grants;
     private final LocalPublishes publishes;
+    private final TenantPauses pauses;
 
     private long activityEntry = QueueActivity.NO_ENTRY;
 
@@ -32,7 +33,8 @@ final class QueueUpkeep {
             RetirementSlot retirement,
             PendingGets gets,
             CreditGrants grants,
-            LocalPublishes publishes) {
+            LocalPublishes publishes,
+            TenantPauses pauses) {
         this.loop = leader.loop();
         this.mailbox = leader.mailbox();
         this.queues = leader.node().queues();
@@ -44,11 +46,14 @@ final class QueueUpkeep {
         this.gets = gets;
         this.grants = grants;
         this.publishes = publishes;
+        this.pauses = pauses;
     }
 
     void afterWork() {
         if (mailbox.isOpen()) {
-            core.followClock(queues.clockOffsetMillis(loop), loop.nowMillis());
+            long offsetMillis = queues.clockOffsetMillis(loop);
+            pauses.update(offsetMillis);
+            core.followClock(offsetMillis, loop.nowMillis());
             retirement.update();
             gets.answer();
             if (core.suppliesShovels()) {

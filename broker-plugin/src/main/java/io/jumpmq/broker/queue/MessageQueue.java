@@ -468,7 +468,7 @@ public final class MessageQueue {
     public void followClock(long offsetMillis, long nowMillis) {
         if (offsetMillis != storage.times().offsetMillis() && !lifecycle.isClosed()) {
             storage.times().follow(offsetMillis, storage.nextPosition(), storage.states());
-            update(settings(), nowMillis); // The pauses of tenants end by the system clock.
+            update(settings(), nowMillis); // Some times that earlier leaders have stored follow the system clock.
         }
     }
 

@@ -19,6 +19,7 @@ import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.value.AmqpException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +39,8 @@ final class LeaderRequests {
 
     /** A batch's time limit, well below the time that a forwarding node waits for the response. */
     private static final long BATCH_MILLIS = 1_000;
+
+    private static final String CLOCK = "clock";
 
     private final Node node;
     private final ScatterGather gathering;
@@ -62,6 +65,7 @@ final class LeaderRequests {
     LeaderRequests(Node node, ScatterGather gathering) {
         this.node = node;
         this.gathering = gathering;
+        gathering.part(CLOCK, call -> readClock());
     }
 
     /**
@@ -90,6 +94,24 @@ final class LeaderRequests {
             throw HttpError.badRequest(
                     feature + " is not supported by the node that leads the queue: finish the upgrade first");
         }
+    }
+
+    /** Reads the system clock of the queue's leader, or that of this node if the leader cannot answer. */
+    long wallMillis(Call call) {
+        try {
+            return runOnLeader(
+                            CLOCK,
+                            (asked, queue) -> readClock(),
+                            call.withoutQuery().withoutBody())
+                    .map(answer -> ((Number) Objects.requireNonNull(answer.document())).longValue())
+                    .orElseGet(node.clock()::wallMillis);
+        } catch (HttpError | AmqpException e) { // The leader is down, or runs 0.5.0 or earlier.
+            return node.clock().wallMillis();
+        }
+    }
+
+    private Answer readClock() {
+        return Answer.of(node.clock().wallMillis());
     }
 
     /** Runs a request on the queue's leader. The result is empty while the leader is changing. */
@@ -232,6 +254,15 @@ final class LeaderRequests {
     /** A page of the messages of a queue that this node leads. */
     Browsed browse(QueueRecord queue, long position) {
         return ask(queue, (leader, loop, reply) -> leader.browse(loop, position, reply));
+    }
+
+    /** The expiry of a message that {@link #browse} has returned, by the corrected system clock. */
+    long correctedExpiry(QueueRecord queue, LogListener.Stored stored) {
+        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
+        if (leader == null) {
+            throw new LeaderChanging(queue);
+        }
+        return leader.correctedExpiry(stored);
     }
 
     /** The first message of a key in a queue that this node leads. */

@@ -137,10 +137,10 @@ final class PeekResources {
         return position;
     }
 
-    private static Map<String, @Nullable Object> document(QueueRecord queue, LogListener.Stored stored) {
+    private Map<String, @Nullable Object> document(QueueRecord queue, LogListener.Stored stored) {
         Map<String, @Nullable Object> map = document(queue, stored.message(), stored.position());
         if (queue.isHolding()) {
-            map.put("due_at", stored.expiresAtMillis());
+            map.put("due_at", leaders.correctedExpiry(queue, stored));
         }
         return map;
     }

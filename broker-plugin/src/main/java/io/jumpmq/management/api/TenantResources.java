@@ -92,7 +92,7 @@ final class TenantResources {
     private Answer pause(Call call) {
         Fields body = call.json().only("tenant", PauseResources.DURATION);
         long millis = PauseResources.durationMillis(body);
-        long until = millis == Long.MAX_VALUE ? millis : node.clock().wallMillis() + millis;
+        long until = millis == Long.MAX_VALUE ? millis : leaders.wallMillis(call) + millis;
         carryOut(
                 call,
                 List.of(new TenantOverride(
@@ -103,8 +103,7 @@ final class TenantResources {
     private Answer resume(Call call) {
         String tenant = TenantFields.required(call.json().only("tenant"));
         TenantSettings before = TenantOverride.requireTenants(QueueSelection.named(call));
-        boolean wasPaused =
-                before.rulesOf(tenant).pausedUntilMillis() > node.clock().wallMillis();
+        boolean wasPaused = before.rulesOf(tenant).pausedUntilMillis() > leaders.wallMillis(call);
         List<TenantOverride> resumed =
                 List.of(new TenantOverride(tenant, TenantOverride.Rule.PAUSE, TenantOverride.UNSET));
         if (node.broker().catalog().cluster().allKnow(ClusterRecord.DELIVERY_REQUESTS)) {
@@ -139,8 +138,7 @@ final class TenantResources {
             String tenant) {
 
         QueueRecord queue = QueueSelection.named(call);
-        Command command = new Command.OverrideTenants(
-                queue.vhost(), queue.name(), overrides, node.clock().wallMillis());
+        Command command = new Command.OverrideTenants(queue.vhost(), queue.name(), overrides, leaders.wallMillis(call));
         leaders.carryOut(
                 command, route, handler, call.withoutQuery().withoutBody().asking(Map.of("tenant", tenant)));
         call.awaitAllIfAsked(); // This comes last, or its 202 would hide a leader that is down.

@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.backlog.UnusedReason;
 import io.jumpmq.broker.queue.forward.ForwardReceipts;
 import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.Seeds;
@@ -33,7 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Applies random operations to the internal queue in which a delayed exchange keeps its messages, and compares it with
- * a sorted set. They include paging, slow loads, failed forwards, restarts and jumps of the system clock.
+ * a sorted set. They include paging, slow loads, failed forwards, and restarts.
  */
 class DelayStoryTest implements QueueOutput, DelayOutput {
     private record Pending(long dueMillis, int number) {}
@@ -95,7 +96,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     private final List<Sent> sent = new ArrayList<>();
 
     private long now = 1_000;
-    private long clockOffset = 1_700_000_000_000L;
+    private long clockOffset;
     private boolean hasCredit = true;
     private boolean hasMemory = true;
     private int published;
@@ -126,8 +127,6 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
                 default -> {
                     if (random.nextInt(20) == 0) {
                         restart();
-                    } else if (random.nextInt(10) == 0) {
-                        clockOffset += random.nextInt(-3_000, 3_000);
                     }
                 }
             }
@@ -149,11 +148,20 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     }
 
     @Test
-    void aMessageIsReleasedOnTimeAlthoughTheClockIsSetForward() {
+    void aStepOfTheClockShiftsOnlyTheMessagesOfEarlierLeaders() {
         publish(3_600_000);
-        clockOffset += 3_600_000;
-        advance(1_000);
-        assertThat(sent).hasSize(1);
+        clockOffset -= 3_600_000;
+        restart();
+        runFor(1);
+        publish(3_700_000);
+        queue.pageOut(0);
+
+        queue.followClock(clockOffset + 3_600_000, now);
+
+        runFor(3_600_000);
+        assertThat(undone).containsOnlyKeys(1);
+        runFor(100_001);
+        assertThat(undone).isEmpty();
     }
 
     @Test
@@ -240,7 +248,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     }
 
     private void publish(long delay) {
-        Pending pending = new Pending(wallMillis() + delay, published++);
+        Pending pending = new Pending(clockMillis() + delay, published++);
         undone.put(pending.number, pending);
         unreleased.add(pending);
         FieldTable headers =
@@ -312,7 +320,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
                 .mapToObj(destinations::get)
                 .toList();
         if (released.putIfAbsent(pending, released.size()) == null) {
-            assertThat(wallMillis()).isGreaterThan(pending.dueMillis);
+            assertThat(clockMillis()).isGreaterThan(pending.dueMillis);
             assertThat(pending).isEqualTo(unreleased.pollFirst());
             List<Destination> open = targets.stream()
                     .filter(target -> !target.recorded.contains(pending))
@@ -324,8 +332,13 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     }
 
     @Override
-    public long wallMillis() {
-        return now + clockOffset;
+    public long clockMillis() {
+        return now;
+    }
+
+    @Override
+    public StoredTimes storedTimes() {
+        return new StoredTimes(clockOffset, true);
     }
 
     @Override

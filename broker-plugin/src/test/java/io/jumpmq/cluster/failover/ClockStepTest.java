@@ -6,6 +6,8 @@ import static io.jumpmq.cluster.ThreeBrokers.THIRD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
@@ -24,6 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClockStepTest extends FailoverScenario {
     private static final long ERROR_MILLIS = 2 * 3_600_000;
     private static final int MILLIS = 60_000;
+    private static final String HOLDING = "amq.delayed.later";
+    private static final Map<String, Object> TENANTS = Map.of("x-elastic", true, "x-tenant-word", 1);
 
     private final boolean isCorrectedFirst;
 
@@ -101,6 +105,95 @@ class ClockStepTest extends FailoverScenario {
         });
 
         assertDeliveredAfterAMinute(connect().consume(Q, 0, true), 0);
+    }
+
+    @Test
+    void aTenantsPauseKeepsItsLength() {
+        failOverAfter(TENANTS, this::pauseTenant);
+
+        assertDeliveredAfterAMinute(connect().consume(Q, 1, true), 0);
+    }
+
+    @Test
+    void aTenantsPauseOutlivesTheStepOnTheSameLeader() {
+        cluster.declareQuorum(Q, TENANTS);
+        pauseTenant();
+        RecordingClient consumer = connect().consume(Q, 1, true);
+
+        cluster.node(LEADER).setSystemClock(isCorrectedFirst ? ERROR_MILLIS : -ERROR_MILLIS);
+
+        assertDeliveredAfterAMinute(consumer, 0);
+    }
+
+    private void pauseTenant() {
+        long now = cluster.node(LEADER).loops().get(0).wallMillis();
+        TenantOverride pause = new TenantOverride(Q, TenantOverride.Rule.PAUSE, Long.toString(now + MILLIS));
+        cluster.begin(new Command.OverrideTenants("/", Q, List.of(pause), now));
+        cluster.run(500);
+        fill(1);
+    }
+
+    @Test
+    void aDelayKeepsItsLength() {
+        declareDelayedExchange();
+        failOverAfter(Map.of(), this::publishDelayed);
+
+        assertDeliveredAfterAMinute(connect().consume(Q, 0, true), 0);
+    }
+
+    @Test
+    void aDelayOutlivesTheStepOnTheSameLeader() {
+        declareDelayedExchange();
+        cluster.declareQuorum(Q, Map.of());
+        publishDelayed();
+        cluster.node(LEADER).pageOut();
+        cluster.run(500);
+
+        cluster.node(LEADER).setSystemClock(isCorrectedFirst ? ERROR_MILLIS : -ERROR_MILLIS);
+
+        assertDeliveredAfterAMinute(connect().consume(Q, 0, true), 0);
+    }
+
+    @Test
+    void aDelayEndsOnTimeWhenTheClockOfALaterLeaderIsCorrected() {
+        correctClock();
+        declareDelayedExchange();
+        cluster.declareQuorum(Q, Map.of());
+        publishDelayed();
+        setOtherClocks(-ERROR_MILLIS);
+        cluster.crash(LEADER);
+        cluster.awaitFailover(HOLDING);
+        cluster.run(2_000);
+
+        setOtherClocks(ERROR_MILLIS);
+
+        assertDeliveredAfterAMinute(connect().consume(Q, 0, true), 0);
+    }
+
+    private void setOtherClocks(long millis) {
+        cluster.node(STABLE).setSystemClock(millis);
+        cluster.node(THIRD).setSystemClock(millis);
+        cluster.run(500);
+    }
+
+    private void declareDelayedExchange() {
+        FieldTable arguments = FieldTable.of(Map.of("x-delayed-type", "fanout"));
+        connect(LEADER)
+                .call(
+                        new Method.ExchangeDeclare(
+                                "later", "x-delayed-message", false, true, false, false, false, arguments),
+                        Method.ExchangeDeclareOk.class);
+        cluster.await(
+                "three replicas",
+                () -> cluster.queue(STABLE, HOLDING).replicas().inSync().size() == 3);
+        assertThat(cluster.isLedBy(HOLDING, LEADER)).isTrue();
+    }
+
+    private void publishDelayed() {
+        RecordingClient client = connect();
+        client.call(new Method.QueueBind(Q, "later", "", false, FieldTable.EMPTY), Method.QueueBindOk.class);
+        client.peer.publish(1, "later", "", MessageProperties.ofHeaders(FieldTable.of(Map.of("x-delay", MILLIS))), "m");
+        cluster.run(500);
     }
 
     @Test

@@ -6,10 +6,12 @@ import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Stamp;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -25,11 +27,15 @@ public final class DelayBacklog implements Backlog {
             Comparator.comparingLong(QueueEntry::expiresAtMillis).thenComparingLong(QueueEntry::position);
 
     private final DelayOutput delays;
+    private final StoredTimes times;
     private final Sum total;
     private final DelayPaging paging;
 
     private final TreeSet<QueueEntry> resident = new TreeSet<>(BY_DUE_TIME);
     private long residentBytes;
+
+    /** The {@link StoredTimes#offsetMillis} for which the due times in memory hold. */
+    private long offsetMillis;
 
     /**
      * Creates an empty backlog.
@@ -39,6 +45,8 @@ public final class DelayBacklog implements Backlog {
     public DelayBacklog(QueueStorage storage, DelayOutput delays, Sum total) {
         this.total = total;
         this.delays = delays;
+        this.times = storage.times();
+        this.offsetMillis = times.offsetMillis();
         this.paging = new DelayPaging(storage, total, this::keep);
     }
 
@@ -85,7 +93,7 @@ public final class DelayBacklog implements Backlog {
     @Override
     public QueueEntry newEntry(
             Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis) {
-        long dueMillis = delays.wallMillis() + Delay.millis(message) + 1; // Add 1, because the clock rounds down.
+        long dueMillis = delays.clockMillis() + Delay.millis(message) + 1; // Add 1, because the clock rounds down.
         return QueueEntry.of(message, position, dueMillis, 0, stamp);
     }
 
@@ -107,9 +115,22 @@ public final class DelayBacklog implements Backlog {
         return entry;
     }
 
+    /** Follows a step of the system clock, if there was one. */
+    void followClock() {
+        long stepMillis = times.offsetMillis() - offsetMillis;
+        if (stepMillis != 0) {
+            offsetMillis += stepMillis;
+            List<QueueEntry> entries = List.copyOf(resident);
+            resident.clear();
+            entries.forEach(entry -> times.applyStep(entry, stepMillis));
+            resident.addAll(entries);
+            paging.followStep(stepMillis);
+        }
+    }
+
     /** Loads paged-out messages that are due, unless a load is in flight. */
-    void load(long wallMillis, long keepBytes) {
-        paging.load(wallMillis, keepBytes);
+    void load(long clockMillis, long keepBytes) {
+        paging.load(clockMillis, keepBytes);
     }
 
     @Override

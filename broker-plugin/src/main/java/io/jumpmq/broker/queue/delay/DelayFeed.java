@@ -14,12 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Hands the messages of a {@link DelayBacklog} to {@link Forwarding} when they are due. */
 public final class DelayFeed implements Feed {
-    /**
-     * Timers do not follow changes of the system clock, so the feed reads the clock at least this often while messages
-     * are pending.
-     */
-    private static final long CLOCK_CHECK_MILLIS = 1_000;
-
     private final DelayBacklog pending;
     private final DelayOutput delays;
     private final QueueOutput output;
@@ -69,18 +63,18 @@ public final class DelayFeed implements Feed {
      * timer is needed.
      */
     private long releaseDue() {
-        long wallMillis = delays.wallMillis();
+        long clockMillis = delays.clockMillis();
         long dueMillis = pending.nextDueMillis();
-        for (; dueMillis <= wallMillis; dueMillis = pending.nextDueMillis()) {
+        for (; dueMillis <= clockMillis; dueMillis = pending.nextDueMillis()) {
             if (!delays.hasCredit()) {
                 return QueueEntry.NEVER;
             } else if (pending.head() == null) {
-                pending.load(wallMillis, output.keepBytes());
+                pending.load(clockMillis, output.keepBytes());
             } else {
                 forwarding.send(pending.take(), true);
             }
         }
-        return dueMillis == QueueEntry.NEVER ? dueMillis : Math.min(CLOCK_CHECK_MILLIS, dueMillis - wallMillis);
+        return dueMillis == QueueEntry.NEVER ? dueMillis : dueMillis - clockMillis;
     }
 
     @Override
@@ -88,10 +82,12 @@ public final class DelayFeed implements Feed {
         return limits;
     }
 
-    // A delayed exchange's internal queue has no policy and no consumers.
-
     @Override
-    public void adopt(QueueSettings settings, long nowMillis) {}
+    public void adopt(QueueSettings settings, long nowMillis) {
+        pending.followClock();
+    }
+
+    // A delayed exchange's internal queue has no policy and no consumers.
 
     @Override
     public void dropOverflow() {}

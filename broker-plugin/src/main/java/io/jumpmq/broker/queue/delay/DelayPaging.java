@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.delay;
 import io.jumpmq.broker.queue.backlog.Pager;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Priorities;
@@ -22,6 +23,7 @@ final class DelayPaging {
     private record Pending(long dueMillis, long position) {}
 
     private final Pager pager;
+    private final StoredTimes times;
     private final Consumer<QueueEntry> pagedIn;
     private final DueHeap heap = new DueHeap();
 
@@ -34,6 +36,7 @@ final class DelayPaging {
     /** @param total the totals of all pending messages */
     DelayPaging(QueueStorage storage, Sum total, Consumer<QueueEntry> pagedIn) {
         this.pager = new Pager(0, storage, total);
+        this.times = storage.times();
         this.pagedIn = pagedIn;
     }
 
@@ -64,6 +67,11 @@ final class DelayPaging {
         pager.pageOut(entry);
     }
 
+    void followStep(long stepMillis) {
+        heap.replaceDueTimes((position, dueMillis) -> times.afterStep(position, dueMillis, stepMillis));
+        loading.replaceAll(one -> new Pending(times.afterStep(one.position, one.dueMillis, stepMillis), one.position));
+    }
+
     void resume() {
         pager.resume();
     }
@@ -82,15 +90,15 @@ final class DelayPaging {
      * Loads the next messages that are due. The destination queues' flow control limits how many loaded messages can
      * pile up in memory.
      */
-    void load(long wallMillis, long keepBytes) {
+    void load(long clockMillis, long keepBytes) {
         int most = pager.messagesIn(keepBytes);
-        if (nextDueMillis() > wallMillis || !pager.reserve(most, pager.messageBytes())) {
+        if (nextDueMillis() > clockMillis || !pager.reserve(most, pager.messageBytes())) {
             return;
         }
         do {
             loading.add(new Pending(heap.firstDueMillis(), heap.firstPosition()));
             heap.removeFirst();
-        } while (loading.size() < most && !heap.isEmpty() && heap.firstDueMillis() <= wallMillis);
+        } while (loading.size() < most && !heap.isEmpty() && heap.firstDueMillis() <= clockMillis);
         pager.load(loading.stream().mapToLong(Pending::position).toArray());
     }
 
@@ -114,7 +122,7 @@ final class DelayPaging {
         for (LogListener.Stored stored : loaded.messages()) {
             reached = Math.max(reached, stored.position());
             if (stored.position() <= scanLast) {
-                heap.add(stored.expiresAtMillis(), stored.position());
+                heap.add(times.fromLog(stored.position(), stored.expiresAtMillis()), stored.position());
             }
         }
         for (LogListener.Unreadable unreadable : loaded.unreadable()) {

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.delay;
 
 import java.util.Arrays;
+import java.util.function.LongBinaryOperator;
 
 /**
  * A min-heap of messages by due time, then by position, in 16 bytes each. It grows and shrinks in chunks, so it is
@@ -75,6 +76,15 @@ public final class DueHeap {
         set(at, dueMillis, position);
         if (size < (chunkCount - 2) * CHUNK_ENTRIES) {
             chunks[--chunkCount] = NO_CHUNK;
+        }
+    }
+
+    /** Gives each message the due time that a function computes from its position and its present due time. */
+    void replaceDueTimes(LongBinaryOperator next) {
+        int count = size;
+        size = 0;
+        for (int at = 0; at < count; at++) { // An addition writes only at or before this index.
+            add(next.applyAsLong(position(at), dueMillis(at)), position(at));
         }
     }
 

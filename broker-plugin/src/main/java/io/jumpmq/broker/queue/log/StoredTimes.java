@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -21,8 +22,11 @@ public final class StoredTimes {
         static final int BYTES = 3 * Long.BYTES;
     }
 
-    private final boolean convertsExpiries;
-    private List<Correction> corrections = List.of();
+    private final boolean hasDueTimes;
+    private volatile List<Correction> corrections = List.of();
+
+    /** For each of the catalog's times that was set under this leader, the offset of that moment. */
+    private Map<Long, Long> catalogOffsets = Map.of();
 
     /** How far the system clock is ahead of the steady clock. */
     private long offsetMillis;
@@ -33,16 +37,21 @@ public final class StoredTimes {
     private long firstPosition;
     private boolean hasStoredTimes;
 
-    /** @param convertsExpiries false if the queue takes its expiry times from the system clock itself */
-    public StoredTimes(long offsetMillis, boolean convertsExpiries) {
+    /**
+     * Starts the conversions of a new leader.
+     *
+     * @param hasDueTimes whether the expiries are the due times of delayed messages. Those that earlier leaders have stored
+     *     follow the system clock, or a node that starts with a wrong clock would release them late
+     */
+    public StoredTimes(long offsetMillis, boolean hasDueTimes) {
         this.offsetMillis = offsetMillis;
         this.firstOffsetMillis = offsetMillis;
-        this.convertsExpiries = convertsExpiries;
+        this.hasDueTimes = hasDueTimes;
     }
 
     /** For a queue whose clocks agree when it starts. */
     public StoredTimes() {
-        this(0, true);
+        this(0, false);
     }
 
     public long offsetMillis() {
@@ -59,20 +68,21 @@ public final class StoredTimes {
 
     private long correctionAt(long position) {
         long millis = 0;
-        for (int i = 0; i < corrections.size(); i++) {
-            Correction correction = corrections.get(i);
+        List<Correction> all = corrections;
+        for (int i = 0; i < all.size(); i++) {
+            Correction correction = all.get(i);
             millis += position >= correction.first && position < correction.end ? correction.millis : 0;
         }
         return millis;
     }
 
     private long offsetAt(long position) {
-        return (position < firstPosition ? firstOffsetMillis : offsetMillis) - correctionAt(position);
+        return (position < firstPosition && !hasDueTimes ? firstOffsetMillis : offsetMillis) - correctionAt(position);
     }
 
     /** The entry as the log must store it; the same object unless its expiry differs. */
     QueueEntry toLog(QueueEntry entry) {
-        if (entry.expiresAtMillis() == QueueEntry.NEVER || !convertsExpiries) {
+        if (entry.expiresAtMillis() == QueueEntry.NEVER) {
             return entry;
         }
         hasStoredTimes = true;
@@ -82,9 +92,37 @@ public final class StoredTimes {
 
     /** Converts the expiry of an entry that was just loaded. */
     public void fromLog(QueueEntry entry) {
-        if (convertsExpiries) {
-            entry.setExpiry(shifted(entry.expiresAtMillis(), -offsetAt(entry.position())));
-        }
+        entry.setExpiry(fromLog(entry.position(), entry.expiresAtMillis()));
+    }
+
+    /** Converts the expiry that the log has at a position. */
+    public long fromLog(long position, long storedMillis) {
+        return shifted(storedMillis, -offsetAt(position));
+    }
+
+    /** The expiry that the log has at a position, by the corrected system clock. Any thread may call it. */
+    public long corrected(long position, long storedMillis) {
+        return shifted(storedMillis, correctionAt(position));
+    }
+
+    /** What a due time in memory becomes after a step of the system clock. Only those of earlier leaders change. */
+    public long afterStep(long position, long dueMillis, long stepMillis) {
+        return position < firstPosition ? shifted(dueMillis, -stepMillis) : dueMillis;
+    }
+
+    /** Applies {@link #afterStep} to an entry. */
+    public void applyStep(QueueEntry entry, long stepMillis) {
+        entry.setExpiry(afterStep(entry.position(), entry.expiresAtMillis(), stepMillis));
+    }
+
+    /** Converts a time of the catalog. One that was set under an earlier leader follows the system clock. */
+    public long fromCatalog(long storedMillis) {
+        return shifted(storedMillis, -catalogOffsets.getOrDefault(storedMillis, offsetMillis));
+    }
+
+    /** Takes the offset under which each of this leader's times in the catalog was set. */
+    public void setCatalogOffsets(Map<Long, Long> offsets) {
+        catalogOffsets = offsets;
     }
 
     /** The body of a state record as the log must store it. */

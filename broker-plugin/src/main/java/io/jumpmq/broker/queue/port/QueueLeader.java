@@ -74,6 +74,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** See {@code KeptDeadLetters}. Any thread may call it. */
     boolean keepsDeadLetters();
 
+    /** See {@code StoredTimes.corrected}. Any thread may call it. */
+    long correctedExpiry(LogListener.Stored stored);
+
     /** Null unless an operator has paused the queue. Any thread may call it. */
     @Nullable PausePeriod pausePeriod();
 

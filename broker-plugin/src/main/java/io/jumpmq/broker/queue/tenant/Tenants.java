@@ -76,7 +76,7 @@ public final class Tenants<T extends Tenant> {
     /** The catalog has the end of a pause by the system clock, and a tenant needs it by the queue's. */
     private TenantRules rulesOf(String tenant) {
         TenantRules rules = settings.rulesOf(tenant);
-        long untilMillis = StoredTimes.shifted(rules.pausedUntilMillis(), -times.offsetMillis());
+        long untilMillis = times.fromCatalog(rules.pausedUntilMillis());
         return untilMillis == rules.pausedUntilMillis()
                 ? rules
                 : new TenantRules(rules.weight(), rules.limits(), rules.maxLength(), untilMillis);
