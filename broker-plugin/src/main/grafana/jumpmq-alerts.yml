@@ -108,6 +108,15 @@ groups:
           problems: clock_differs
   - name: jumpmq-cluster
     rules:
+      - alert: JumpMqFormerNode
+        expr: jumpmq_problems{kind="former_node"} > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} refuses a node from before the cluster's recovery"
+          description: "That node may have messages that the cluster lacks. 'jumpmq problems' gives its address, and says how to get them."
+          problems: former_node
       - alert: JumpMqTargetDown
         # Matches JumpMQ in a job of any name, for a day after its last scrape.
         expr: up == 0 and on (job, instance) last_over_time(jumpmq_cluster_members[1d])

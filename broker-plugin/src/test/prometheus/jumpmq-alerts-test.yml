@@ -351,6 +351,18 @@ tests:
       - expr: *firing
         eval_time: 25m
         exp_samples: [{labels: '{alertname="JumpMqRequestsRefused"}', value: 1}]
+  - name: a former node is reported while it keeps connecting
+    interval: 1m
+    input_series:
+      - series: jumpmq_problems{job="mq", instance="n1", kind="former_node", severity="warning"}
+        values: 1x5 0x5
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: [{labels: '{alertname="JumpMqFormerNode"}', value: 1}]
+      - expr: *firing
+        eval_time: 8m
+        exp_samples: []
   - name: a stuck thread is still reported after its node has restarted
     interval: 1m
     input_series:

@@ -8,7 +8,6 @@ import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
-import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.cluster.link.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -150,16 +149,7 @@ final class ClusterCommands {
             console.print("Nothing was changed. Use --yes to remove the node and delete its queues.\n");
             return ExitCodes.NO;
         }
-        try {
-            client.delete(ManagementClient.path("cluster", "nodes", node));
-        } catch (ManagementException e) {
-            if (e.document().path("error").asText().equals("no_quorum")) {
-                console.print(
-                        "Removing a node needs a majority. If that is lost for good, see 'jumpmq store recover --help'.\n");
-            }
-            throw e;
-        }
-
+        client.delete(ManagementClient.path("cluster", "nodes", node));
         console.print("Node " + node + " was removed from the cluster.\n");
         return ExitCodes.OK;
     }

@@ -90,7 +90,8 @@ final class ClusterAdmin implements Cluster {
     public CompletableFuture<Void> forget(NodeId member) {
         if (!member.equals(self())) {
             return log.onLoop(() -> awaitLeader(status.abandon(member) ? ELECTION_MILLIS : 0)
-                    .thenCompose(unused -> log.commit(new Command.ForgetMember(member))));
+                    .thenCompose(unused ->
+                            log.commit(new Command.ForgetMember(member)).exceptionallyCompose(this::advised)));
         }
         String needed = Voting.whyNeeded(member, members());
         if (needed != null) {
@@ -104,6 +105,17 @@ final class ClusterAdmin implements Cluster {
                 leaving = null;
             }
         });
+    }
+
+    /** An operator who forgets a node does not expect it back, so waiting will not restore the majority. */
+    private CompletableFuture<Void> advised(Throwable failure) {
+        return CompletableFuture.failedFuture(
+                failure instanceof NoQuorumException refusal && !hasQuorum()
+                        ? refusal.advising(
+                                "removing a node needs a majority, so start the missing nodes. If they are lost for"
+                                        + " good, stop the remaining ones, and run"
+                                        + " 'jumpmq store recover' on the data directory of one")
+                        : failure);
     }
 
     /** Completes when the catalog has a leader, or at the timeout. */
@@ -142,6 +154,11 @@ final class ClusterAdmin implements Cluster {
     @Override
     public long ignoredExtensions() {
         return wiring.links().ignored();
+    }
+
+    @Override
+    public @Nullable String formerNodeHost() {
+        return wiring.links().formerNodeHost();
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.Lineage;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.cluster.control.Controller;
@@ -199,7 +200,7 @@ public final class ClusterNode {
 
     /** Founds a cluster with this node as its first member, and with this node's catalog. */
     public void found(RaftStore store) throws IOException {
-        UUID cluster = new UUID(wiring.random.nextLong(), wiring.random.nextLong());
+        UUID cluster = Lineage.foundedBy(self, new UUID(wiring.random.nextLong(), wiring.random.nextLong()));
         goOn(store, Founding.found(store, cluster, wiring.self, log.catalog().snapshot()));
         LOG.info("Founded a new cluster with id {}", cluster);
     }

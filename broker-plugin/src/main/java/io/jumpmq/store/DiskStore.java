@@ -23,6 +23,7 @@ import io.jumpmq.store.messages.MessageSegments.Commit;
 import io.jumpmq.store.messages.SegmentFiles;
 import io.jumpmq.store.messages.SlotReader;
 import io.jumpmq.store.raft.DiskRaftStore;
+import io.jumpmq.store.raft.PendingStart;
 import io.jumpmq.store.raft.RaftDirectory;
 import io.jumpmq.store.writer.DiskMessageStore;
 import io.jumpmq.store.writer.Parking;
@@ -230,6 +231,12 @@ public final class DiskStore {
     /** See {@link RaftDirectory#isBackupForItsAddress}. */
     public boolean isBackupForItsAddress() throws IOException {
         return raft.isBackupForItsAddress();
+    }
+
+    /** Notes that the cluster has yet to admit this start. Call this at most once, after {@link #start}. */
+    public PendingStart awaitAdmission() throws IOException {
+        Incarnation last = found.catalog().incarnation();
+        return raft.beginStart(last == null ? 0 : last.number());
     }
 
     /** Opens the Raft log. Call this at most once, after {@link #start}. */

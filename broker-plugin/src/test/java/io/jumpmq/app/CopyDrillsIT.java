@@ -51,29 +51,48 @@ class CopyDrillsIT extends DrillScenario {
         finish(nodes.get(0));
     }
 
-    @Drill(refusals = "runs on a copy of")
-    @Tag("sweep")
-    void theOriginalTakesItsPlaceBackFromAnUnmarkedCopy() throws Exception {
+    private void stopAndCopy() throws Exception {
         original.stop();
-        assertThat(new ProcessBuilder(
-                                "cp",
-                                "-a",
-                                original.directory().toString(),
-                                copy.directory().toString())
-                        .start()
-                        .waitFor())
-                .isZero();
-        publish(original.start().awaitReady(), 30, 10);
-        awaitRefusal(copy.start(), "runs on a copy of");
-        original.stop();
-        copy.start().awaitReady();
+        Process cp = new ProcessBuilder(
+                        "cp",
+                        "-a",
+                        original.directory().toString(),
+                        copy.directory().toString())
+                .start();
+        assertThat(cp.waitFor()).isZero();
+    }
 
-        String refusal = awaitRefusal(original.start(), "runs on a copy of");
-        assertThat(refusal).contains("stop the other process").doesNotContain("empty");
-        copy.stop();
-        paste(quoted(refusal, "store mark-restored"));
+    @Drill(refusals = "is outdated")
+    @Tag("slow")
+    void anOlderUnmarkedCopyLeavesTheOriginalItsPlace() throws Exception {
+        stopAndCopy();
+        publish(original.start().awaitReady(), 30, 10);
+        original.stop();
+
+        assertThat(awaitRefusal(copy.start(), "is outdated")).contains("Start the node on that one");
 
         jobs.work(original.start().awaitReady(), Q);
+        finish(original);
+    }
+
+    @Drill(refusals = {"runs on a copy of", "is outdated"})
+    @Tag("sweep")
+    void theOriginalTakesItsPlaceBackFromAnUnmarkedCopy() throws Exception {
+        stopAndCopy();
+        publish(copy.start().awaitReady(), 30, 10);
+
+        assertThat(awaitRefusal(original.start(), "runs on a copy of"))
+                .contains("stop the other process", "may hold confirmed messages")
+                .doesNotContain("empty");
+        copy.stop();
+        awaitRefusal(original.start(), "is outdated");
+        String refusal = awaitRefusal(original.start(), "is outdated");
+        assertThat(refusal).contains("may hold confirmed messages");
+        paste(quoted(refusal, "store mark-restored"));
+        jobs.work(original.start().awaitReady(), Q);
+        paste("jumpmq store recover " + copy.directory());
+        jobs.work(copy.startAlone().awaitReady(), Q);
+
         finish(original);
     }
 }

@@ -1,11 +1,13 @@
 package io.jumpmq.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.cli.CommandLineRun;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,6 +58,25 @@ class LostMajorityIT {
     }
 
     @Test
+    void aRehearsalAtTheAddressOfAStoppedNodeLeavesTheMajorityInService() throws Exception {
+        NodeProcess.startThree(folder, nodes);
+        NodeProcess rehearsal = nodes.get(2);
+        declare(nodes.get(0));
+        awaitReplicas(nodes.get(0));
+        rehearsal.stop();
+        CommandLineRun.of("store", "recover", rehearsal.directory().toString(), "--yes");
+        Ledger ledger = new Ledger(nodes.get(0), "ring");
+
+        rehearsal.start().awaitReady();
+
+        NodeProcess.await("a refusal", () -> nodes.get(0).log().contains("Unless that was a rehearsal"));
+        ledger.awaitConfirms();
+        ledger.stop();
+        Ledger.check(List.of(ledger), nodes.get(1), REPLICATED);
+        assertThat(nodes.get(0).log() + nodes.get(1).log()).doesNotContain("Out of service");
+    }
+
+    @Test
     void theLastNodeContinuesAndGrowsBackIntoACluster() throws Exception {
         NodeProcess.startThree(folder, nodes);
         NodeProcess lost = nodes.get(0);
@@ -72,8 +93,9 @@ class LostMajorityIT {
         NodeProcess.await(
                 "the advice", () -> survivor.get("problems").toString().contains("'jumpmq store recover'"));
         assertThat(CommandLineRun.of("cluster", "forget", "n1", "--yes", "--uri", survivor.uri())
-                        .out())
-                .contains("jumpmq store recover");
+                        .err())
+                .contains("jumpmq store recover")
+                .doesNotContain("try again");
         survivor.stop();
         String directory = survivor.directory().toString();
         assertThat(CommandLineRun.of("store", "recover", directory).out())
@@ -103,8 +125,14 @@ class LostMajorityIT {
                 .isEqualTo(ring);
         assertThat(survivor.get("queues/%2F/classic").path("state").asText()).isEqualTo("running");
 
-        lost.start();
-        NodeProcess.await("the former member is refused", () -> lost.log().contains("jumpmq store recover"));
+        lost.start().awaitReady();
+        assertThatThrownBy(lost::connect).as("a client of the former member").isInstanceOf(IOException.class);
+        String message =
+                "{\"routing_key\":\"classic\",\"payload\":\"\",\"payload_encoding\":\"string\",\"properties\":{}}";
+        assertThat(lost.status("POST", "exchanges/%2F/amq.default/publish", message))
+                .isEqualTo(503);
+        assertThat(lost.get("problems").toString()).contains("has replaced this node's", "jumpmq store recover");
+        assertThat(survivor.get("problems").toString()).contains("former_node");
         lost.kill();
         assertThat(CommandLineRun.of("store", "recover", lost.directory().toString())
                         .out())

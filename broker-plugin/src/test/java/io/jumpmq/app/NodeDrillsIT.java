@@ -215,10 +215,11 @@ class NodeDrillsIT extends DrillScenario {
 
         Row row = awaitRow(node, CERTIFICATE_EXPIRING).advises("Replace the file", "without a restart");
         assertThat(row.cause()).contains("node.crt expires at");
-        assertThat(row.paste()).contains("n1");
+        assertThat(pasteAny(row.command()).out()).contains("protocol: clustering", "node.crt");
         openssl.concatenate("node.crt", "renewed.crt");
         jobs.work(node, Q);
 
         finish(node);
+        assertThat(row.paste()).contains("No certificates are expiring");
     }
 }

@@ -12,6 +12,7 @@ import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.Lineage;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.cluster.EngineCodec;
@@ -327,6 +328,10 @@ class ClusterDirectoryTest {
     void aRecoveryThatIsInterruptedAtAnyStepHasTheSameResultWhenItIsRunAgain() throws IOException {
         StoreDisks found = follower(7, 7);
         NodeId before = IncarnationFile.read(found.catalog()).node();
+        UUID former;
+        try (StoreInspection store = StoreInspection.open(() -> {}, killed(found))) {
+            former = store.planRecovery().orElseThrow().cluster();
+        }
         StoreDisks inOneGo = killed(found);
         recover(inOneGo);
         for (String directory : List.of(StoreDisks.CATALOG, StoreDisks.MESSAGES, StoreDisks.CONSENSUS)) {
@@ -348,6 +353,9 @@ class ClusterDirectoryTest {
 
                 assertThat(check(left)).as(step).isEmpty();
                 assertThat(IncarnationFile.read(left.catalog()).node()).as(step).isNotEqualTo(before);
+                UUID founded =
+                        Lineage.foundedBy(IncarnationFile.read(left.catalog()).node(), new UUID(1, 1));
+                assertThat(Lineage.hasReplaced(founded, former)).as(step).isTrue();
                 assertThat(catalog(left)).as(step).containsExactlyInAnyOrderElementsOf(catalog(inOneGo));
                 assertThat(live(left)).as(step).isEqualTo(live(inOneGo)).containsKey(7L);
             }

@@ -4,6 +4,7 @@ import io.jumpmq.app.startup.BlockingCall;
 import io.jumpmq.app.startup.StartReport;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.log.CatalogBarrier;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.cluster.Cluster;
@@ -28,12 +29,15 @@ import io.jumpmq.cluster.router.RouterHost;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.store.DiskStore;
 import io.jumpmq.store.raft.DiskRaftStore;
+import io.jumpmq.store.raft.PendingStart;
 import io.jumpmq.transport.EventLoops;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -66,6 +70,10 @@ public final class ClusterMembership implements Membership {
      */
     private static final long DRAIN_MILLIS = 10_000;
 
+    private static final String REPLACED =
+            "a recovered cluster has replaced this node's. To get its messages, stop it, run"
+                    + " 'jumpmq store recover' on its data directory, and start it without the cluster options";
+
     private final ClusterSettings settings;
     private final CompletableFuture<?> givenUp;
     private final Loop catalogLoop;
@@ -78,6 +86,7 @@ public final class ClusterMembership implements Membership {
     private final ClusterNode node;
     private final ClusterQueues queues;
     private final Rediscovery rediscovery;
+    private final CompletableFuture<Instant> outdated = new CompletableFuture<>();
     private final CompletableFuture<@Nullable Void> begun = new CompletableFuture<>();
     private final CompletableFuture<@Nullable Void> caughtUp = new CompletableFuture<>();
     private volatile boolean closed;
@@ -188,6 +197,7 @@ public final class ClusterMembership implements Membership {
     @Override
     public void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
             throws IOException {
+        PendingStart start = store.awaitAdmission();
         broker.commands().replicateQueues(settings.replication().groupSize());
         queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
         WarmUp.run();
@@ -219,10 +229,10 @@ public final class ClusterMembership implements Membership {
                 formation.join(node::meet);
             }
             report.at("waiting for the other cluster nodes");
-            release(broker, isKnown ? PATIENCE_MILLIS : Long.MAX_VALUE);
+            release(broker, start, isKnown ? PATIENCE_MILLIS : Long.MAX_VALUE);
         } else if (formation.isToFound()) {
             found(opened.store());
-            release(broker, Long.MAX_VALUE);
+            release(broker, start, Long.MAX_VALUE);
             formation.requireWanted();
             if (!broker.catalog().globalParameters().containsKey(Node.CLUSTER_NAME)) {
                 broker.commands()
@@ -236,7 +246,7 @@ public final class ClusterMembership implements Membership {
             }
             formation.join((host, port) -> node.join(host, port, opened.store()));
             report.at("catching up with the cluster's log");
-            release(broker, Long.MAX_VALUE);
+            release(broker, start, Long.MAX_VALUE);
         }
         formation.requireWanted();
         serveRouters(broker);
@@ -290,6 +300,7 @@ public final class ClusterMembership implements Membership {
     private void whenExcludedFor(Consumer<ExcludedException> listener) {
         node.forgotten().thenRun(() -> listener.accept(ExcludedException.forgotten(directory.toString())));
         links.isCopy().thenRun(() -> listener.accept(ExcludedException.copy(directory.toString())));
+        outdated.thenAccept(started -> listener.accept(ExcludedException.outdated(directory.toString(), started)));
     }
 
     @Override
@@ -299,7 +310,9 @@ public final class ClusterMembership implements Membership {
 
     @Override
     public Fitness fitness() {
-        return node.fitness();
+        Fitness fitness = node.fitness();
+        boolean isReplaced = links.succession().isReplaced(node.admin().hasQuorum()) && node.isInMinority();
+        return isReplaced ? new Fitness(REPLACED, fitness.mayHaveLostClaims()) : fitness;
     }
 
     @Override
@@ -323,11 +336,11 @@ public final class ClusterMembership implements Membership {
      * caught up with that log.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The waiting thread receives the outcome.
-    private void release(Broker broker, long patienceMillis) throws IOException {
+    private void release(Broker broker, PendingStart start, long patienceMillis) throws IOException {
         CompletableFuture<?> released = new CompletableFuture<>();
         whenExcludedFor(released::completeExceptionally);
         givenUp.thenRun(() -> released.complete(null));
-        release(broker, released);
+        release(broker, start, released);
         try {
             while (!isWithin(patienceMillis, released)) {
                 if (!links.isTakenForCopy()) {
@@ -356,16 +369,43 @@ public final class ClusterMembership implements Membership {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // A failure is retried.
-    private void release(Broker broker, CompletableFuture<?> released) {
-        node.recordStart(broker, store.messages()).whenComplete((unused, failure) -> {
-            if (failure == null) {
-                caughtUp.complete(null);
-                released.complete(null);
-            } else if (!closed) {
-                catalogLoop.submit(
-                        (Broker again) -> catalogLoop.schedule(() -> release(again, released), PAUSE_MILLIS), broker);
-            }
-        });
+    private void release(Broker broker, PendingStart start, CompletableFuture<?> released) {
+        requireNewestDirectory(broker, start)
+                .thenCompose(unused -> node.recordStart(broker, store.messages()))
+                .whenComplete((unused, failure) -> {
+                    if (failure == null) {
+                        caughtUp.complete(null);
+                        released.complete(null);
+                    } else if (!closed) {
+                        catalogLoop.submit(
+                                (Broker again) ->
+                                        catalogLoop.schedule(() -> release(again, start, released), PAUSE_MILLIS),
+                                broker);
+                    }
+                });
+    }
+
+    /**
+     * Fails if the node has run on another directory since it last ran on this one, unless an operator has marked this one as
+     * restored. It also fails if it must be retried.
+     */
+    private CompletableFuture<?> requireNewestDirectory(Broker broker, PendingStart start) {
+        if (!start.isSet()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return CatalogBarrier.catchUp(broker.commands())
+                .thenCompose(unused ->
+                        broker.commands().look(catalog -> Optional.ofNullable(catalog.incarnation(self.id()))))
+                .thenAccept(recorded -> {
+                    // The only member has its own log, which includes its starts as a standalone node.
+                    if (broker.catalog().cluster().size() > 1
+                            && recorded.filter(start::isOutdatedBy).isPresent()) {
+                        outdated.complete(
+                                Instant.ofEpochSecond(recorded.orElseThrow().number()));
+                        throw new IllegalStateException("the data directory is outdated");
+                    }
+                    start.admit();
+                });
     }
 
     /** Leaves the cluster cleanly: other nodes take over at once whatever this node leads. */

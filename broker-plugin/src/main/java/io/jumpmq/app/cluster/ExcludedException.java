@@ -3,6 +3,7 @@ package io.jumpmq.app.cluster;
 import io.jumpmq.broker.cluster.Member;
 import java.io.IOException;
 import java.io.Serial;
+import java.time.Instant;
 
 /**
  * This node has been excluded from its cluster. It must stop, or its clients would see outdated state and lose what
@@ -29,7 +30,19 @@ public final class ExcludedException extends IOException {
                         + " the other's data directory. If " + directory + " is the copy, " + standalone(directory)
                         + ". If it is the original, stop the other process, run 'jumpmq store mark-restored "
                         + directory
-                        + "', and start this node again");
+                        + "', and start this node again. " + keepOther());
+    }
+
+    static ExcludedException outdated(String directory, Instant started) {
+        return new ExcludedException(directory
+                + " is outdated: this node has since run on another data directory, which it"
+                + " started at " + started + ". Start the node on that one. To continue on this one instead, run"
+                + " 'jumpmq store mark-restored " + directory + "', and start it again. " + keepOther());
+    }
+
+    private static String keepOther() {
+        return "Keep the other directory, because it may hold confirmed messages that this one lacks: to get them, run"
+                + " 'jumpmq store recover' on it, and start it without the cluster options";
     }
 
     static ExcludedException backupElsewhere(String directory, Member original, Member self) {

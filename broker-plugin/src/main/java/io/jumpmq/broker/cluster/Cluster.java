@@ -4,6 +4,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** The nodes that share one catalog, as operators see and change them. Thread-safe. */
 public interface Cluster {
@@ -47,6 +48,11 @@ public interface Cluster {
      * them.
      */
     long ignoredExtensions();
+
+    /** From where a node of a cluster that this one has replaced keeps connecting to this node; null if none does. */
+    default @Nullable String formerNodeHost() {
+        return null;
+    }
 
     /** Makes another voter the catalog's leader. */
     CompletableFuture<Void> transferLeadership(NodeId member);

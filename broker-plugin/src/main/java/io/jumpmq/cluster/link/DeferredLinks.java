@@ -3,6 +3,7 @@ package io.jumpmq.cluster.link;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@link Links} that open no connection until this node knows the addresses of the other members. Otherwise the members
@@ -33,5 +34,10 @@ public record DeferredLinks(Links links, CompletionStage<?> begun) implements Li
     @Override
     public long ignored() {
         return links.ignored();
+    }
+
+    @Override
+    public @Nullable String formerNodeHost() {
+        return links.formerNodeHost();
     }
 }

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.link;
 
+import io.jumpmq.broker.node.Lineage;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Links.Service;
 import io.netty.buffer.ByteBuf;
@@ -9,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -124,8 +126,17 @@ final class Handshake {
                                     + self.node()
                                     + ": one runs on a copy of the other's data directory. Stop the copy");
         }
-        boolean isJoining = self.cluster() == null || peer.cluster() == null;
-        if (isJoining ? service != Service.MEMBERS : !Objects.equals(peer.cluster(), self.cluster())) {
+        UUID own = self.cluster();
+        UUID its = peer.cluster();
+        if (own != null && its != null && Lineage.hasReplaced(own, its)) {
+            throw new LinkException(
+                    Refusal.REPLACED,
+                    "node " + self + " belongs to a cluster that was recovered from the cluster of node " + peer
+                            + ". Unless that was a rehearsal, stop '" + peer.name()
+                            + "'; 'jumpmq store recover' on its data directory gives access to its messages");
+        }
+        boolean isJoining = own == null || its == null;
+        if (isJoining ? service != Service.MEMBERS : !Objects.equals(its, own)) {
             throw new LinkException(
                     isJoining ? Refusal.NOT_SERVED : Refusal.OTHER_CLUSTER,
                     "node " + self + " belongs to " + clusterOf(self) + ", node " + peer + " to " + clusterOf(peer)

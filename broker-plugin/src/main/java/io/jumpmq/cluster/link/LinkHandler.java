@@ -396,6 +396,10 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
                 links.suspicion().refused(loop.nowMillis());
             } else if (!isPeers && reason.refusal() == Refusal.INCOMPATIBLE_VERSION) {
                 links.noteIncompatible(reason.reason());
+            } else if (isPeers && reason.refusal() == Refusal.REPLACED) {
+                links.succession().refusedBySuccessor();
+            } else if (reason.refusal() == Refusal.REPLACED) {
+                links.succession().refusedFormer(where, loop.nowMillis());
             }
         }
         if (caller != null) {

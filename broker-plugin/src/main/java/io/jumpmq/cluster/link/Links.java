@@ -2,6 +2,7 @@ package io.jumpmq.cluster.link;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The connections to other nodes. A lane is an ordered stream of messages between a loop here and a loop there. When
@@ -49,6 +50,11 @@ public interface Links {
 
     /** How many received frames and extensions were ignored because only later versions know them. */
     long ignored();
+
+    /** From where a node of a cluster that this one has replaced keeps connecting; null if none does. */
+    default @Nullable String formerNodeHost() {
+        return null;
+    }
 
     /**
      * The purposes of lanes. Each purpose has connections of its own, so that its traffic does not delay that of the

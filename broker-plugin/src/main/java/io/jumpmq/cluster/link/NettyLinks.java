@@ -58,6 +58,7 @@ public final class NettyLinks implements Links, AutoCloseable {
     private final LivePeers peers = new LivePeers(this::linked);
     private final LinkLog log = new LinkLog();
     private final CopySuspicion suspicion = new CopySuspicion();
+    private final Succession succession = new Succession();
     private final AtomicLong ignored = new AtomicLong();
     private final Map<Service, LaneAcceptor> acceptors = new ConcurrentHashMap<>();
     private final Map<Route, Outgoing> outgoing = new ConcurrentHashMap<>();
@@ -270,6 +271,15 @@ public final class NettyLinks implements Links, AutoCloseable {
     /** Completes if this process runs on a copy of a live node's data directory. It must then stop. */
     public CompletableFuture<Void> isCopy() {
         return suspicion.proven();
+    }
+
+    public Succession succession() {
+        return succession;
+    }
+
+    @Override
+    public @Nullable String formerNodeHost() {
+        return succession.formerHost(sockets.loops().get(0).nowMillis());
     }
 
     @Override

@@ -35,7 +35,9 @@ enum Refusal {
      */
     NOT_SERVED(13),
     /** One end does not trust the other's certificate, or their TLS settings are incompatible. */
-    TLS_FAILED(14);
+    TLS_FAILED(14),
+    /** The refusing node's cluster has replaced that of its peer, after {@code jumpmq store recover}. */
+    REPLACED(15);
 
     private static final Refusal[] ALL = values();
 

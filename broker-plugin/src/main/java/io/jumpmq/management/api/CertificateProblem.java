@@ -77,6 +77,9 @@ final class CertificateProblem {
                 + (severity == Severity.CRITICAL ? " expired at " : " expires at ") + found.end() + ".";
         return new Problem("node", null, node)
                 .is(ProblemKind.CERTIFICATE_EXPIRING, severity, null, cause)
-                .next("Replace the file with a renewed one. The node loads it without a restart.", "jumpmq ctl status");
+                .next(
+                        "Replace the file with a renewed one. The node loads it without a restart. On that node, this"
+                                + " command lists the files that still need it.",
+                        "jumpmq ctl check_certificate_expiration --within " + SOON.toDays() + " --unit days");
     }
 }

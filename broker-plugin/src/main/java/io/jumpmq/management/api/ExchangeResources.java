@@ -169,6 +169,9 @@ final class ExchangeResources {
     }
 
     private Answer publish(Call call) {
+        if (node.availability().hasFault()) {
+            throw new HttpError(503, "out_of_service", node.whyNotServing());
+        }
         VirtualHost vhost = call.vhost();
         String name = named(call.at("name"));
         Fields fields = call.json();

@@ -32,6 +32,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -190,13 +191,25 @@ final class HealthResources {
     private Answer certificates(Call call) {
         List<Map<String, @Nullable Object>> expiring = new CertificateExpiration(
                         node.name(), call.at("within"), call.at("unit"), Instant.now())
-                .among(node.listeners().get());
+                .among(Stream.concat(node.listeners().get().stream(), clusterListener())
+                        .toList());
         if (expiring.isEmpty()) {
             return Answer.of(ok());
         }
         Map<String, Object> map = failed("Certificates expiring");
         map.put("expired", expiring);
         return Answer.unhealthy(map);
+    }
+
+    /** The listener for other nodes, if it has certificates. */
+    private Stream<Node.Listener> clusterListener() {
+        List<Node.Certificates> files = node.linkCertificates().get();
+        return node.cluster().members().stream()
+                .map(MemberState::member)
+                .filter(member ->
+                        !files.isEmpty() && member.id().equals(node.cluster().self()))
+                .map(self -> new Node.Listener(
+                        "clustering", self.host(), self.port(), files.get(0), files.size() > 1 ? files.get(1) : null));
     }
 
     private Answer port(Call call) {

@@ -30,6 +30,7 @@ final class NodeProblems {
         List<Map<String, @Nullable Object>> rows = new ArrayList<>();
         addOutOfService(rows, outOfServiceMillis);
         addConnectionLimit(rows);
+        addFormerNode(rows);
         CertificateProblem.of(node).ifPresent(rows::add);
         return rows;
     }
@@ -62,6 +63,22 @@ final class NodeProblems {
                     .next(
                             "Stop the application that leaks connections. If all are needed, raise " + raise + ".",
                             "jumpmq ctl list_connections user vhost peer_host connected_at"));
+        }
+    }
+
+    private void addFormerNode(List<Map<String, @Nullable Object>> rows) {
+        String host = node.cluster().formerNodeHost();
+        if (host != null) {
+            rows.add(new Problem("node", null, node.name())
+                    .is(
+                            ProblemKind.FORMER_NODE,
+                            null,
+                            "It refuses a node at " + host + " of the cluster from which this one was recovered."
+                                    + " That node may have messages that this cluster lacks.")
+                    .next(
+                            "Stop that node, run 'jumpmq store recover' on its data directory, start it without the"
+                                    + " cluster options, and consume or shovel its messages.",
+                            CLUSTER_STATUS));
         }
     }
 

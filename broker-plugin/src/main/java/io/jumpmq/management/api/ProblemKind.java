@@ -17,6 +17,7 @@ public enum ProblemKind {
     MEMORY_ALARM(Severity.CRITICAL),
     DISK_ALARM(Severity.CRITICAL),
     DISK_LOW(Severity.WARNING),
+    FORMER_NODE(Severity.WARNING),
     CLOCK_DIFFERS(Severity.WARNING),
     CERTIFICATE_EXPIRING(Severity.INFO, Severity.CRITICAL),
     QUEUES_DOWN(Severity.CRITICAL),

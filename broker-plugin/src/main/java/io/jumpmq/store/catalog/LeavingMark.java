@@ -2,9 +2,11 @@ package io.jumpmq.store.catalog;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.MarkFile;
 import java.io.IOException;
+import java.util.UUID;
 
 /**
  * A marker file that says that a store repair has begun to turn a cluster member into a standalone node. That repair
@@ -23,9 +25,21 @@ public final class LeavingMark extends MarkFile {
      * Sets the mark durably.
      *
      * @param advice one line for the operator, from facts that the repair is about to erase
+     * @param identity the one that the node gets
      */
-    public static void set(Disk disk, String advice) throws IOException {
-        disk.replace(NAME, content(advice + "\nThe repair of this directory is not finished."));
+    public static void set(Disk disk, String advice, NodeId identity) throws IOException {
+        disk.replace(NAME, content(advice + "\n" + identity + "\nThe repair of this directory is not finished."));
+    }
+
+    /** The new identity in a mark that is set; a random one if the mark is from 0.5.0 or earlier. */
+    public static NodeId identity(Disk disk) throws IOException {
+        return US_ASCII.decode(disk.read(NAME))
+                .toString()
+                .lines()
+                .filter(line -> line.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"))
+                .map(line -> new NodeId(UUID.fromString(line)))
+                .findFirst()
+                .orElseGet(NodeId::random);
     }
 
     /** The advice of a mark that is set. */

@@ -34,6 +34,11 @@ public final class RaftDirectory {
         return opened;
     }
 
+    /** Sets the mark of a {@link PendingStart}, given the number of the previous start. */
+    public PendingStart beginStart(long previous) throws IOException {
+        return new PendingStart(disk, previous);
+    }
+
     /** Whether the directory is a backup that no operator has allowed to run at another address. */
     public boolean isBackupForItsAddress() throws IOException {
         return new RestoreMark(disk).isSet() && !new NewAddressMark(disk).isSet();

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.Lineage;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.store.StoreDisks;
 import io.jumpmq.store.StoreRecovery;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,7 +80,7 @@ final class StoreRepair {
                     Effect.HARMLESS));
         }
         if (isMember && !isLeaving) {
-            LeavingMark.set(disks.catalog(), adviceAfterLeaving());
+            LeavingMark.set(disks.catalog(), adviceAfterLeaving(), NodeId.random());
         }
         messages(segments);
         return isMember
@@ -108,9 +110,20 @@ final class StoreRepair {
         LeavingMark.set(
                 disks.catalog(),
                 "Start this node first and without --join or cluster_formation settings: it founds a new cluster. Then start new nodes with empty"
-                        + " data directories and --join; quorum queues get new replicas by themselves.");
+                        + " data directories and --join; quorum queues get new replicas by themselves."
+                        + " If you only want its messages, start it without the cluster options instead.",
+                recoveredIdentity());
         messages(ofSegments(findings));
         return catalogAlone();
+    }
+
+    /** An interrupted recovery may have erased the cluster's id, but has left the identity in its mark. */
+    private NodeId recoveredIdentity() throws IOException {
+        UUID cluster = plan().cluster();
+        if (cluster != null) {
+            return Lineage.recoveredFrom(cluster);
+        }
+        return new LeavingMark(disks.catalog()).isSet() ? LeavingMark.identity(disks.catalog()) : NodeId.random();
     }
 
     /**
@@ -253,7 +266,7 @@ final class StoreRepair {
                         .filter(recorded -> !isOfCluster(recorded.change()))
                         .map(recorded -> atHome(recorded, before))
                         .toList(),
-                Incarnation.ofNewNode()));
+                new Incarnation(LeavingMark.identity(disks.catalog()), 1)));
         for (String name : disks.consensus().list()) {
             if (!name.contains(Disk.DAMAGED_SUFFIX)) {
                 keep(disks.consensus(), name);

@@ -3,6 +3,7 @@ package io.jumpmq.cluster.link;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.Lineage;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Links.Service;
 import io.netty.buffer.ByteBuf;
@@ -103,6 +104,24 @@ class HandshakeTest {
     void anotherClusterIsRefused() {
         talk(with(in(new UUID(8, 8), ONE)), with(TWO), Service.CONSENSUS, TWO.node());
         expectRefusal(Refusal.OTHER_CLUSTER, "to cluster 00000000-0000-0008-0000-000000000008");
+    }
+
+    private static UUID recoveredFrom(UUID cluster) {
+        return Lineage.foundedBy(Lineage.recoveredFrom(cluster), new UUID(9, 9));
+    }
+
+    @Test
+    void aNodeFromBeforeTwoRecoveriesIsToldThatItsClusterWasReplaced() {
+        UUID former = new UUID(8, 8);
+        talk(with(in(former, ONE)), with(in(recoveredFrom(recoveredFrom(former)), TWO)), Service.CONSENSUS, null);
+        expectRefusal(Refusal.REPLACED, "jumpmq store recover");
+    }
+
+    @Test
+    void aFormerClusterDoesNotReplaceItsSuccessor() {
+        UUID former = new UUID(8, 8);
+        talk(with(in(recoveredFrom(former), ONE)), with(in(former, TWO)), Service.CONSENSUS, null);
+        expectRefusal(Refusal.OTHER_CLUSTER, "never merge");
     }
 
     @Test

@@ -7,7 +7,19 @@ import io.jumpmq.value.ReplyCode;
 public final class NoQuorumException extends AmqpException {
     private static final long serialVersionUID = 1L;
 
+    private final String why;
+
     public NoQuorumException(String why) {
-        super(ReplyCode.PRECONDITION_FAILED, "cluster metadata cannot be changed now: " + why + "; try again later");
+        this(why, "try again later");
+    }
+
+    private NoQuorumException(String why, String advice) {
+        super(ReplyCode.PRECONDITION_FAILED, "cluster metadata cannot be changed now: " + why + "; " + advice);
+        this.why = why;
+    }
+
+    /** The same refusal with other advice than to try again. */
+    public NoQuorumException advising(String advice) {
+        return new NoQuorumException(why, advice);
     }
 }
