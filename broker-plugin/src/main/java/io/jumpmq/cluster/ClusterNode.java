@@ -86,6 +86,9 @@ public final class ClusterNode {
     private @Nullable LocalOwners owners;
     private boolean wasMember;
 
+    /** Until then, the member record keeps the address at which the node ran last, which may be that of a copy. */
+    private volatile boolean isAdmitted;
+
     /** Creates a node that has not started yet. */
     public ClusterNode(Wiring wiring, ClusterTimeouts timeouts) {
         this(wiring, timeouts, COMMITS_PER_SNAPSHOT);
@@ -280,6 +283,7 @@ public final class ClusterNode {
      * @return completes when the node has caught up with the log; fails if the call must be retried
      */
     public CompletableFuture<?> recordStart(Broker broker, MessageStore store) {
+        isAdmitted = true;
         CompletableFuture<?> reported =
                 log.onLoop(() -> new RestartReport(wiring.incarnation, log, store, restore.isActive()).send());
         return reported.thenCompose(unused -> {
@@ -529,7 +533,7 @@ public final class ClusterNode {
      */
     private void updateMembers(ClusterRecord cluster) {
         Member recorded = cluster.member(self);
-        if (recorded == null || !status.view().hasQuorum()) {
+        if (recorded == null || !isAdmitted || !status.view().hasQuorum()) {
             return;
         }
         if (!wiring.self.equals(recorded)

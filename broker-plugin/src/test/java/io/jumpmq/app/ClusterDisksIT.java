@@ -259,8 +259,6 @@ class ClusterDisksIT {
         }
         restored.start().awaitReady();
         setBack(restored, backup);
-        String refusal = DrillScenario.awaitRefusal(restored.start(), "is outdated");
-        DrillScenario.paste(DrillScenario.quoted(refusal, "store mark-restored"));
         for (int i = 0; i < 2; i++) {
             restored.start().awaitReady();
             declare(restored, "after-" + i);
@@ -281,8 +279,8 @@ class ClusterDisksIT {
         restored.stop();
         Path backup = folder.resolve("backup");
         copy(restored.directory(), backup);
-        nodes.get(2).stop(); // It must not learn of the next start, or the backup would be refused as outdated.
         restored.start().awaitReady();
+        nodes.get(2).stop();
         declare(knows, "lost");
         knows.stop();
         setBack(restored, backup);

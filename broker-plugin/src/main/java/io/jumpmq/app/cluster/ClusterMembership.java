@@ -150,7 +150,7 @@ public final class ClusterMembership implements Membership {
         if (original == null || cluster.size() == 1) {
             return;
         }
-        boolean hasMoved = !original.host().equals(self.host()) || original.port() != self.port();
+        boolean hasMoved = isElsewhere(original);
         boolean isBackup = store.isBackupForItsAddress();
         if (hasMoved && isBackup) {
             throw ExcludedException.backupElsewhere(directory.toString(), original, self);
@@ -158,6 +158,10 @@ public final class ClusterMembership implements Membership {
         if (hasMoved || isBackup) {
             links.expectCopy();
         }
+    }
+
+    private boolean isElsewhere(Member recorded) {
+        return !recorded.host().equals(self.host()) || recorded.port() != self.port();
     }
 
     private @Nullable UUID clusterId() {
@@ -386,8 +390,9 @@ public final class ClusterMembership implements Membership {
     }
 
     /**
-     * Fails if the node has run on another directory since it last ran on this one, unless an operator has marked this one as
-     * restored. It also fails if it must be retried.
+     * Fails if the node has run at another address since it last ran on this directory, unless an operator has marked this one
+     * as restored. It also fails if it must be retried. A directory that was set back in place has replaced the newer one, and is
+     * trusted.
      */
     private CompletableFuture<?> requireNewestDirectory(Broker broker, PendingStart start) {
         if (!start.isSet()) {
@@ -397,12 +402,23 @@ public final class ClusterMembership implements Membership {
                 .thenCompose(unused ->
                         broker.commands().look(catalog -> Optional.ofNullable(catalog.incarnation(self.id()))))
                 .thenAccept(recorded -> {
+                    ClusterRecord cluster = broker.catalog().cluster();
+                    Member member = cluster.member(self.id());
                     // The only member has its own log, which includes its starts as a standalone node.
-                    if (broker.catalog().cluster().size() > 1
+                    if (member != null
+                            && cluster.size() > 1
                             && recorded.filter(start::isOutdatedBy).isPresent()) {
-                        outdated.complete(
-                                Instant.ofEpochSecond(recorded.orElseThrow().number()));
-                        throw new IllegalStateException("the data directory is outdated");
+                        Instant started =
+                                Instant.ofEpochSecond(recorded.orElseThrow().number());
+                        if (isElsewhere(member)) {
+                            outdated.complete(started);
+                            throw new IllegalStateException("the data directory is outdated");
+                        }
+                        LOG.warn(
+                                "{} is older than this node's start at {}. {}",
+                                directory,
+                                started,
+                                ExcludedException.keepOther());
                     }
                     start.admit();
                 });

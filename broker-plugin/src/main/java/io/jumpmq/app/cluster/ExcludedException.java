@@ -28,7 +28,7 @@ public final class ExcludedException extends IOException {
         return new ExcludedException(
                 "another process is already running as this node, so one of the two runs on a copy of"
                         + " the other's data directory. If " + directory + " is the copy, " + standalone(directory)
-                        + ". If it is the original, stop the other process, run 'jumpmq store mark-restored "
+                        + ". If it is the original, stop the other process, run 'jumpmq store mark-restored --new-address "
                         + directory
                         + "', and start this node again. " + keepOther());
     }
@@ -37,10 +37,10 @@ public final class ExcludedException extends IOException {
         return new ExcludedException(directory
                 + " is outdated: this node has since run on another data directory, which it"
                 + " started at " + started + ". Start the node on that one. To continue on this one instead, run"
-                + " 'jumpmq store mark-restored " + directory + "', and start it again. " + keepOther());
+                + " 'jumpmq store mark-restored --new-address " + directory + "', and start it again. " + keepOther());
     }
 
-    private static String keepOther() {
+    static String keepOther() {
         return "Keep the other directory, because it may hold confirmed messages that this one lacks: to get them, run"
                 + " 'jumpmq store recover' on it, and start it without the cluster options";
     }
