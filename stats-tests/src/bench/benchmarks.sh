@@ -14,13 +14,17 @@
 #     queues        thousands of queues on three nodes, beside RabbitMQ
 #     connections   thousands of connections, beside RabbitMQ
 #     render        measures nothing
+#   These parts, with messages of 1 MiB, keep their samples likewise, and only print their tables:
+#     large         one node's CPU and resident memory beside RabbitMQ
+#     verify        a TLS listener with verify_peer beside one without
+#     links         three nodes with TLS between them beside three without
 #   These parts keep their output in results/PART.txt:
 #     elastic, replica, routers, ordered, delayed, deduplication, shovel, tenants, ring
 #     soak          three nodes under churn; fails unless their memory, descriptors, threads and disk level off
 #
 #   RABBITMQ_HOME      the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH
 #   JUMPMQ             the launcher to measure (default: this checkout's)
-#   BASELINE           another launcher for single and tls; the comparison is printed, not published
+#   BASELINE           another launcher for single, tls and large; the comparison is printed, not published
 #   ROUNDS             default 5
 #   WARM_UP            the seconds of a broker's first load (default 60)
 #   DURATION           the measured seconds of a load (default 3); smaller values also shorten warm-ups and counts
@@ -115,6 +119,7 @@ scripted=()
 for part; do
     case $part in
         job | single | tls | quorum | backlog | cold | costly | scale | queues | connections) measured+=("$part") ;;
+        large | verify | links) measured+=("$part") ;;
         elastic | replica | routers | ordered | delayed | deduplication | shovel | tenants | ring | soak) scripted+=("$part") ;;
         render) ;;
         *) usage ;;

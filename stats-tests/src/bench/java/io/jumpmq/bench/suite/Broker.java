@@ -18,18 +18,37 @@ import javax.net.ssl.TrustManagerFactory;
 
 /** The running nodes of one product, on an empty data directory. Clients use the first node. */
 public final class Broker implements AutoCloseable {
-    /** The number of nodes, and whether the benchmark's clients use TLS. */
+    /** The number of nodes, and where TLS is used. */
     public enum Layout {
-        SINGLE(1, false),
-        SINGLE_WITH_TLS(1, true),
-        CLUSTER(3, false);
+        SINGLE(1, false, ""),
+        SINGLE_WITH_TLS(1, true, "ssl_options.certfile = {certificate}\nssl_options.keyfile = {key}\n"),
+
+        /** The clients show no certificate. One would change only the cost of the handshake. */
+        SINGLE_WITH_VERIFY_PEER(1, true, """
+                ssl_options.certfile = {certificate}
+                ssl_options.keyfile = {key}
+                ssl_options.cacertfile = {certificate}
+                ssl_options.verify = verify_peer
+                ssl_options.fail_if_no_peer_cert = false
+                """),
+        CLUSTER(3, false, ""),
+        CLUSTER_WITH_TLS_LINKS(3, false, """
+                cluster.ssl_options.certfile = {certificate}
+                cluster.ssl_options.keyfile = {key}
+                cluster.ssl_options.cacertfile = {certificate}
+                """);
 
         final int nodes;
+
+        /** Whether the benchmark's clients use TLS. */
         final boolean tls;
 
-        Layout(int nodes, boolean tls) {
+        final String tlsSettings;
+
+        Layout(int nodes, boolean tls, String tlsSettings) {
             this.nodes = nodes;
             this.tls = tls;
+            this.tlsSettings = tlsSettings;
         }
     }
 
@@ -59,14 +78,15 @@ public final class Broker implements AutoCloseable {
     }
 
     private void startNodes(String configuration) throws Exception {
+        String shared = configuration + (layout.tlsSettings.isEmpty() ? "" : certify());
         List<Ports> ports = new ArrayList<>();
         while (ports.size() < layout.nodes) {
             ports.add(Ports.free());
         }
         for (int number = 1; number <= layout.nodes; number++) {
             Ports own = ports.get(number - 1);
-            ProcessBuilder command =
-                    product.node(directory, ports, number, configuration + (layout.tls ? tlsListener(own) : ""));
+            String listener = layout.tls ? "listeners.ssl.1 = 127.0.0.1:" + own.amqps() + "\n" : "";
+            ProcessBuilder command = product.node(directory, ports, number, shared + listener);
             nodes.add(new Node(command, own, directory.resolve("n" + number)));
             // Wait only for the first node. The others join it, and can start in parallel.
             node(1).awaitReady();
@@ -88,15 +108,15 @@ public final class Broker implements AutoCloseable {
         }
     }
 
-    private String tlsListener(Ports ports) throws IOException {
+    /** Creates a self-signed certificate, and returns the layout's TLS settings for it. */
+    private String certify() throws IOException {
         String key = directory.resolve("key.pem").toString();
         String certificate = directory.resolve(CERTIFICATE).toString();
         List<String> command =
                 new ArrayList<>(Commands.words("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost"));
         command.addAll(List.of("-keyout", key, "-out", certificate));
         Commands.run(command);
-        return "listeners.ssl.1 = 127.0.0.1:" + ports.amqps() + "\nssl_options.certfile = " + certificate
-                + "\nssl_options.keyfile = " + key + "\n";
+        return layout.tlsSettings.replace("{certificate}", certificate).replace("{key}", key);
     }
 
     /** The node with this number, counted from 1. */

@@ -37,8 +37,15 @@ final class Contestant implements AutoCloseable {
         List<Contestant> contestants = products.stream()
                 .map(product -> new Contestant(product, layout, warmUp.workload()))
                 .toList();
+        compare(contestants, warmUp.title(), workloads, recorder);
+    }
+
+    /** Compares brokers that may differ in their layout. */
+    static void compare(
+            List<Contestant> contestants, String warmUpTitle, List<Workload.Titled> workloads, Recorder recorder)
+            throws IOException, InterruptedException {
         for (Contestant each : contestants) {
-            each.measure(new Round(1, recorder), each.product.name(), warmUp.title(), each::start);
+            each.measure(new Round(1, recorder), each.product.name(), warmUpTitle, each::start);
         }
         for (Workload.Titled workload : workloads) {
             for (Round round : Round.all(recorder)) {

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * A part of the benchmark suite, which one argument of {@code benchmarks.sh} selects. Each part has a results file and
- * a section of BENCHMARKS.md.
+ * A part of the benchmark suite, which one argument of {@code benchmarks.sh} selects. Each part has a results file, and
+ * most have a section of BENCHMARKS.md.
  */
 enum Part {
     JOB(RabbitMq.NAME, JumpMq.NAME),
@@ -18,7 +18,10 @@ enum Part {
     COSTLY(RabbitMq.NAME, JumpMq.NAME),
     SCALE(Growth.SMALL, Growth.LARGE),
     QUEUES(RabbitMq.NAME, JumpMq.NAME),
-    CONNECTIONS(RabbitMq.NAME, JumpMq.NAME);
+    CONNECTIONS(RabbitMq.NAME, JumpMq.NAME),
+    LARGE(RabbitMq.NAME, JumpMq.NAME),
+    VERIFY(LargeMessages.TLS, LargeMessages.VERIFY_PEER),
+    LINKS(LargeMessages.PLAIN_LINKS, LargeMessages.TLS_LINKS);
 
     final String reference;
     final String subject;
@@ -40,7 +43,15 @@ enum Part {
             case SCALE -> Growth.measure(recorder);
             case QUEUES -> ManyQueues.measure(recorder);
             case CONNECTIONS -> ManyConnections.measure(recorder);
+            case LARGE -> LargeMessages.besideRabbitMq(recorder);
+            case VERIFY -> LargeMessages.verifyPeer(recorder);
+            case LINKS -> LargeMessages.links(recorder);
         }
+    }
+
+    /** Whether BENCHMARKS.md has a section for this part. Otherwise its table is only printed. */
+    boolean isPublished() {
+        return this != LARGE && this != VERIFY && this != LINKS;
     }
 
     /**
@@ -66,7 +77,7 @@ enum Part {
                 String.format(
                         "%d s of warm-up; %d s per run; %d queues in RabbitMQ",
                         Settings.warmUpSeconds(), Settings.seconds(), Settings.ringQueues());
-            case SINGLE, TLS, QUORUM, SCALE ->
+            case SINGLE, TLS, QUORUM, SCALE, LARGE, VERIFY, LINKS ->
                 String.format("%d s of warm-up; %d s per load", Settings.warmUpSeconds(), Settings.seconds());
         };
     }

@@ -35,10 +35,12 @@ final class Publication {
                 String section = table.markdown() + new ThreadTable(results).markdown();
                 if (part == Part.JOB) {
                     section = jobChart(table) + section;
-                } else if (part.hasPeer() && !part.hasTrials() && part != Part.COSTLY) {
+                } else if (part.isPublished() && part.hasPeer() && !part.hasTrials() && part != Part.COSTLY) {
                     ratios.addAll(table.rows());
                 }
-                page = page.with(part.id(), section);
+                if (part.isPublished()) {
+                    page = page.with(part.id(), section);
+                }
                 console.println("\n## " + part.id() + "\n\n" + section);
                 printBaseline(part, results, console);
             }

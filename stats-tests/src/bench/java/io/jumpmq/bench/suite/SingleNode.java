@@ -20,7 +20,6 @@ import java.util.Map;
 final class SingleNode {
     private static final String CONFIRMED = " -s 1024 -f persistent -c 1000 -q 500";
     private static final String RING = "-x 2 -y 48" + CONFIRMED;
-    private static final String LARGE = "-x 1 -y 1 -s 1048576 -f persistent -c 16 -q 16";
     private static final String TLS = "-x 1 -y 1 -a -c 500 -s 1000";
 
     private SingleNode() {}
@@ -51,8 +50,8 @@ final class SingleNode {
                 new Titled("Transient, 16 bytes, batched", steady(BATCHING, 1, "-x 1 -y 1 -a -s 16", 1, CPU, RATE)),
                 new Titled("Ring, transient, batched", steady(BATCHING, 48, "-x 2 -y 48 -a -s 1024", 1, CPU, RATE)),
                 new Titled("Ring, persistent, batched", steady(BATCHING, 48, RING, 1, CPU, RATE)),
-                new Titled("Persistent, 1 MB", steady(PERF_TEST, 1, LARGE, 2, CPU, RATE)),
-                new Titled("Persistent, 1 MB, batched", steady(BATCHING, 1, LARGE, 2, CPU, RATE)),
+                new Titled("Persistent, 1 MB", steady(PERF_TEST, 1, LargeMessages.LOAD, 2, CPU, RATE)),
+                new Titled("Persistent, 1 MB, batched", steady(BATCHING, 1, LargeMessages.LOAD, 2, CPU, RATE)),
                 new Titled(String.format("Opening %,d connections", count), new Connections(count)),
                 new Titled(
                         String.format("Backlog of %,d (all written)", Settings.backlog()),
@@ -96,7 +95,7 @@ final class SingleNode {
                 recorder);
     }
 
-    private static List<Product> products() {
+    static List<Product> products() {
         List<Product> products = new ArrayList<>(List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current()));
         Settings.baseline().ifPresent(launcher -> products.add(new JumpMq(JumpMq.BASELINE, launcher)));
         return products;
