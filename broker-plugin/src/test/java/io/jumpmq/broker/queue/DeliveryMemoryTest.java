@@ -13,6 +13,8 @@ import io.jumpmq.broker.queue.port.Settlement;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests a queue that has released the bodies of its unsettled deliveries from memory, so that only the log has them.
@@ -50,6 +52,27 @@ class DeliveryMemoryTest {
 
         assertThat(test.channel.deliveries).extracting(Delivery::deliveryCount).containsExactly(1, 0);
         assertThat(test.channel.bodies()).containsExactly(BODY, "later");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"262144, true, 0", "262143, true, 262143", "262144, false, 262144"})
+    void whileThereIsMemoryOnlyALargeBodyThatTheLogHasIsReleased(int bytes, boolean persistent, long heldBytes) {
+        String body = "x".repeat(bytes);
+        log.loadsInOrder = true;
+        test = new QueueUnderTest(Rules.plain().durable(), log);
+        consumer = test.consume("c", 0);
+
+        test.publish(persistent ? Letter.of(body).persistent() : Letter.of(body));
+
+        assertThat(test.queue.figures().heldBytes()).isEqualTo(heldBytes);
+        assertThat(log.kept).hasSize(persistent ? 1 : 0);
+        Delivery delivery = test.channel.taken().get(0);
+        assertThat(RecordingChannel.body(delivery)).isEqualTo(body);
+
+        test.queue.written(consumer, delivery.message().footprint(), test.now);
+        test.requeue(delivery.withoutBody());
+        answerLoads();
+        assertThat(test.channel.bodies()).containsExactly(body);
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -11,9 +12,13 @@ import java.util.Set;
  * Bounds the memory of a queue's unsettled deliveries when the node is short of memory. First the queue drops their
  * bodies from memory (<i>releases</i> them), and reads a body from the log again if its message is requeued. If that
  * frees too little, it <i>throttles</i> its consumers to one unsettled delivery each. Both measures need a log from
- * which messages can be read back. Reasons: {@code docs/decisions/0002-event-loops.md}.
+ * which messages can be read back. A large body is also released while there is memory, if that needs no write.
+ * Reasons: {@code docs/decisions/0002-event-loops.md}.
  */
 public final class DeliveryMemory {
+    /** From this size on, keeping a body costs the garbage collector more than a rare requeue costs the disk. */
+    private static final int LARGE_BODY_BYTES = 256 << 10;
+
     private final UnackedMessages unacked;
     private final Consumers consumers;
     private final QueueStorage storage;
@@ -57,9 +62,14 @@ public final class DeliveryMemory {
 
     /** Called after this entry has become an unsettled delivery. */
     void handedOut(QueueEntry entry) {
-        if (releasesBodies && entry.message().hasReleasableBody()) {
+        if ((releasesBodies || isLargeAndWritten(entry)) && entry.message().hasReleasableBody()) {
             releaseBody(entry);
         }
+    }
+
+    private boolean isLargeAndWritten(QueueEntry entry) {
+        MessageLog log = storage.log();
+        return entry.bodyBytes() >= LARGE_BODY_BYTES && entry.logged() && log.loads() && !log.hasDelayedWrites();
     }
 
     private void releaseBody(QueueEntry entry) {

@@ -27,6 +27,11 @@ public interface MessageLog {
      */
     default void detachEntries() {}
 
+    /** Whether the log has delayed a write, which {@link #detachEntries} would have to make. */
+    default boolean hasDelayedWrites() {
+        return false;
+    }
+
     /** Deletes an entry that was acknowledged, purged, dropped or safely dead-lettered. */
     void delete(long position);
 

@@ -188,6 +188,11 @@ public final class WriteBehindLog implements MessageLog {
     }
 
     @Override
+    public boolean hasDelayedWrites() {
+        return !held.isEmpty();
+    }
+
+    @Override
     public void deleteAll(long first, long last) {
         caughtUp().deleteAll(first, last);
     }
