@@ -17,7 +17,8 @@ zoneSpread: ScheduleAnyway
 # The pods' user and group ID. "auto" leaves both to the platform, as OpenShift requires.
 userId: 999
 
-# The heap may use half of the memory limit.
+# The heap may use half of the memory limit. A node runs at most one event loop for each 256Mi of that limit, however many
+# cores its host has.
 resources:
   requests:
     cpu: 500m

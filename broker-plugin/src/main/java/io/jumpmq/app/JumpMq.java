@@ -155,7 +155,8 @@ public final class JumpMq implements AutoCloseable {
         int port = DEFAULT_PORT;
         String host = "0.0.0.0";
         final List<Listener> more = new ArrayList<>();
-        int threads = Runtime.getRuntime().availableProcessors();
+        int threads = LoopCount.of(
+                Runtime.getRuntime().availableProcessors(), Runtime.getRuntime().maxMemory());
         int maxConnections = 100_000;
         long messageMemoryBytes = Runtime.getRuntime().maxMemory() / 5 * 2;
         ConnectionSettings connections = ConnectionSettings.DEFAULT;
@@ -243,7 +244,10 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** Sets the number of event loops; the default is the number of cores. */
+        /**
+         * Sets the number of event loops. The default is the number of cores, but above two at most one for each 128 MiB of
+         * heap.
+         */
         public Builder threads(int count) {
             threads = count;
             return this;

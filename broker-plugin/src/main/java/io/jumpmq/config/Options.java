@@ -384,7 +384,7 @@ public final class Options {
             "jumpmq.threads",
             Kind.wholeNumber(1, 1024),
             null,
-            "The number of event loop threads. Default: the number of CPU cores.");
+            "The number of event loop threads. Default: the number of CPU cores, but above two at most one for each 128 MiB of heap.");
 
     /**
      * All options, in the order of the reference page. An option whose key ends in {@code .*} comes after any fixed
