@@ -109,10 +109,14 @@ final class ClusterOfBrokers {
 
     /** Adds three voting nodes, and returns the first. */
     ClusteredNode addThree() throws IOException {
-        ClusteredNode first = add();
+        return addThree(node -> {});
+    }
+
+    ClusteredNode addThree(Consumer<ClusteredNode> setUp) throws IOException {
+        ClusteredNode first = add(setUp);
         run(2_000);
-        add();
-        add();
+        add(setUp);
+        add(setUp);
         await(
                 "three voters",
                 30_000,

@@ -39,7 +39,11 @@ public final class ThreeBrokers {
     private final List<Runnable> listeners = new ArrayList<>();
 
     public ThreeBrokers() throws IOException {
-        cluster.addThree();
+        this(1);
+    }
+
+    public ThreeBrokers(int loops) throws IOException {
+        cluster.addThree(node -> node.loops(loops));
         await(
                 "replication",
                 () -> cluster.nodes().stream()

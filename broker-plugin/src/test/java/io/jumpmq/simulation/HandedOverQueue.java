@@ -154,8 +154,8 @@ final class HandedOverQueue extends SuccessiveLeaders {
                 epoch - 1, position, held.consumer == null ? -1 : attached.indexOf(held.consumer))));
         replace(node, true, epoch, 0);
         Origin origin = new Origin(1, node.broker().incarnation().node(), 0, 1);
-        Resumption resumption =
-                new Resumption(origin, Resumption.NO_RESENDS, resumed, claims, Resumption.Replaced.NOTHING);
+        Resumption resumption = new Resumption(
+                origin, origin.allLoops(), Resumption.NO_RESENDS, resumed, claims, Resumption.Replaced.NOTHING);
         from.run(() -> leader().resume(from, resumption, reply -> {
             Resumed answer = reply.orThrow(this);
             assertThat(answer.attempts()).as("the attempts of %s", claims).allMatch(attempt -> attempt > 0);

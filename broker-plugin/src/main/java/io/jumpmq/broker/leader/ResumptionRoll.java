@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.Origin;
+import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.runtime.Claimants;
 import io.jumpmq.broker.runtime.QueueContext;
 import java.util.ArrayList;
@@ -26,10 +27,13 @@ final class ResumptionRoll {
 
     private static final long MAX_CHECK_MILLIS = 320;
 
+    /** An origin that has resumed, and the {@linkplain Resumption#loops loops that it has named}. */
+    private record Entry(Origin origin, BitSet loops) {}
+
     private final QueueContext context;
     private final QueueRecord queue;
     private final Loop loop;
-    private final Map<NodeId, List<Origin>> resumed = new HashMap<>(0);
+    private final Map<NodeId, List<Entry>> resumed = new HashMap<>(0);
     private final List<Runnable> waiting = new ArrayList<>(0);
 
     ResumptionRoll(LeaderContext leader) {
@@ -38,10 +42,10 @@ final class ResumptionRoll {
         this.loop = leader.loop();
     }
 
-    void resumed(Origin origin) {
+    void resumed(Resumption resumption) {
+        Origin origin = resumption.origin();
         remove(origin);
-        resumed.computeIfAbsent(origin.node(), node -> new ArrayList<>(origin.loops()))
-                .add(origin);
+        resumed.computeIfAbsent(origin.node(), node -> new ArrayList<>(1)).add(new Entry(origin, resumption.loops()));
         if (!waiting.isEmpty() && hasResumed(origin.node()) && missing().isEmpty()) {
             List.copyOf(waiting).forEach(this::finish);
         }
@@ -49,14 +53,14 @@ final class ResumptionRoll {
 
     /** Forgets an origin's resumption, so that it must resume again. */
     void remove(Origin origin) {
-        List<Origin> ofNode = resumed.get(origin.node());
+        List<Entry> ofNode = resumed.get(origin.node());
         if (ofNode != null) {
-            ofNode.remove(origin);
+            ofNode.removeIf(entry -> entry.origin.equals(origin));
         }
     }
 
     /**
-     * Runs an action once all loops of all {@link Claimants} have resumed. It gives up on a router that has no lane to
+     * Runs an action once all {@link Claimants} have resumed. It gives up on a router that has no lane to
      * this node, because that router may never resume.
      */
     void whenComplete(Runnable action) {
@@ -93,14 +97,21 @@ final class ResumptionRoll {
     }
 
     /**
-     * Whether all loops of a node have resumed. The number of loops comes from the origins, since a node may have
-     * restarted with a different number.
+     * Whether all loops that one of a node's resumptions has named have resumed. One is enough, because a loop that
+     * begins to use the queue after that resumption has had no earlier leader.
      */
     private boolean hasResumed(NodeId node) {
-        List<Origin> origins = resumed.getOrDefault(node, List.of());
+        List<Entry> entries = resumed.getOrDefault(node, List.of());
         BitSet loops = new BitSet();
-        origins.forEach(origin -> loops.set(origin.loop()));
-        return origins.stream().anyMatch(origin -> origin.loops() <= loops.nextClearBit(0));
+        entries.forEach(entry -> loops.set(entry.origin.loop()));
+        for (Entry entry : entries) {
+            BitSet missing = (BitSet) entry.loops.clone();
+            missing.andNot(loops);
+            if (missing.isEmpty()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void finish(Runnable action) {

@@ -125,13 +125,13 @@ final class Resumptions {
         TransferLimits limits = context.queues().placement().limits();
         resumption.read(log, limits, stamps.needsLog(origin) ? core.nextPosition() : 0, () -> {
             if (isCollecting) {
-                roll.resumed(origin);
+                roll.resumed(resumption.resumption);
             } else {
                 mailbox.run(() -> {
                     apply(List.of(resumption));
                     // Deferred, because the last resumption triggers the waiting actions, which may make this leader
                     // resign.
-                    loop.send(loop, roll::resumed, origin);
+                    loop.send(loop, roll::resumed, resumption.resumption);
                 });
             }
         });

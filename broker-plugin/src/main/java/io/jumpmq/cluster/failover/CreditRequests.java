@@ -31,6 +31,10 @@ final class CreditRequests {
         this.loop = loop;
     }
 
+    boolean isEmpty() {
+        return open.isEmpty();
+    }
+
     /**
      * Adds a request for credit.
      *

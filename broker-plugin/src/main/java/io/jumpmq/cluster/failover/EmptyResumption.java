@@ -1,15 +1,14 @@
 package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.queue.port.LeaderPort;
-import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import java.util.List;
 
 /**
- * A resumption without consumers or deliveries, from a loop that has never used the queue. A new leader waits for a
- * resumption from every loop, so even such a loop must send one.
+ * A resumption without consumers or deliveries, from a loop that does not use the queue. A new leader waits for a
+ * resumption from every node, so even a node that does not use the queue must send one.
  */
 final class EmptyResumption {
     private final FailoverQueue queue;
@@ -25,14 +24,17 @@ final class EmptyResumption {
         this.startMillis = origin.loop.nowMillis();
     }
 
-    static Resumption of(Origin origin) {
-        return new Resumption(origin, Resumption.NO_RESENDS, List.of(), List.of(), Resumption.Replaced.NOTHING);
-    }
-
     void send() {
         if (!queue.isUsedBy(origin.loop)) {
             LeaderPort leader = queue.route().port();
-            leader.resume(origin.loop, of(origin.origin), reply -> onAnswer(leader, reply));
+            Resumption empty = new Resumption(
+                    origin.origin,
+                    queue.usingLoops(),
+                    Resumption.NO_RESENDS,
+                    List.of(),
+                    List.of(),
+                    Resumption.Replaced.NOTHING);
+            leader.resume(origin.loop, empty, reply -> onAnswer(leader, reply));
         }
     }
 

@@ -12,6 +12,7 @@ import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.Fetched;
+import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -25,6 +26,7 @@ import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.metrics.DropReason;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -44,7 +46,7 @@ public final class FailoverQueue implements QueuePort {
     private final QueueRecord record;
     private final Origins origins;
 
-    /** Each loop's state for this queue, by loop index. It is created at the loop's first use of the queue. */
+    /** Each loop's state for this queue, by loop index. It exists only while the loop uses the queue. */
     private final AtomicReferenceArray<@Nullable OriginQueue> byLoop;
 
     private volatile LeaderLocation route;
@@ -66,7 +68,7 @@ public final class FailoverQueue implements QueuePort {
         return route;
     }
 
-    /** Tells every loop of the queue's new leader or replica set. Call it on the catalog's loop. */
+    /** Tells the loops that use the queue of its new leader or replica set. Call it on the catalog's loop. */
     public void follow(LeaderLocation next) {
         LeaderLocation before = route;
         route = next;
@@ -77,18 +79,41 @@ public final class FailoverQueue implements QueuePort {
         if (isNewEpoch) {
             noteUp();
         }
-        for (Origins.OriginLoop origin : origins.loops()) {
+        boolean isAwaited = next.isReplicated() && (isNewEpoch || (next.awaitsHandOver() && !before.awaitsHandOver()));
+        BitSet loops = isAwaited ? awaitedLoops(next.port()) : usingLoops();
+        for (int index = loops.nextSetBit(0); index >= 0; index = loops.nextSetBit(index + 1)) {
+            Origins.OriginLoop origin = origins.loops().get(index);
             origin.loop.submit(
                     loop -> {
                         OriginQueue queue = byLoop.get(loop.index());
                         if (queue != null) {
                             queue.follow(route);
-                        } else if (isNewEpoch && next.isReplicated()) {
+                        } else if (isAwaited) {
                             new EmptyResumption(this, origin, LeaderBackoff.LEADER_WAIT_MILLIS).send();
                         }
                     },
                     origin.loop);
         }
+    }
+
+    /** The loops whose resumptions a leader needs from this node before it delivers, or transfers the leadership. */
+    private BitSet awaitedLoops(LeaderPort leader) {
+        BitSet loops = usingLoops();
+        if (leader.awaitsAllLoops()) {
+            loops.set(0, byLoop.length());
+        } else if (loops.isEmpty()) {
+            loops.set((int) (record.id() % byLoop.length()));
+        }
+        return loops;
+    }
+
+    /** The indexes of the loops that have state for this queue. Any thread may call it. */
+    BitSet usingLoops() {
+        BitSet loops = new BitSet(byLoop.length());
+        for (int index = 0; index < byLoop.length(); index++) {
+            loops.set(index, byLoop.get(index) != null);
+        }
+        return loops;
     }
 
     /** Sends the resumption that the leader has requested from a loop. Call it on that loop. */
@@ -158,8 +183,17 @@ public final class FailoverQueue implements QueuePort {
         if (queue == null) {
             queue = new OriginQueue(this, origins.loops().get(loop.index()));
             byLoop.set(loop.index(), queue);
+            queue.origin.queues.add(queue);
+            // A change of leader that came just now may have missed this loop.
+            queue.follow(route);
         }
+        queue.wasUsed = true;
         return queue;
+    }
+
+    /** Drops a loop's state, which has no work left. Call it on that loop. */
+    void forget(Loop loop) {
+        byLoop.set(loop.index(), null);
     }
 
     /**

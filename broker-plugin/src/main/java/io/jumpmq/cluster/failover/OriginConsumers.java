@@ -48,10 +48,17 @@ final class OriginConsumers {
     private final Map<Long, FailoverConsumer> byNumber = new ConcurrentSkipListMap<>();
 
     private final Set<Departure> departures = new LinkedHashSet<>();
-    private long count;
+
+    /** The next consumer's number, before it is combined with the loop's index. */
+    private long next;
 
     OriginConsumers(OriginQueue owner) {
         this.owner = owner;
+        this.next = owner.origin.queues.firstNumber();
+    }
+
+    long nextNumber() {
+        return next;
     }
 
     /** The index of the loop that gave a consumer its number. */
@@ -73,7 +80,7 @@ final class OriginConsumers {
     }
 
     long subscribe(Subscription terms, Subscriber subscriber) {
-        long number = ++count * owner.origin.origin.loops() + owner.loop.index();
+        long number = next++ * owner.origin.origin.loops() + owner.loop.index();
         FailoverConsumer consumer = new FailoverConsumer(owner, number, terms, subscriber);
         byNumber.put(number, consumer);
         Attachment leader = owner.attachment();

@@ -63,6 +63,9 @@ final class OriginQueue {
     final Requests requests;
     final MoveWait moveWait;
 
+    /** Whether the loop has used the queue since the last sweep of its {@link UsedQueues}. */
+    boolean wasUsed;
+
     private LeaderLocation route;
     private @Nullable Attachment attachment;
     private @Nullable Pause pause;
@@ -165,6 +168,27 @@ final class OriginQueue {
         return publishes.isEmpty() && consumers.isEmpty() && settlements.isEmpty() && requests.isEmpty();
     }
 
+    // The following methods are for UsedQueues.
+
+    boolean mayBeFreed() {
+        return isIdle()
+                && pause == null
+                && (attachment == null || attachment.takesWork())
+                && !publishes.awaitsCredit()
+                && !moveWait.isActive();
+    }
+
+    /** A number above those of all publishes, consumers and deliveries so far. */
+    long nextNumber() {
+        return Math.max(publishes.nextNumber(), Math.max(consumers.nextNumber(), settlements.nextNumber()));
+    }
+
+    /** Leaves the leader for good. The loop's next use of the queue creates new state. */
+    void free() {
+        detach();
+        queue.forget(loop);
+    }
+
     // Events.
 
     /** Follows a change of the queue's leader or epoch in the catalog. */
@@ -210,6 +234,7 @@ final class OriginQueue {
 
     /** Ends all work after the leader's last answers, because the catalog has deleted the queue. */
     void deleted() {
+        origin.queues.remove(this);
         Attachment current = attachment;
         if (current == null) {
             giveUp();
@@ -260,6 +285,7 @@ final class OriginQueue {
         List<Settlements.Held> claimed = settlements.toClaim();
         Resumption resumption = new Resumption(
                 origin.origin,
+                queue.usingLoops(),
                 publishes.resendFrom(),
                 resumed.stream()
                         .map(consumer -> consumer.resume(next, next.port == interrupted))

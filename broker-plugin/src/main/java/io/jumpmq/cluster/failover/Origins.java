@@ -32,6 +32,7 @@ public final class Origins {
         final Loop loop;
         final Origin origin;
         final Pauses pauses;
+        final UsedQueues queues;
         private long keptBytes;
         private long reportedBytes;
         private @Nullable Message lastKept;
@@ -40,6 +41,7 @@ public final class Origins {
             this.loop = loop;
             this.origin = origin;
             this.pauses = new Pauses(loop);
+            this.queues = new UsedQueues(loop);
         }
 
         /**

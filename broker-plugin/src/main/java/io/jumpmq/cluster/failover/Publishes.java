@@ -76,13 +76,22 @@ final class Publishes {
 
     private final OriginQueue owner;
     private final CreditRequests credit;
-    private final UnackedDeliveries<Kept> kept = new UnackedDeliveries<>();
+    private final UnackedDeliveries<Kept> kept;
     private @Nullable Answers answers;
     private int inFlight;
 
     Publishes(OriginQueue owner) {
         this.owner = owner;
         this.credit = new CreditRequests(owner.loop);
+        this.kept = new UnackedDeliveries<>(owner.origin.queues.firstNumber());
+    }
+
+    long nextNumber() {
+        return kept.nextTag();
+    }
+
+    boolean awaitsCredit() {
+        return !credit.isEmpty();
     }
 
     boolean isEmpty() {

@@ -79,7 +79,7 @@ final class Settlements {
     private final OriginQueue owner;
 
     /** The deliveries that the client has not settled, by the attempt number that the session sees. */
-    private final UnackedDeliveries<Held> unsettled = new UnackedDeliveries<>();
+    private final UnackedDeliveries<Held> unsettled;
 
     /** The deliveries that the client has settled while there was no leader. */
     private final List<Held> unsent = new ArrayList<>(0);
@@ -101,6 +101,11 @@ final class Settlements {
 
     Settlements(OriginQueue owner) {
         this.owner = owner;
+        this.unsettled = new UnackedDeliveries<>(owner.origin.queues.firstNumber());
+    }
+
+    long nextNumber() {
+        return unsettled.nextTag();
     }
 
     boolean isEmpty() {

@@ -25,6 +25,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -170,11 +171,13 @@ final class HostedDeliveries {
     /**
      * Passes an origin's resumption to the leader, and sends back the answer.
      *
+     * @param loops see {@link Resumption#loops}
      * @param suspended the consumers and deliveries that the origin left at this leader when its last lane broke
      * @param ifClosed receives the origin's consumers and deliveries, if this lane closes before the answer
      */
     void resume(
             ResumptionCodec.Received received,
+            BitSet loops,
             HostedAttachment attachment,
             Parting suspended,
             long requestId,
@@ -194,7 +197,7 @@ final class HostedDeliveries {
         Resumption.Replaced replaced = new Resumption.Replaced(
                 List.copyOf(suspended.consumers.values()), suspended.deliveries, suspended.holder);
         Resumption resumption =
-                new Resumption(received.origin(), received.resendFrom(), resumed, received.claims(), replaced);
+                new Resumption(received.origin(), loops, received.resendFrom(), resumed, received.claims(), replaced);
         resuming.put(requestId, leader);
         leader.resume(loop, resumption, reply -> {
             resuming.remove(requestId);

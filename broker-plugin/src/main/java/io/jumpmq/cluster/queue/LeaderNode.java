@@ -63,6 +63,9 @@ final class LeaderNode {
     /** The remote node's resource alarm, as any of the lanes has reported it; empty if there is none. */
     private volatile String alarm = "";
 
+    /** The {@link Numbers#PROTOCOL} that the node has last reported on any lane. */
+    private volatile int version = Numbers.OLDEST_PROTOCOL;
+
     LeaderNode(
             NodeId node,
             Incarnation self,
@@ -97,11 +100,20 @@ final class LeaderNode {
         return formats;
     }
 
+    int version() {
+        return version;
+    }
+
+    void setVersion(int reported) {
+        version = reported;
+    }
+
     /** Adds a queue that the node leads, and makes all loops connect. */
     void add(RemoteQueue queue) {
+        boolean wasUsed = isUsed();
         queues.put(queue.id(), queue);
         queueChanges.incrementAndGet();
-        connectAll();
+        connectAllUnless(wasUsed);
     }
 
     /**
@@ -109,17 +121,20 @@ final class LeaderNode {
      * lanes.
      */
     void addReplica(long id, FailoverQueue queue) {
-        if (replicas.put(id, queue) == null) {
-            connectAll();
-        }
+        boolean wasUsed = isUsed();
+        replicas.put(id, queue);
+        connectAllUnless(wasUsed);
     }
 
     void removeReplica(long id) {
         replicas.remove(id);
     }
 
-    private void connectAll() {
-        links.forEach(link -> link.loop().submit(connect, link));
+    /** While the node is used, each link reconnects by itself. */
+    private void connectAllUnless(boolean wasUsed) {
+        if (!wasUsed) {
+            links.forEach(link -> link.loop().submit(connect, link));
+        }
     }
 
     long nextLane() {

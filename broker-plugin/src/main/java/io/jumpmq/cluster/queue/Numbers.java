@@ -44,7 +44,10 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /** The protocol version of release 0.4.0, the oldest that can connect. */
     static final int OLDEST_PROTOCOL = 6;
 
-    /** The current protocol version. Version 7 adds {@link Order#REQUEST}, and 8 adds {@link Order#RECEIPT}. */
+    /**
+     * The current protocol version. Version 7 adds {@link Order#REQUEST}, and 8 adds {@link Order#RECEIPT} and {@link
+     * Order#RESUME_WITH_LOOPS}.
+     */
     static final int PROTOCOL = 8;
 
     // The values of an answer's first byte.
@@ -83,7 +86,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.ENQUEUE,
             Order.RELAY,
             Order.REQUEST,
-            Order.RECEIPT));
+            Order.RECEIPT,
+            Order.RESUME_WITH_LOOPS));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.RETIRED,

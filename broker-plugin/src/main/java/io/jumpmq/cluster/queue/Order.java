@@ -46,5 +46,7 @@ enum Order {
     /** Carries a worker's request for a delivery, and is answered with its outcome. */
     REQUEST,
     /** Carries a worker's request to the node that its receipt names, and is answered with its result. */
-    RECEIPT
+    RECEIPT,
+    /** Like {@link #RESUME}, preceded by the loops for which the leader must wait. Without them, it waits for all. */
+    RESUME_WITH_LOOPS
 }

@@ -161,7 +161,11 @@ final class OriginLane implements LaneHandler {
             numbers.add(consumer);
             add(consumer, new Consumer(resumed.subscriber(), resumed.terms(), true));
         }
-        ByteBuf out = begin(Order.RESUME, queue);
+        boolean namesLoops = peerVersion >= 8;
+        ByteBuf out = begin(namesLoops ? Order.RESUME_WITH_LOOPS : Order.RESUME, queue);
+        if (namesLoops) {
+            Wire.writeBytes(out, resumption.loops().toByteArray());
+        }
         ResumptionCodec.write(out, resumption, number, outlivesLane, numbers);
         int claims = resumption.claims().size();
         endRequest(
@@ -486,6 +490,7 @@ final class OriginLane implements LaneHandler {
             case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
             case Numbers.HELLO -> {
                 peerVersion = content.readInt();
+                peer.setVersion(peerVersion);
                 endWaitForVersion();
             }
             case Numbers.RESUMPTION_REQUEST -> peer.resumptionRequested(loop, content.readLong());

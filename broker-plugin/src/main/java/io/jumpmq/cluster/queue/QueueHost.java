@@ -15,12 +15,14 @@ import io.jumpmq.broker.request.Receipts;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
+import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.metrics.DropReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayDeque;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -335,7 +337,8 @@ final class QueueHost implements LaneHandler {
 
             case WATCH -> figures.watch(id);
             case UNWATCH -> figures.unwatch(id);
-            case RESUME -> resume(id, in);
+            case RESUME -> resume(id, null, in);
+            case RESUME_WITH_LOOPS -> resume(id, BitSet.valueOf(Wire.readBytes(in)), in);
             case DETACH -> detach(id);
             case ENQUEUE -> publishes.enqueue(id, attached(id), origin, in);
             case CHECKPOINT -> {
@@ -375,7 +378,8 @@ final class QueueHost implements LaneHandler {
                                 requestId, new QueueReply.Answered<>(result), Numbers.REQUEST_RESULTS::write));
     }
 
-    private void resume(long id, ByteBuf in) {
+    /** @param loops null if the origin has not named the loops that resume, so that all do */
+    private void resume(long id, @Nullable BitSet loops, ByteBuf in) {
         ResumptionCodec.Received received =
                 ResumptionCodec.read(in, Objects.requireNonNull(lane).peer().node());
         long requestId = in.readLong();
@@ -396,6 +400,7 @@ final class QueueHost implements LaneHandler {
             if (!hasEnded) {
                 deliveries.resume(
                         received,
+                        loops == null ? received.origin().allLoops() : loops,
                         attachment,
                         origins.takeSuspended(origin, leader),
                         requestId,

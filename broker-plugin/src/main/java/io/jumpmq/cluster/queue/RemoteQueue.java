@@ -93,6 +93,11 @@ final class RemoteQueue implements LeaderPort {
     }
 
     @Override
+    public boolean awaitsAllLoops() {
+        return peer.version() < 8;
+    }
+
+    @Override
     public void checkpoint(Loop from, Receiver<QueueReply<Long>> answer) {
         OriginLane lane = peer.lane(from);
         if (lane == null) {

@@ -209,7 +209,9 @@ final class LeaderUnderTest {
             answers.clear();
             heard.clear();
             run(() -> leader().resume(
-                            loop(), new Resumption(origin, resendFrom, consumers, claims, replaced), reply -> {
+                            loop(),
+                            new Resumption(origin, origin.allLoops(), resendFrom, consumers, claims, replaced),
+                            reply -> {
                                 answers.add(reply);
                                 if (reply instanceof QueueReply.Answered<Resumed> answered) {
                                     adopt(answered.value(), claimed);

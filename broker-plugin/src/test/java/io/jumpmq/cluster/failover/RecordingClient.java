@@ -33,10 +33,18 @@ final class RecordingClient implements SimulatedClient.Listener {
     }
 
     RecordingClient(ThreeBrokers cluster, int index, FieldTable clientProperties) {
+        this(cluster, index, 0, clientProperties);
+    }
+
+    RecordingClient(ThreeBrokers cluster, int index, int loop) {
+        this(cluster, index, loop, FieldTable.EMPTY);
+    }
+
+    private RecordingClient(ThreeBrokers cluster, int index, int loop, FieldTable clientProperties) {
         SimulatedNode node = cluster.node(index);
         long id = IDS.incrementAndGet();
         this.cluster = cluster;
-        this.peer = new SimulatedClient(node, id, node.loops().get(0), this, clientProperties);
+        this.peer = new SimulatedClient(node, id, node.loops().get(loop), this, clientProperties);
         cluster.listen(peer::listen);
         call(new Method.ChannelOpen(), Method.ChannelOpenOk.class);
     }

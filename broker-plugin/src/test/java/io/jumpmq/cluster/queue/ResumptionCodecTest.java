@@ -11,6 +11,7 @@ import io.jumpmq.cluster.queue.ResumptionCodec.ReceivedConsumer;
 import io.jumpmq.testing.WireSamples;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -45,7 +46,12 @@ class ResumptionCodecTest {
                         one.terms(), null, one.servedEpoch(), one.subscribedMillis(), one.replaces()))
                 .toList();
         Resumption resumption = new Resumption(
-                sample.origin(), sample.resendFrom(), consumers, sample.claims(), Resumption.Replaced.NOTHING);
+                sample.origin(),
+                new BitSet(),
+                sample.resendFrom(),
+                consumers,
+                sample.claims(),
+                Resumption.Replaced.NOTHING);
         List<Long> numbers =
                 sample.consumers().stream().map(ReceivedConsumer::number).toList();
         ResumptionCodec.write(out, resumption, sample.lane(), sample.outlivesLane(), numbers);

@@ -51,6 +51,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -346,7 +347,12 @@ final class ReplicaUnderTest {
     /** Reports to the queue that no consumer holds a delivery. A queue that has just started waits for that. */
     void resumeOrigins() {
         Resumption nothing = new Resumption(
-                new Origin(1, id, 0, 1), Resumption.NO_RESENDS, List.of(), List.of(), Resumption.Replaced.NOTHING);
+                new Origin(1, id, 0, 1),
+                new BitSet(),
+                Resumption.NO_RESENDS,
+                List.of(),
+                List.of(),
+                Resumption.Replaced.NOTHING);
         run(() -> running().resume(shared.loop, nothing, reply -> {}));
     }
 

@@ -32,11 +32,17 @@ public interface LeaderPort extends QueuePort {
      * position may now belong to another message. No claim is granted while the catalog does not name this run of the
      * node as the leader.
      *
-     * <p>When a new leader epoch begins, every loop of every node resumes, even if it has no consumers or claims. This
-     * does not happen when a queue is declared. A leader that succeeds another one delivers nothing, and answers no get
-     * or AMQP 1.0 drain, until the loops of all live nodes have resumed.
+     * <p>When a new leader epoch begins, the loops that use the queue resume. On a node where none does, one loop
+     * resumes without consumers or claims. This does not happen when a queue is declared. A leader that succeeds another
+     * one delivers nothing, and answers no get or AMQP 1.0 drain, until each live node has sent a resumption, and so
+     * have the {@linkplain Resumption#loops loops that it names}.
      */
     void resume(Loop from, Resumption resumption, Receiver<QueueReply<Resumed>> answer);
+
+    /** Whether the leader ignores {@link Resumption#loops} and waits for every loop, as releases up to 0.5.0 do. */
+    default boolean awaitsAllLoops() {
+        return false;
+    }
 
     /**
      * Enqueues a message at most once, and answers with {@link Publication#answer}. The leader compares the publish's

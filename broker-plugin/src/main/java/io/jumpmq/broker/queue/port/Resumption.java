@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.port;
 
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -7,6 +8,8 @@ import org.jspecify.annotations.Nullable;
  * What an origin registers with a leader: its consumers, the deliveries that they hold, and where its unanswered
  * publishes may be in the log.
  *
+ * @param loops the indexes of the loops of the origin's node that may hold deliveries of an earlier leader, or
+ *     consumers. They all resume too, and a new leader waits for them. It must not be changed
  * @param resendFrom a lower bound for the positions of the publishes that will be resent; {@link #NO_RESENDS} if there
  *     are none
  * @param consumers the consumers to subscribe. Each starts with a full output window and without credit; the origin
@@ -15,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param replaced the consumers and deliveries that this origin left at this same leader when its lane broke
  */
 public record Resumption(
-        Origin origin, long resendFrom, List<Consumer> consumers, List<Claim> claims, Replaced replaced) {
+        Origin origin, BitSet loops, long resendFrom, List<Consumer> consumers, List<Claim> claims, Replaced replaced) {
     public static final long NO_RESENDS = Long.MAX_VALUE;
 
     /**

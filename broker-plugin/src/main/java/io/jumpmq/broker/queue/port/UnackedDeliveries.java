@@ -22,12 +22,20 @@ public final class UnackedDeliveries<T> {
     /** The old deliveries that were moved out of the ring buffer, by tag. Their tags are below {@link #oldest}. */
     private final NavigableMap<Long, T> aside = new TreeMap<>();
 
-    private long oldest = 1;
-    private long next = 1;
+    private long oldest;
+    private long next;
     private int count;
 
     /** Creates an empty buffer whose first tag is 1. */
-    public UnackedDeliveries() {}
+    public UnackedDeliveries() {
+        this(1);
+    }
+
+    /** Creates an empty buffer that continues the tags of an earlier one. */
+    public UnackedDeliveries(long firstTag) {
+        oldest = firstTag;
+        next = firstTag;
+    }
 
     /** The tag that the next {@link #add} or {@link #skip} will give. */
     public long nextTag() {
