@@ -18,6 +18,7 @@ import io.microraft.impl.task.PreVoteTimeoutTask;
 import io.microraft.model.impl.message.DefaultAppendEntriesRequestOrBuilder;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.message.AppendEntriesRequest;
+import io.microraft.model.message.PreVoteRequest;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.persistence.RaftStore;
 import io.microraft.persistence.RestoredRaftState;
@@ -31,8 +32,8 @@ import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -66,15 +67,6 @@ final class Engine implements RaftNodeExecutor, Transport {
     /** The most bytes sent to a follower in one request, unless a single entry is larger. */
     private static final long MAX_APPEND_BYTES = 1 << 20;
 
-    /**
-     * After the connection to the leader is lost, the voter with the lowest id waits this long before it becomes a
-     * candidate, so that the others notice the loss too. Each further voter waits {@link #NEXT_STAND_MILLIS} longer,
-     * which is the time for one election.
-     */
-    private static final long FIRST_STAND_MILLIS = 25;
-
-    private static final long NEXT_STAND_MILLIS = 250;
-
     static {
         // Disable MicroRaft's assertions. Some do not always hold, and a node on which one fails stops catching up.
         Engine.class.getClassLoader().setPackageAssertionStatus("io.microraft", false);
@@ -95,6 +87,7 @@ final class Engine implements RaftNodeExecutor, Transport {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final RaftNodeImpl node;
     private final EngineGuard guard;
+    private final ElectionTurns turns = new ElectionTurns();
     private CompletableFuture<?> transfer = CompletableFuture.completedFuture(null);
     private @Nullable NodeId transferTarget;
     private long skippedMillis;
@@ -222,27 +215,40 @@ final class Engine implements RaftNodeExecutor, Transport {
             if (accepted != null) {
                 node.handle(accepted);
             }
+            if (accepted instanceof PreVoteRequest request) {
+                asked(request);
+            }
         });
     }
 
     /**
      * Starts an election early, because the connection to the leader is lost: the engine's clock skips the heartbeat
      * timeout. The election takes place only if a majority has lost the leader, since the others refuse the pre-vote.
-     * The voters notice the loss at the same moment, so they become candidates in the order of their ids, which avoids
-     * a split vote.
      */
     void leaderDisconnected() {
-        Runnable check = heartbeatTask;
-        NodeId leader = leader();
-        if (check == null || node.isLeaderHeartbeatTimeoutElapsed()) {
+        if (heartbeatTask == null || node.isLeaderHeartbeatTimeoutElapsed()) {
             return;
         }
         skippedMillis += TimeUnit.SECONDS.toMillis(node.getConfig().getLeaderHeartbeatTimeoutSecs());
-        UUID self = Voter.node(node.getLocalEndpoint()).value();
-        long before = voters().stream()
-                .filter(voter -> !voter.equals(leader) && voter.value().compareTo(self) < 0)
-                .count();
-        schedule(check, (FIRST_STAND_MILLIS + before * NEXT_STAND_MILLIS) * SPEED, TimeUnit.MILLISECONDS);
+        turns.begin(Voter.node(node.getLocalEndpoint()), voters(), leader());
+        standInTurn();
+        PreVoteRequest early = turns.takeEarly(loop.nowMillis());
+        if (early != null) {
+            receive(early);
+        }
+    }
+
+    private void asked(PreVoteRequest request) {
+        LogState.End its = new LogState.End(request.getLastLogTerm(), request.getLastLogIndex());
+        if (!node.isLeaderHeartbeatTimeoutElapsed()) {
+            turns.keepEarly(request, loop.nowMillis());
+        } else if (its.compareTo(logEnd()) < 0 && turns.skip(Voter.node(request.getSender()))) {
+            standInTurn();
+        }
+    }
+
+    private void standInTurn() {
+        schedule(Objects.requireNonNull(heartbeatTask), turns.waitMillis() * SPEED, TimeUnit.MILLISECONDS);
     }
 
     /**

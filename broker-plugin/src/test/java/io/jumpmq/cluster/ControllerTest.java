@@ -10,10 +10,12 @@ import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,17 +51,19 @@ class ControllerTest {
     }
 
     private void declare(ClusteredNode node, String name, String type) {
-        run(
-                node,
-                new Command.DeclareQueue(
-                        "/",
-                        name,
-                        true,
-                        false,
-                        false,
-                        FieldTable.of(Map.of("x-queue-type", type)),
-                        node.broker().broker().incarnation().operator()));
+        run(node, declaration(node, name, type));
         cluster.run(500);
+    }
+
+    private static Command declaration(ClusteredNode node, String name, String type) {
+        return new Command.DeclareQueue(
+                "/",
+                name,
+                true,
+                false,
+                false,
+                FieldTable.of(Map.of("x-queue-type", type)),
+                node.broker().broker().incarnation().operator());
     }
 
     private void run(ClusteredNode node, Command command) {
@@ -84,6 +88,14 @@ class ControllerTest {
                 "a new leader", millis, () -> !set(third, "q").leader().node().equals(from.id()));
     }
 
+    /** Allows less time than a voter's turn. The steps are short, because each message takes at least one. */
+    private void expectPromptFailover() {
+        for (int step = 0; step < 25; step++) {
+            cluster.run(5);
+        }
+        assertThat(set(third, "q").leader().node()).isNotEqualTo(first.id());
+    }
+
     @Test
     void aKilledLeaderIsReplacedWithoutATimeout() throws IOException {
         startThree(1);
@@ -100,6 +112,33 @@ class ControllerTest {
         declare(first, "q", "quorum");
         first.crash();
         awaitFailover(first, 500);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void aVoterWhoseLogIsBehindDoesNotDelayTheElection(int place) throws IOException {
+        startThree(1);
+        declare(first, "q", "quorum");
+        cluster.network().cut(1, place);
+        CompletableFuture<?> unused =
+                first.broker().broker().commands().administer(List.of(declaration(first, "late", "classic")));
+        cluster.run(50);
+        first.crash();
+        cluster.links().reset(1, place);
+        cluster.network().heal(1, place);
+        expectPromptFailover();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void aVoterThatNoticesTheLossLateDoesNotDelayTheElection(int place) throws IOException {
+        startThree(1);
+        declare(first, "q", "quorum");
+        cluster.network().cut(1, place);
+        first.crash();
+        cluster.run(100);
+        cluster.network().heal(1, place);
+        expectPromptFailover();
     }
 
     @Test
@@ -181,6 +220,27 @@ class ControllerTest {
         cluster.run(500);
         declare(second, "new", "quorum");
         assertThat(set(second, "new").leader().node()).isEqualTo(second.id());
+    }
+
+    @Test
+    void aDrainedNodeStopsOnlyAFewOfItsQueuesAtATime() throws IOException {
+        startThree(1);
+        List<String> names = IntStream.range(0, 40).mapToObj(i -> "q" + i).toList();
+        names.forEach(name -> run(second, declaration(second, name, "quorum")));
+        cluster.run(2_000);
+        List<Long> led = new ArrayList<>(List.of(40L));
+        second.observe(catalog -> led.add(names.stream()
+                .filter(name -> set(second, name).leader().node().equals(second.id()))
+                .count()));
+
+        second.drain(true);
+
+        assertThat(await(second.clusterNode().awaitHandOver(10_000))).isTrue();
+        assertThat(led).endsWith(0L);
+        assertThat(IntStream.range(1, led.size())
+                        .mapToLong(i -> led.get(i - 1) - led.get(i))
+                        .max())
+                .hasValue(8);
     }
 
     @Test

@@ -125,7 +125,8 @@ final class HandOver {
         if (isEarly
                 || now < retryAtMillis
                 || !serving.mayResign()
-                || shared.node.commands().isCutOff()) {
+                || shared.node.commands().isCutOff()
+                || !shared.transfers.isFreeFor(leadership)) {
             return;
         }
         waitsSinceMillis = waitsSinceMillis == 0 ? now : waitsSinceMillis;
@@ -133,6 +134,7 @@ final class HandOver {
             return;
         }
         waitsSinceMillis = 0;
+        shared.transfers.take(leadership);
         Attempt begun = new Attempt(successor, serving.resign(), shared.runningMillis() + TIMEOUT_MILLIS);
         attempt = begun;
         leadership.safety().whenSafe(() -> {
@@ -159,6 +161,7 @@ final class HandOver {
     private void abort(Attempt which) {
         if (attempt == which) {
             attempt = null;
+            shared.transfers.release(leadership);
             retryAtMillis = shared.loop.nowMillis() + RETRY_MILLIS;
             serving.resume(which.seen);
         }

@@ -103,6 +103,7 @@ final class Leadership {
      */
     void end() {
         hasEnded = true;
+        shared.transfers.release(this);
         serving.stop();
         List<FollowerSession> all = List.of(sessions);
         sessions = NO_SESSIONS;

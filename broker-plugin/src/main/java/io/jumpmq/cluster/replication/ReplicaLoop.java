@@ -49,6 +49,7 @@ final class ReplicaLoop {
     final CatchUpRate catchUpRate;
     final TransferLimits limits;
     final GroupCommit commits;
+    final TransferSlots transfers = new TransferSlots(this);
 
     /** The replicas that have a replica set, by queue id. */
     final Map<Long, LocalReplica> replicas = new HashMap<>();
