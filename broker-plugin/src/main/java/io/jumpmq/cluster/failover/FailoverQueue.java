@@ -141,11 +141,16 @@ public final class FailoverQueue implements QueuePort {
     }
 
     /**
-     * Resets the failover timeout if the node to which a lane has just opened is the leader's. Any thread may call it.
+     * Resets the failover timeout and wakes the loop's waiting work, if the node to which its lane has opened is the
+     * leader's. Call it on that loop.
      */
-    public void laneOpened(NodeId node) {
+    public void laneOpened(Loop from, NodeId node) {
         if (route.node().equals(node)) {
             noteUp();
+            OriginQueue queue = byLoop.get(from.index());
+            if (queue != null) {
+                queue.laneOpened();
+            }
         }
     }
 

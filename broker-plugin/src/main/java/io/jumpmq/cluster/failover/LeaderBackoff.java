@@ -11,7 +11,9 @@ final class LeaderBackoff {
     static final long LEADER_WAIT_MILLIS = Claimants.REQUEST_MILLIS;
 
     private static final long MIN_DELAY_MILLIS = 2;
-    private static final long MAX_DELAY_MILLIS = 100;
+
+    /** The longest delay. An origin that will be woken uses it from the start, in case that event never comes. */
+    static final long MAX_DELAY_MILLIS = 100;
 
     private LeaderBackoff() {}
 

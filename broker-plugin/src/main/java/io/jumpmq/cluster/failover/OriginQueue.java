@@ -243,6 +243,13 @@ final class OriginQueue {
         }
     }
 
+    /** Tries again at once if work waits for the leader, whose lane has opened. */
+    void laneOpened() {
+        if (pause != null && attachment == null && route.isReplicated()) {
+            resume();
+        }
+    }
+
     void laneLost(NodeId node) {
         Attachment current = attachment;
         if (!route.isReplicated() && route.node().equals(node)) {
@@ -317,7 +324,8 @@ final class OriginQueue {
         boolean isNotLeader = reply instanceof QueueReply.NotLeader<?>;
         expectsLeader |= isNotLeader && route.isReplicated();
         if (isNotLeader || route.isReplicated()) {
-            retry(leader);
+            // The catalog announces a resigned leader's successor, and a lane announces that it has opened.
+            retry(leader, leader.route.epoch() == route.epoch() && (!isNotLeader || route.awaitsHandOver()));
         } else {
             giveUp();
         }
@@ -435,6 +443,10 @@ final class OriginQueue {
 
     /** Ends the attachment, and schedules the next attempt if the work may wait for it. */
     void retry(Attachment leader) {
+        retry(leader, /* willBeWoken= */ false);
+    }
+
+    private void retry(Attachment leader, boolean willBeWoken) {
         Pause current = pause();
         detach();
         if (!route.isReplicated()
@@ -459,7 +471,9 @@ final class OriginQueue {
                         resume();
                     }
                 },
-                LeaderBackoff.delayMillis(now - Math.max(current.startMillis, epochMillis)));
+                willBeWoken
+                        ? LeaderBackoff.MAX_DELAY_MILLIS
+                        : LeaderBackoff.delayMillis(now - Math.max(current.startMillis, epochMillis)));
     }
 
     /**

@@ -100,7 +100,6 @@ final class LeaderLink {
         }
         lane = which;
         isDown = false;
-        peer.laneOpened();
         loop.schedule(() -> updateStatistics(which), 0);
         return true;
     }

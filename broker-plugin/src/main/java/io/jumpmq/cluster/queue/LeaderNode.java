@@ -104,10 +104,6 @@ final class LeaderNode {
         return version;
     }
 
-    void setVersion(int reported) {
-        version = reported;
-    }
-
     /** Adds a queue that the node leads, and makes all loops connect. */
     void add(RemoteQueue queue) {
         boolean wasUsed = isUsed();
@@ -151,8 +147,10 @@ final class LeaderNode {
         return !isUsed() && links.stream().allMatch(LeaderLink::isIdle);
     }
 
-    void laneOpened() {
-        replicas.values().forEach(queue -> queue.laneOpened(node));
+    /** Reports that a loop's lane has opened, and that the node has sent its {@link Numbers#PROTOCOL} over it. */
+    void laneOpened(Loop loop, int reportedVersion) {
+        version = reportedVersion;
+        replicas.values().forEach(queue -> queue.laneOpened(loop, node));
     }
 
     void laneLost(Loop loop) {

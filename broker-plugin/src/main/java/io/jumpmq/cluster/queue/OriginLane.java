@@ -490,7 +490,7 @@ final class OriginLane implements LaneHandler {
             case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
             case Numbers.HELLO -> {
                 peerVersion = content.readInt();
-                peer.setVersion(peerVersion);
+                peer.laneOpened(loop, peerVersion);
                 endWaitForVersion();
             }
             case Numbers.RESUMPTION_REQUEST -> peer.resumptionRequested(loop, content.readLong());

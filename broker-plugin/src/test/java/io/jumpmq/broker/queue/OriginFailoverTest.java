@@ -6,11 +6,15 @@ import com.rabbitmq.qpid.protonj2.client.Client;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Fetched;
+import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.runtime.TransferLimits;
@@ -19,10 +23,13 @@ import io.jumpmq.cluster.failover.LeaderLocation;
 import io.jumpmq.cluster.failover.Origins;
 import io.jumpmq.metrics.DropCounters;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -194,6 +201,72 @@ class OriginFailoverTest {
         test.node.advance(100);
 
         assertThat(answers).containsExactly("1 ACCEPTED");
+    }
+
+    @Test
+    void anOriginWaitsForItsLaneToOpenInsteadOfPolling() {
+        AtomicInteger attempts = new AtomicInteger();
+        AtomicReference<LeaderPort> leader = new AtomicReference<>(refusing(new QueueReply.Unreachable<>(), attempts));
+        test.run(() -> port.follow(new LeaderLocation(queue.replicas(), true, leader::get)));
+        publish("1");
+        advanceInSteps(90);
+        assertThat(attempts).hasValue(1);
+
+        leader.set(test.leader());
+        test.run(() -> port.laneOpened(test.loop(), queue.site().node().node()));
+        assertThat(answers).containsExactly("1 ACCEPTED");
+    }
+
+    @Test
+    void anOriginWaitsForTheCatalogToNameAResignedLeadersSuccessorInsteadOfPolling() {
+        AtomicInteger attempts = new AtomicInteger();
+        LeaderPort resigned = refusing(new QueueReply.NotLeader<>(), attempts);
+        ReplicaSet set = queue.replicas();
+        ReplicaSet handingOver = new ReplicaSet(
+                set.replicas(),
+                set.leader(),
+                set.epoch(),
+                set.inSync(),
+                set.minimum(),
+                set.size(),
+                set.version() + 1,
+                set.seen(),
+                set.restartEpoch(),
+                NodeId.of(1, 2),
+                null,
+                false,
+                List.of(),
+                null);
+        publish("1");
+        test.handOver();
+        test.run(() -> port.follow(new LeaderLocation(handingOver, true, () -> resigned)));
+        publish("2");
+        advanceInSteps(90);
+        assertThat(attempts).hasValue(1);
+
+        test.run(() -> port.follow(route()));
+        assertThat(answers).containsExactly("1 ACCEPTED", "2 ACCEPTED");
+    }
+
+    private void advanceInSteps(int millis) {
+        for (int step = 0; step < millis; step++) {
+            test.node.advance(1);
+        }
+    }
+
+    /** A leader that counts and refuses all resumptions, and ignores the other calls. */
+    @SuppressWarnings("unchecked") // The last argument of resume() has this type.
+    private LeaderPort refusing(QueueReply<Resumed> reply, AtomicInteger attempts) {
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            if (method.getName().equals("resume")) {
+                attempts.incrementAndGet();
+                test.loop().send(test.loop(), (Receiver<QueueReply<Resumed>>) arguments[2], reply);
+                return null;
+            }
+            return method.getReturnType() == void.class ? null : method.invoke(test.leader(), arguments);
+        };
+        return (LeaderPort)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {LeaderPort.class}, handler);
     }
 
     @Test
