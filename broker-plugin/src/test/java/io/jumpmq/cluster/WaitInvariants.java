@@ -43,6 +43,7 @@ import java.util.stream.Stream;
  * <ul>
  * <li>the queue or the tenant is paused, has reached its limit on unsettled deliveries, or has a rate and has delivered
  *     within the last second;
+ * <li>a message of the tenant has crashed a consumer within the last second, since all its keys then wait for its next trial;
  * <li>a delivery of the same bucket is unsettled, or the node lacks memory for keys and one of that bucket is parked;
  * <li>{@link Capacities#lines} is small, and keys that wait for those reasons may take the tenant's whole share of the lines,
  *     or all lines that the tenants without a number share;
@@ -65,6 +66,7 @@ final class WaitInvariants {
     private static final long REPORT_MILLIS = WorkNodes.REVIEW_MILLIS + 1_000;
     private static final long LATE_MILLIS = 30_000 + REPORT_MILLIS;
     private static final long RATE_MILLIS = 1_000;
+    private static final long CRASH_MILLIS = 1_000;
 
     /** A tenant may always have this many lines, if the whole queue may. */
     private static final int LEAST_LINES = 4;
@@ -216,6 +218,7 @@ final class WaitInvariants {
             String tenant = job.tenant();
             TenantRules rules = settings.tenants().rulesOf(tenant);
             return node.broker().nowMillis() < rules.pausedUntilMillis()
+                    || waiting.hasCrashedConsumerSince(tenant, nowMillis - CRASH_MILLIS)
                     || isAt(
                             rules.limits(),
                             unsettled.stream().filter(held -> held.tenant().equals(tenant)),

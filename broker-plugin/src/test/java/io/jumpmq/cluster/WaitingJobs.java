@@ -69,6 +69,9 @@ final class WaitingJobs {
     private final Map<String, Key> keys = new HashMap<>();
     private long deliveredMillis;
 
+    /** When each tenant last had a delivery that crashes its consumer. */
+    private final Map<String, Long> fatalMillis = new HashMap<>();
+
     Key key(String name) {
         return keys.computeIfAbsent(name, unused -> new Key());
     }
@@ -105,6 +108,9 @@ final class WaitingJobs {
         key(job.key).neglectedMillis = 0;
         deliveredMillis = nowMillis;
         key(job.key).deliveredMillis = nowMillis;
+        if (job.fate == Job.Fate.FATAL) {
+            fatalMillis.put(job.tenant(), nowMillis);
+        }
     }
 
     /** Makes a postponed job ready again, unless it may have been delivered meanwhile. */
@@ -122,6 +128,10 @@ final class WaitingJobs {
             Key key = keys.get(name);
             return key.unfinished != null || key.pause.mayLast(nowMillis) || nowMillis < key.delayedUntilMillis;
         });
+    }
+
+    boolean hasCrashedConsumerSince(String tenant, long sinceMillis) {
+        return fatalMillis.getOrDefault(tenant, Long.MIN_VALUE) >= sinceMillis;
     }
 
     long deliveredMillis() {
