@@ -20,11 +20,14 @@
 #     links         three nodes with TLS between them beside three without
 #   These parts keep their output in results/PART.txt:
 #     elastic, replica, routers, ordered, delayed, deduplication, shovel, tenants, ring
+#     failover      the pause when a queue's leader is killed, beside RabbitMQ or BASELINE
+#     restart       the pause when a node with 1,000 quorum queues stops in order, beside RabbitMQ or BASELINE
 #     soak          three nodes under churn; fails unless their memory, descriptors, threads and disk level off
 #
 #   RABBITMQ_HOME      the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH
 #   JUMPMQ             the launcher to measure (default: this checkout's)
-#   BASELINE           another launcher for single, tls and large; the comparison is printed, not published
+#   BASELINE           another launcher for single, tls and large, whose comparison is printed, not published;
+#                      for failover and restart, it replaces RabbitMQ
 #   ROUNDS             default 5
 #   WARM_UP            the seconds of a broker's first load (default 60)
 #   DURATION           the measured seconds of a load (default 3); smaller values also shorten warm-ups and counts
@@ -72,6 +75,7 @@ script() {
         deduplication) "$here/deduplication.sh" ;;
         shovel) "$here/shovel.sh" ;;
         tenants) for figure in cpu memory failover change; do "$here/tenants.sh" $figure; done ;;
+        failover | restart) driver -XX:TieredStopAtLevel=1 io.jumpmq.bench.suite.LeaderChanges "$1" ;;
         soak)
             JUMPMQ_JAVA_OPTS="-XX:NativeMemoryTracking=summary ${JUMPMQ_JAVA_OPTS:-}" \
                 driver -XX:TieredStopAtLevel=1 io.jumpmq.bench.soak.Soak
@@ -120,7 +124,7 @@ for part; do
     case $part in
         job | single | tls | quorum | backlog | cold | costly | scale | queues | connections) measured+=("$part") ;;
         large | verify | links) measured+=("$part") ;;
-        elastic | replica | routers | ordered | delayed | deduplication | shovel | tenants | ring | soak) scripted+=("$part") ;;
+        elastic | replica | routers | ordered | delayed | deduplication | shovel | tenants | ring | failover | restart | soak) scripted+=("$part") ;;
         render) ;;
         *) usage ;;
     esac

@@ -12,40 +12,44 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Kills the leader of a quorum queue, while a publisher on another node waits for each confirm. Measures the longest
  * time between two confirms, and fails if a confirmed message is missing afterwards.
+ *
+ * @param leader the number of the node that leads the queue, which must not be 2
+ * @param publisher the number of the publisher's node
  */
-final class Failover implements Workload {
-    private static final int LEADER = 3;
-    private static final int CONFIRMS = 100;
-    private static final int CONFIRMS_BEFORE_KILL = 30;
+record Failover(int leader, int publisher) implements Workload {
+    private static final int CONFIRMS = 300;
+    private static final int CONFIRMS_BEFORE_KILL = 250;
     private static final long LIMIT_MILLIS = 60_000;
 
     @Override
     public Map<Figure, Double> run(Broker broker) throws Exception {
-        broker.node(LEADER).restartIfKilled();
+        broker.node(leader).restartIfKilled();
         Replicas.awaitNodes(broker);
         String queue = "failover-" + UUID.randomUUID();
-        try (Connection connection = broker.node(LEADER).connect()) {
+        try (Connection connection = broker.node(leader).connect()) {
             connection.createChannel().queueDeclare(queue, true, false, false, Replicas.QUORUM);
         }
-        String leader = Replicas.awaitLeader(broker, queue);
-        if (!leader.contains("n" + LEADER)) {
-            throw new IOException("the queue's leader is " + leader + ", not the node that declared it");
+        String actual = Replicas.awaitLeader(broker, queue);
+        if (!actual.contains("n" + leader)) {
+            throw new IOException("the queue's leader is " + actual + ", not the node that declared it");
         }
 
         Set<String> confirmed = new HashSet<>();
         long longestPause = 0;
-        try (Connection connection = broker.node(1).connect()) {
+        CompletableFuture<Void> killed = new CompletableFuture<>();
+        try (Connection connection = broker.node(publisher).connect()) {
             Channel channel = connection.createChannel();
             channel.confirmSelect();
             long previous = System.nanoTime();
-            while (confirmed.size() < CONFIRMS) {
+            while (confirmed.size() < CONFIRMS || !killed.isDone()) {
                 if (confirmed.size() == CONFIRMS_BEFORE_KILL) {
-                    broker.node(LEADER).kill();
+                    killed = CompletableFuture.runAsync(broker.node(leader)::kill);
                 }
                 confirmed.add(publishUntilConfirmed(channel, queue));
                 long now = System.nanoTime();

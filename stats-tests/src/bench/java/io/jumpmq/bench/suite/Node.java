@@ -182,6 +182,12 @@ public final class Node {
         Commands.run(command);
     }
 
+    /** Shuts the node down in order, and waits until it has exited. */
+    void stop() {
+        process.destroy();
+        process.onExit().join();
+    }
+
     void kill() {
         Stream.concat(tree().stream(), processes.stream()).forEach(ProcessHandle::destroyForcibly);
         process.onExit().join();

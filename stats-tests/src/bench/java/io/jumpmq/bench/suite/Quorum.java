@@ -28,7 +28,7 @@ final class Quorum {
                 new Titled("Quorum, 100 a second", load("-y 48 -r 50", CPU, RATE_IN, MEDIAN_CONFIRM, P99_CONFIRM)),
                 new Titled("Quorum, 100 a second, no consumer", load("-y 0 -r 50", MEDIAN_CONFIRM, P99_CONFIRM)),
                 new Titled("Quorum, no consumer", load("-y 0", CPU, RATE_IN)),
-                new Titled("Quorum, leader killed", new Failover()));
+                new Titled("Quorum, leader killed", new Failover(3, 1)));
         Contestant.compare(
                 List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current()),
                 Broker.Layout.CLUSTER,
