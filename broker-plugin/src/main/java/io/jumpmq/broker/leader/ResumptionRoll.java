@@ -27,7 +27,7 @@ final class ResumptionRoll {
 
     private static final long MAX_CHECK_MILLIS = 320;
 
-    /** An origin that has resumed, and the {@linkplain Resumption#loops loops that it has named}. */
+    /** An origin that has resumed, and the loops of its node that must resume with it. */
     private record Entry(Origin origin, BitSet loops) {}
 
     private final QueueContext context;
@@ -35,6 +35,7 @@ final class ResumptionRoll {
     private final Loop loop;
     private final Map<NodeId, List<Entry>> resumed = new HashMap<>(0);
     private final List<Runnable> waiting = new ArrayList<>(0);
+    private boolean ignoresNamedLoops;
 
     ResumptionRoll(LeaderContext leader) {
         this.context = leader.node();
@@ -42,10 +43,15 @@ final class ResumptionRoll {
         this.loop = leader.loop();
     }
 
+    void ignoreNamedLoops() {
+        ignoresNamedLoops = true;
+    }
+
     void resumed(Resumption resumption) {
         Origin origin = resumption.origin();
         remove(origin);
-        resumed.computeIfAbsent(origin.node(), node -> new ArrayList<>(1)).add(new Entry(origin, resumption.loops()));
+        resumed.computeIfAbsent(origin.node(), node -> new ArrayList<>(1))
+                .add(new Entry(origin, ignoresNamedLoops ? origin.allLoops() : resumption.loops()));
         if (!waiting.isEmpty() && hasResumed(origin.node()) && missing().isEmpty()) {
             List.copyOf(waiting).forEach(this::finish);
         }

@@ -137,6 +137,11 @@ final class Resumptions {
         });
     }
 
+    /** See {@link QueueLeader#ignoreNamedLoops}. */
+    void ignoreNamedLoops() {
+        roll.ignoreNamedLoops();
+    }
+
     /** See {@link QueueLeader#whenResumed}. */
     void whenResumed(Runnable action) {
         if (refusal == null) {

@@ -31,7 +31,7 @@ final class Serving {
     /** The messages up to this position may have been delivered; null if the store's own record of that applies. */
     private @Nullable Long seen;
 
-    /** A position above all that the queue assigned before it was last stopped. */
+    /** A position above all that the queue assigned before it was last stopped; 0 if it has not run yet. */
     private long nextPosition;
 
     /**
@@ -141,6 +141,9 @@ final class Serving {
      */
     private void start() {
         QueueLeader created = create();
+        if (nextPosition > 0) {
+            created.ignoreNamedLoops();
+        }
         if (shared.node.store().damaged(replica.storeId()) == 0) {
             recover(created);
             return;

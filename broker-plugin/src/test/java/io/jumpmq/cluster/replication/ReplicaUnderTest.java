@@ -346,8 +346,13 @@ final class ReplicaUnderTest {
 
     /** Reports to the queue that no consumer holds a delivery. A queue that has just started waits for that. */
     void resumeOrigins() {
+        resumeOrigin(0, 1);
+    }
+
+    /** Resumes one of this many loops, which names no other. */
+    void resumeOrigin(int loop, int loops) {
         Resumption nothing = new Resumption(
-                new Origin(1, id, 0, 1),
+                new Origin(1 + loop, id, loop, loops),
                 new BitSet(),
                 Resumption.NO_RESENDS,
                 List.of(),

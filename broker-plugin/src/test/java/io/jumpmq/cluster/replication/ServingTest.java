@@ -53,6 +53,20 @@ class ServingTest extends ThreeReplicas {
     }
 
     @Test
+    void aQueueThatStartsAgainWaitsForAllLoopsOfANode() {
+        a.publish("1");
+        restartQueue();
+        a.resumeOrigin(0, 2);
+        a.publish("2");
+        pass(100);
+        assertThat(a.confirmed).containsExactly("1");
+
+        a.resumeOrigin(1, 2);
+        pass(100);
+        assertThat(a.confirmed).containsExactly("1", "2");
+    }
+
+    @Test
     void afterAFailoverAllMessagesAreMarkedAsRedelivered() {
         a.publish("1", "2");
         adopt(ledByB().withInSync(b, c), a, b, c);

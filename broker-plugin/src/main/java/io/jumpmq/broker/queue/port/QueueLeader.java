@@ -120,7 +120,14 @@ public interface QueueLeader extends LeaderPort, LogListener {
      */
     @Nullable RetirementProgress retirementProgress();
 
-    /** Runs an action once all loops of all live nodes have {@linkplain #resume resumed}; not after {@link #resign}. */
+    /**
+     * Makes this leader wait for all loops of each node, whichever {@linkplain Resumption#loops ones it names}. Call it
+     * before the start if the queue restarts on this node: a resumption that was delayed since before the restart would
+     * not name the loops that have got deliveries meanwhile.
+     */
+    void ignoreNamedLoops();
+
+    /** Runs an action once all live nodes have {@linkplain #resume resumed}; not after {@link #resign}. */
     void whenResumed(Runnable action);
 
     /**
