@@ -126,7 +126,7 @@ final class HandOver {
                 || now < retryAtMillis
                 || !serving.mayResign()
                 || shared.node.commands().isCutOff()
-                || !shared.transfers.isFreeFor(leadership)) {
+                || !shared.transfers.hasFree()) {
             return;
         }
         waitsSinceMillis = waitsSinceMillis == 0 ? now : waitsSinceMillis;
