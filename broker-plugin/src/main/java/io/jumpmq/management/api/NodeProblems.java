@@ -132,12 +132,15 @@ final class NodeProblems {
 
     static Map<String, @Nullable Object> ofAlarm(Map<String, @Nullable Object> alarm) {
         boolean isMemory = "memory".equals(alarm.get("resource"));
+        double value = Listing.number(alarm, "value") / MEBIBYTE;
+        double limit = Listing.number(alarm, "limit") / MEBIBYTE;
         String cause = String.format(
                 Locale.ROOT,
-                "Publishers are blocked: %s %,.1f MiB, and the limit is %,.1f MiB.",
+                "Publishers are blocked: %s %,.1f MiB, and the limit is %,.1f MiB.%s",
                 isMemory ? "messages use" : "the free disk space is",
-                Listing.number(alarm, "value") / MEBIBYTE,
-                Listing.number(alarm, "limit") / MEBIBYTE);
+                value,
+                limit,
+                !isMemory && value >= limit ? " The store needs more than the limit for its next file." : "");
         Long ageMillis = alarm.get("milliseconds") instanceof Number age ? Long.valueOf(age.longValue()) : null;
         return new Problem("node", null, String.valueOf(alarm.get("node")))
                 .is(isMemory ? ProblemKind.MEMORY_ALARM : ProblemKind.DISK_ALARM, ageMillis, cause)

@@ -4,7 +4,6 @@ import io.jumpmq.store.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 public record LogSecret(long value, long firstSegment) {
     public static final String NAME = "secret";
 
+    /** The first format version whose segments have a secret. */
+    private static final int FIRST_VERSION = 4;
+
     /** The stored copy; null if it is missing or corrupt, which loses nothing while the segments' headers are intact. */
     public static @Nullable LogSecret read(Disk disk) throws IOException {
         try {
@@ -28,34 +30,56 @@ public record LogSecret(long value, long firstSegment) {
     }
 
     /**
-     * Stores the value that these segments use, or else a new one.
+     * The value that the segments use according to their headers, for a log without an intact copy; null if none uses one.
      *
-     * @param segments the log's segments, oldest first
+     * @param numbers the segments, oldest first
      */
-    public static LogSecret create(Disk disk, List<Segment> segments, LongSupplier random) throws IOException {
-        long next = segments.isEmpty() ? 1 : segments.get(segments.size() - 1).number + 1;
-        LogSecret secret = segments.stream()
-                .filter(segment -> segment.secret != 0)
-                .findFirst()
-                .map(segment -> new LogSecret(segment.secret, segment.number))
-                .orElseGet(() -> new LogSecret(random.getAsLong(), next));
-        DualSlotFile.create(disk, NAME, secret.value, secret.firstSegment);
-        return secret;
+    public static @Nullable LogSecret inHeaders(Disk disk, List<Long> numbers) throws IOException {
+        long firstSegment = 1;
+        for (long number : numbers) {
+            try (Disk.File file = disk.open(Segment.name(number))) {
+                long value = inHeader(file);
+                if (isConfirmed(file, number, value)) {
+                    if (value != 0) {
+                        return new LogSecret(value, firstSegment);
+                    }
+                    firstSegment = number + 1;
+                }
+            }
+        }
+        return null;
     }
 
-    /** The secret of a segment: the one in its header if the first record confirms that, and otherwise the stored copy. */
-    public static long of(Disk.File file, long number, @Nullable LogSecret stored) throws IOException {
+    public void store(Disk disk) throws IOException {
+        DualSlotFile.create(disk, NAME, value, firstSegment);
+    }
+
+    /** The secret of a segment: the one in its header if the first record confirms that, and otherwise the log's. */
+    public static long of(Disk.File file, long number, @Nullable LogSecret ofLog) throws IOException {
+        long value = inHeader(file);
+        if (isConfirmed(file, number, value)) {
+            return value;
+        } else if (ofLog != null) {
+            return number >= ofLog.firstSegment ? ofLog.value : 0;
+        }
+        try {
+            return Segment.checkHead(file, number) >= FIRST_VERSION ? value : 0;
+        } catch (DamagedException e) {
+            return 0;
+        }
+    }
+
+    private static long inHeader(Disk.File file) throws IOException {
         ByteBuffer field = ByteBuffer.allocate(Long.BYTES);
         if (file.size() >= Segment.HEAD_BYTES) {
             file.read(field, Segment.SECRET_AT);
         }
-        long inHeader = field.getLong(0);
+        return field.getLong(0);
+    }
+
+    private static boolean isConfirmed(Disk.File file, long number, long value) throws IOException {
         long startEnd = Math.min(file.size(), Segment.HEAD_BYTES + Records.size(2));
-        if (stored == null
-                || new SegmentScan(file, Segment.salt(number, inHeader), Segment.HEAD_BYTES, startEnd).next()) {
-            return inHeader;
-        }
-        return number >= stored.firstSegment ? stored.value : 0;
+        return new SegmentScan(file, Segment.salt(number, value), Segment.HEAD_BYTES, startEnd).next();
     }
 
     @Override

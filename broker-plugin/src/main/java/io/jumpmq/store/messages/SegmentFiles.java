@@ -29,6 +29,9 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
      */
     private static final long REUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** The same during the disk alarm, when only compaction needs files. */
+    private static final long ALARM_REUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     /** The first segment leaves this fraction (1/n) of its size free, for the other files that a start writes. */
     private static final int START_SHARE = 8;
 
@@ -217,24 +220,29 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private Disk.File create(long number, long size) throws IOException {
         String name = Segment.name(number);
         if (discarded == null && size == segmentBytes && reserve.exists() && !isGrowing(taken)) {
-            disk.recycle(reserve.release(), name); // Space is short, and no file needs the reserve any more.
-            return disk.create(name, size, Segment.head(number));
+            discarded = reserve.release(); // Space is short, and no file needs the reserve any more.
         }
+        String old = discarded;
+        if (old != null && disk.usableBytes() + sizeOf(old) >= size) {
+            boolean isKept = disk.recycle(old, name);
+            discarded = null;
+            if (isKept) {
+                return disk.create(name, size, Segment.head(number));
+            }
+        }
+        deleteDiscarded();
         long usable = disk.usableBytes();
-        if (usable < size) {
-            deleteDiscarded();
-            usable = disk.usableBytes();
-        }
-
         long needed = started ? size : size + size / START_SHARE;
         if (usable < needed) { // Do not try: that would briefly fill the disk.
             throw new NotWrittenException("messages/" + name, needed, usable);
         }
-        if (discarded != null) {
-            disk.recycle(discarded, name);
-            discarded = null;
-        }
         return disk.create(name, size, Segment.head(number));
+    }
+
+    private long sizeOf(String name) throws IOException {
+        try (Disk.File file = disk.open(name)) {
+            return file.size();
+        }
     }
 
     /** Runs a chore in the background. */
@@ -309,7 +317,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         if (checkedNanos == 0 || now - checkedNanos > TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
             checkedNanos = now;
             chores.execute(this::runInOrder);
-            if (needsRoom || now - takenNanos > REUSE_NANOS) {
+            if (now - takenNanos > (needsRoom ? ALARM_REUSE_NANOS : REUSE_NANOS)) {
                 run(this::deleteDiscarded);
             }
             chores.execute(this::measure);

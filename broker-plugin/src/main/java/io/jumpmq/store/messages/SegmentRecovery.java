@@ -37,7 +37,8 @@ public final class SegmentRecovery {
     private final List<String> unused = new ArrayList<>();
 
     private final List<String> unreadSummaries = new ArrayList<>();
-    private @Nullable LogSecret storedSecret;
+    private @Nullable LogSecret secret;
+    private boolean isSecretStored;
     private boolean isNew;
     private boolean isAdopted;
     private Watermark flushed = Watermark.NOTHING;
@@ -84,7 +85,7 @@ public final class SegmentRecovery {
     }
 
     private void read() throws IOException {
-        storedSecret = LogSecret.read(disk);
+
         if (names.contains(Reserve.NAME)) {
             unused.add(Reserve.NAME);
         }
@@ -93,6 +94,9 @@ public final class SegmentRecovery {
                 .filter(number -> number > 0)
                 .sorted()
                 .toList();
+        LogSecret stored = LogSecret.read(disk);
+        isSecretStored = stored != null;
+        secret = isSecretStored ? stored : LogSecret.inHeaders(disk, numbers);
         if (names.contains(Manifest.NAME)) {
             byManifest(numbers);
         } else if (numbers.isEmpty()) {
@@ -149,7 +153,7 @@ public final class SegmentRecovery {
     }
 
     private Segment segment(long number, Disk.File file) throws IOException {
-        return new Segment(number, file, LogSecret.of(file, number, storedSecret));
+        return new Segment(number, file, LogSecret.of(file, number, secret));
     }
 
     /**
@@ -296,7 +300,12 @@ public final class SegmentRecovery {
 
     /** The secret for new segments. It is stored now if there is no intact copy. */
     long secret(LongSupplier random) throws IOException {
-        return (storedSecret != null ? storedSecret : LogSecret.create(disk, found, random)).value();
+        long next = found.isEmpty() ? 1 : found.get(found.size() - 1).number + 1;
+        LogSecret used = secret != null ? secret : new LogSecret(random.getAsLong(), next);
+        if (!isSecretStored) {
+            used.store(disk);
+        }
+        return used.value();
     }
 
     /** Frees the space that holds no records, so that a start on a full disk can write its other files. */

@@ -104,7 +104,11 @@ class SegmentReuseTest {
     }
 
     @Test
-    void theDiscardedFileIsDeletedOnAFullDisk() throws Exception {
+    void duringTheAlarmTheDiscardedFileIsKeptOnlyWhileCompactionNeedsFiles() throws Exception {
+        check(true);
+        assertThat(disk.list()).containsExactly(FIRST);
+
+        now += SECONDS.toNanos(3);
         check(true);
         assertThat(disk.list()).isEmpty();
     }

@@ -186,17 +186,21 @@ class UnzeroedSegmentsTest {
         }
     }
 
-    @Test
-    void aSegmentWhoseFirstSectorIsLostIsReadWithTheStoredSecret() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aSegmentWhoseFirstSectorIsLostIsReadWithTheLogsSecret(boolean isStored) throws IOException {
         Story story = new Story(4, SEGMENT, SECRET);
-        story.run(300, 10);
-        story.keep(0);
+        story.run(300, 100);
         Segment before = story.log.segments().newest();
         while (story.log.segments().newest() == before) {
-            story.run(1, 0);
+            story.run(1, 100);
         }
-        story.run(10, 10);
+        long firstOfSegment = story.next - 1;
+        story.run(10, 100);
         SimulatedDisk damaged = story.disk.kill();
+        if (!isStored) {
+            damaged.delete(LogSecret.NAME);
+        }
         Arrays.fill(damaged.content(Segment.name(Watermark.read(damaged).number())), 0, 512, (byte) 9);
         SimulatedDisk catalog = new SimulatedDisk();
         try (StoreInspection store =
@@ -204,7 +208,7 @@ class UnzeroedSegmentsTest {
             assertThat(store.repair()).anyMatch(finding -> finding.what().contains("the file header is invalid"));
         }
 
-        story.bodies.pollFirstEntry(); // It may have begun in that sector.
+        story.bodies.remove(firstOfSegment); // It began in that sector.
         story.assertConfirmedAreOn(damaged, "repaired");
     }
 
@@ -226,8 +230,9 @@ class UnzeroedSegmentsTest {
         byte[] garbage = new byte[512];
         Arrays.fill(garbage, (byte) 9);
         Disk.File file = disk.create("segment", garbage.length, ByteBuffer.wrap(garbage));
-        LogSecret stored = LogSecret.create(disk, List.of(new Segment(7, file, 0)), () -> SECRET);
+        LogSecret stored = new LogSecret(SECRET, 8);
 
+        assertThat(LogSecret.of(file, 7, null)).isZero();
         assertThat(LogSecret.of(file, 7, stored)).isZero();
         assertThat(LogSecret.of(file, 8, stored)).isEqualTo(SECRET);
     }
@@ -244,6 +249,18 @@ class UnzeroedSegmentsTest {
         assertThat(story.disk.list()).doesNotContain(Reserve.NAME);
         assertThat(story.disk.usableBytes()).isLessThan(SEGMENT);
         story.assertConfirmedAreOn(story.disk.flushed(), "on a full disk");
+    }
+
+    @Test
+    void aFullDiskReusesADiscardedFileWithoutZeros() throws IOException {
+        Story story = new Story(9, SEGMENT, SECRET);
+        story.run(300, 10);
+        story.disk.duringCalls(() -> story.disk.room(0));
+        int reuses = story.disk.reuses();
+
+        story.run(300, 10);
+
+        assertThat(story.disk.reuses()).isGreaterThan(reuses + 4);
     }
 
     @Test
