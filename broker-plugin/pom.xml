@@ -1108,7 +1108,7 @@
                   <reportsDirectory>${project.build.directory}/pit-reports/disk</reportsDirectory>
                   <targetClasses>
                     <param>~io.jumpmq.store.disk.(DiskStalls|FailStopDisk|FileDisk|FileKey|StoreFailure)\b.*</param>
-                    <param>~io.jumpmq.store.messages.(GrowingFile|Reserve|SegmentFiles)\b.*</param>
+                    <param>~io.jumpmq.store.messages.(Chores|GrowingFile|Reserve|SegmentFiles)\b.*</param>
                     <param>~io.jumpmq.store.writer.(DeferredMessages|Parking|StoreFlusher|StoreMaintenance|StoreWriter|WriteBatch|WriteResult|WriteRound)\b.*</param>
                   </targetClasses>
                   <targetTests>

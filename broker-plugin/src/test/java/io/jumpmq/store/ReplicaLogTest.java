@@ -285,7 +285,8 @@ class ReplicaLogTest {
     void aDeliveryCountIsNotSafeUntilTheDiskHasSpaceForIt() throws IOException {
         SteppedReplica replica = new SteppedReplica();
         put(replica, 0, 1, 10);
-        replica.disk.duringCalls(() -> replica.disk.room(0)); // Another program takes what compaction frees.
+        replica.disk.room(0);
+        replica.store.holdReads(true); // An emptied segment waits for the reads, so its file cannot be reused.
         int count = 0;
         List<Boolean> safe;
         do {
@@ -303,7 +304,7 @@ class ReplicaLogTest {
         replica.settle();
         assertThat(catalog).hasSize(1);
 
-        replica.disk.duringCalls(() -> {});
+        replica.store.holdReads(false);
         replica.disk.room(UNLIMITED);
         replica.settle();
         assertThat(safe).hasSize(1);

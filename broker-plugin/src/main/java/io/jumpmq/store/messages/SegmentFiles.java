@@ -6,7 +6,6 @@ import io.jumpmq.store.disk.NotWrittenException;
 import io.jumpmq.store.disk.StoreFailure;
 import io.jumpmq.store.format.Segment;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -17,8 +16,6 @@ import org.slf4j.LoggerFactory;
 /**
  * Prepares the next segment's file in the background, so that the writing thread need not wait for it. That is the file of a
  * discarded segment if there is one, or else a {@link GrowingFile}. Only if space is short is a file filled with zeros.
- *
- * <p>It also runs the other background file operations, called chores.
  */
 public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -41,15 +38,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     /** A prepared file. */
     private record Ready(long number, Disk.File file, long size) {}
 
-    /** A background file operation. */
-    public interface Chore {
-        void run() throws IOException;
-    }
-
     private final Disk disk;
     private final long segmentBytes;
     private volatile @Nullable Ready ready;
-    private final ExecutorService chores;
+    private final ExecutorService thread;
+    private final Chores chores;
     private final StoreFailure failure;
     private final LongSupplier nanoTime;
     private long lastTaken;
@@ -69,24 +62,20 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private volatile long usableBytes = Long.MAX_VALUE;
     private long checkedNanos;
 
-    /** The chores that must run in order. Only the {@link #chores} thread uses this queue. */
-    private final ArrayDeque<Chore> inOrder = new ArrayDeque<>();
-
-    private boolean orderIsStuck;
-
     /**
      * Creates the supply of segment files.
      *
-     * @param chores runs one task at a time
+     * @param thread runs one task at a time
      * @param failure receives a failed flush, which must not be retried; other I/O errors of a chore are only logged
      * @param nanoTime as {@link System#nanoTime}
      */
     public SegmentFiles(
-            Disk disk, long segmentBytes, ExecutorService chores, StoreFailure failure, LongSupplier nanoTime) {
+            Disk disk, long segmentBytes, ExecutorService thread, StoreFailure failure, LongSupplier nanoTime) {
         this.disk = disk;
         this.segmentBytes = segmentBytes;
         this.reserve = new Reserve(disk, segmentBytes);
-        this.chores = chores;
+        this.thread = thread;
+        this.chores = new Chores(thread, failure);
         this.failure = failure;
         this.nanoTime = nanoTime;
     }
@@ -158,7 +147,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     private void prepareNext(long size) {
         preparing = true;
-        chores.execute(() -> {
+        thread.execute(() -> {
             try {
                 prepare(size);
             } catch (FlushFailedException e) {
@@ -245,45 +234,9 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         }
     }
 
-    /** Runs a chore in the background. */
-    public void run(Chore chore) {
-        chores.execute(() -> {
-            try {
-                chore.run();
-            } catch (FlushFailedException e) {
-                failure.fail(e);
-            } catch (IOException e) {
-                LOG.warn("A background operation on a store file failed: {}", e.getMessage());
-            }
-        });
-    }
-
-    /**
-     * Runs a chore in the background after all chores that were passed to this method earlier. A failed chore is
-     * retried.
-     */
-    public void runInOrder(Chore chore) {
-        chores.execute(() -> {
-            inOrder.add(chore);
-            runInOrder();
-        });
-    }
-
-    private void runInOrder() {
-        try {
-            for (Chore first = inOrder.peek(); first != null; first = inOrder.peek()) {
-                first.run();
-                inOrder.remove();
-            }
-            orderIsStuck = false;
-        } catch (FlushFailedException e) {
-            failure.fail(e);
-        } catch (IOException e) {
-            if (!orderIsStuck) {
-                LOG.warn("Cannot reclaim disk space; will retry: {}", e.getMessage());
-            }
-            orderIsStuck = true;
-        }
+    /** Runs other file operations on the thread that prepares the files. */
+    public Chores chores() {
+        return chores;
     }
 
     /**
@@ -316,11 +269,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         long now = nanoTime.getAsLong();
         if (checkedNanos == 0 || now - checkedNanos > TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
             checkedNanos = now;
-            chores.execute(this::runInOrder);
+            chores.retry();
             if (now - takenNanos > (needsRoom ? ALARM_REUSE_NANOS : REUSE_NANOS)) {
-                run(this::deleteDiscarded);
+                chores.run(this::deleteDiscarded);
             }
-            chores.execute(this::measure);
+            thread.execute(this::measure);
             if (noRoom && !preparing) {
                 prepareNext(segmentBytes); // Publishers are blocked, so no write will trigger a retry.
             }
@@ -329,9 +282,9 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     @Override
     public void close() {
-        chores.shutdown();
+        thread.shutdown();
         try {
-            chores.awaitTermination(5, TimeUnit.SECONDS);
+            thread.awaitTermination(5, TimeUnit.SECONDS);
             Ready next = ready;
             if (next != null) {
                 next.file.close();

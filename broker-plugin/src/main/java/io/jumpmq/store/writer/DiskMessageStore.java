@@ -174,7 +174,7 @@ public final class DiskMessageStore implements MessageStore {
 
     @Override
     public void clearLostData() {
-        context.files().runInOrder(lostData::clear);
+        context.files().chores().runInOrder(lostData::clear);
     }
 
     @Override

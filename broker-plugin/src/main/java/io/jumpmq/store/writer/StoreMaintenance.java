@@ -78,13 +78,13 @@ final class StoreMaintenance {
         Segment sealed = segments.segments().nextSealed();
         while (sealed != null) {
             Segment segment = sealed;
-            files.run(() -> segments.writeSummary(segment));
+            files.chores().run(() -> segments.writeSummary(segment));
             sealed = segments.segments().nextSealed();
         }
         Segment useless = segments.compact(isLowOnDisk() ? Math.max(1, files.missingBytes(diskLimitBytes)) : 0);
         if (useless != null) {
             // The segment is deleted only after the pending reads, and after its summary is written.
-            context.reading().afterAll(() -> files.runInOrder(() -> segments.discard(useless)));
+            context.reading().afterAll(() -> files.chores().runInOrder(() -> segments.discard(useless)));
         }
         tellOfDamage();
         check(now);
@@ -110,7 +110,7 @@ final class StoreMaintenance {
         boolean due = now - checkedNanos > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS);
         if (due) {
             checkedNanos = now;
-            context.files().run(() -> {
+            context.files().chores().run(() -> {
                 try {
                     context.guard().checkFiles();
                 } catch (IOException e) {

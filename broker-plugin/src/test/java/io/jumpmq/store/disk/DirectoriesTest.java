@@ -3,7 +3,7 @@ package io.jumpmq.store.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.store.StoreDisks;
-import io.jumpmq.store.messages.SegmentFiles;
+import io.jumpmq.store.messages.Chores;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ class DirectoriesTest {
     @TempDir
     Path folder;
 
-    private List<Path> flushedBy(SegmentFiles.Chore action) throws IOException {
+    private List<Path> flushedBy(Chores.Chore action) throws IOException {
         Path events = folder.resolve("events.jfr");
         try (Recording recording = new Recording()) {
             recording.enable("jdk.FileForce").withoutThreshold();

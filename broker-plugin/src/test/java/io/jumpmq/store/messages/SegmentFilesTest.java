@@ -194,15 +194,16 @@ class SegmentFilesTest {
     void anOrderedChoreThatFailsHoldsBackLaterOnesUntilACheckRetriesIt() throws IOException {
         start();
         disk.plan(Call.DELETE, 0, Fault.ERROR, false);
-        files.runInOrder(() -> disk.delete(Segment.name(1)));
+        files.chores().runInOrder(() -> disk.delete(Segment.name(1)));
         chores.runAll();
         assertThat(disk.list()).contains(Segment.name(1));
         checkAfter(Duration.ZERO);
         assertThat(disk.list()).doesNotContain(Segment.name(1));
 
         List<String> done = new ArrayList<>();
-        files.runInOrder(() -> done.add("first with " + disk.read("missing").limit()));
-        files.runInOrder(() -> done.add("second"));
+        files.chores()
+                .runInOrder(() -> done.add("first with " + disk.read("missing").limit()));
+        files.chores().runInOrder(() -> done.add("second"));
         chores.runAll();
         assertThat(done).isEmpty();
 
@@ -215,7 +216,7 @@ class SegmentFilesTest {
     @Test
     void aChoreThatFindsTheDiskFullDoesNotFailTheStore() {
         disk.room(0);
-        files.run(() -> disk.replace("summary", ByteBuffer.allocate(1)));
+        files.chores().run(() -> disk.replace("summary", ByteBuffer.allocate(1)));
         chores.runAll();
 
         assertThat(failure.isThere()).isFalse();
@@ -225,11 +226,11 @@ class SegmentFilesTest {
     @ValueSource(strings = {"preparation", "chore", "ordered chore"})
     void aFailedFlushOfTheDirectoryFailsTheStore(String during) {
         disk.plan(Call.CREATE, 0, Fault.LATE_ERROR, false);
-        SegmentFiles.Chore chore = () -> disk.create("other", 1, ByteBuffer.allocate(1));
+        Chores.Chore chore = () -> disk.create("other", 1, ByteBuffer.allocate(1));
         switch (during) {
             case "preparation" -> files.start();
-            case "chore" -> files.run(chore);
-            default -> files.runInOrder(chore);
+            case "chore" -> files.chores().run(chore);
+            default -> files.chores().runInOrder(chore);
         }
         chores.runAll();
 
