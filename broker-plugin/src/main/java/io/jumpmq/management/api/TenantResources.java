@@ -103,7 +103,7 @@ final class TenantResources {
     private Answer resume(Call call) {
         String tenant = TenantFields.required(call.json().only("tenant"));
         TenantSettings before = TenantOverride.requireTenants(QueueSelection.named(call));
-        boolean wasPaused = before.rulesOf(tenant).pausedUntilMillis() > leaders.wallMillis(call);
+        boolean wasPaused = before.rulesOf(tenant).pausedUntilMillis() > nowOfPauses(call);
         List<TenantOverride> resumed =
                 List.of(new TenantOverride(tenant, TenantOverride.Rule.PAUSE, TenantOverride.UNSET));
         if (node.broker().catalog().cluster().allKnow(ClusterRecord.DELIVERY_REQUESTS)) {
@@ -112,6 +112,17 @@ final class TenantResources {
             carryOut(call, resumed);
         }
         return Answer.of(Map.of("was_paused", wasPaused));
+    }
+
+    /**
+     * The time by which the queue's pauses end. Only a pause with an end needs the leader's clock, so an unreachable leader
+     * does not delay the storing of other changes.
+     */
+    private long nowOfPauses(Call call) {
+        boolean hasEnd = QueueSelection.named(call).tenantOverrides().stream()
+                .anyMatch(one ->
+                        one.rule() == TenantOverride.Rule.PAUSE && Long.parseLong(one.value()) != Long.MAX_VALUE);
+        return hasEnd ? leaders.wallMillis(call) : node.clock().wallMillis();
     }
 
     private Answer endBackOff(Call call, QueueRecord queue) {
@@ -138,7 +149,7 @@ final class TenantResources {
             String tenant) {
 
         QueueRecord queue = QueueSelection.named(call);
-        Command command = new Command.OverrideTenants(queue.vhost(), queue.name(), overrides, leaders.wallMillis(call));
+        Command command = new Command.OverrideTenants(queue.vhost(), queue.name(), overrides, nowOfPauses(call));
         leaders.carryOut(
                 command, route, handler, call.withoutQuery().withoutBody().asking(Map.of("tenant", tenant)));
         call.awaitAllIfAsked(); // This comes last, or its 202 would hide a leader that is down.
