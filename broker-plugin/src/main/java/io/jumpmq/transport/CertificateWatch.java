@@ -1,10 +1,10 @@
 package io.jumpmq.transport;
 
+import io.jumpmq.watch.DaemonThreads;
 import java.nio.file.FileSystemException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -20,11 +20,7 @@ public final class CertificateWatch implements AutoCloseable {
     private static final long POLL_SECONDS = 1;
 
     private final List<Watched> watched;
-    private final ScheduledExecutorService poller = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "jumpmq-certificates");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService poller = DaemonThreads.timer("jumpmq-certificates");
 
     /** Creates a watch that does not poll yet. */
     public CertificateWatch(Collection<Tls> all) {

@@ -2,8 +2,8 @@ package io.jumpmq.app.cluster;
 
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.cluster.ClusterNode;
+import io.jumpmq.watch.DaemonThreads;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
@@ -24,11 +24,7 @@ final class Rediscovery implements AutoCloseable {
 
     private final Discovery discovery;
     private final ClusterNode node;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread created = new Thread(task, "jumpmq-discovery");
-        created.setDaemon(true);
-        return created;
-    });
+    private final ScheduledExecutorService thread = DaemonThreads.timer("jumpmq-discovery");
     private long rounds;
 
     Rediscovery(Discovery discovery, ClusterNode node) {

@@ -1,6 +1,6 @@
 package io.jumpmq.app.startup;
 
-import java.util.concurrent.Executors;
+import io.jumpmq.watch.DaemonThreads;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -22,11 +22,7 @@ public final class StartReport implements AutoCloseable {
 
     private final long startedNanos = System.nanoTime();
     private final Consumer<String> output;
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "jumpmq-start-report");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService timer = DaemonThreads.timer("jumpmq-start-report");
     private volatile Supplier<String> stage = () -> "initializing";
 
     public StartReport() {

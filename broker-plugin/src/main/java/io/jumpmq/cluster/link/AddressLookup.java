@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.link;
 
+import io.jumpmq.watch.DaemonThreads;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -11,12 +12,8 @@ import java.util.function.Consumer;
 public final class AddressLookup {
     private static final int IDLE_SECONDS = 5;
 
-    private final ThreadPoolExecutor thread =
-            new ThreadPoolExecutor(1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread created = new Thread(task, "jumpmq-addresses");
-                created.setDaemon(true);
-                return created;
-            });
+    private final ThreadPoolExecutor thread = new ThreadPoolExecutor(
+            1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), DaemonThreads.named("jumpmq-addresses"));
 
     public AddressLookup() {
         thread.allowCoreThreadTimeOut(true);

@@ -50,6 +50,9 @@ record Numbers<E extends Enum<E>>(List<E> values) {
      */
     static final int PROTOCOL = 8;
 
+    /** The first protocol version whose leaders know {@link Order#RESUME_WITH_LOOPS}. */
+    static final int NAMED_LOOPS_PROTOCOL = 8;
+
     // The values of an answer's first byte.
     static final int UNREACHABLE = 0;
     static final int ANSWERED = 1;

@@ -161,7 +161,7 @@ final class OriginLane implements LaneHandler {
             numbers.add(consumer);
             add(consumer, new Consumer(resumed.subscriber(), resumed.terms(), true));
         }
-        boolean namesLoops = peerVersion >= 8;
+        boolean namesLoops = peerVersion >= Numbers.NAMED_LOOPS_PROTOCOL;
         ByteBuf out = begin(namesLoops ? Order.RESUME_WITH_LOOPS : Order.RESUME, queue);
         if (namesLoops) {
             Wire.writeBytes(out, resumption.loops().toByteArray());

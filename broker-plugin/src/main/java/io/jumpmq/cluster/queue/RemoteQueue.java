@@ -94,7 +94,7 @@ final class RemoteQueue implements LeaderPort {
 
     @Override
     public boolean awaitsAllLoops() {
-        return peer.version() < 8;
+        return peer.version() < Numbers.NAMED_LOOPS_PROTOCOL;
     }
 
     @Override

@@ -37,7 +37,7 @@ final class DeliveredProperties {
             .map(name -> name.getBytes(UTF_8))
             .toArray(byte[][]::new);
 
-    /** The headers that the broker adds to a message on its way, in the order in which they get room in a full frame. */
+    /** The headers that the broker adds to a message on its way. If a frame is full, the broker prefers the earlier ones. */
     private static final List<String> BROKER_HEADERS = List.of(
             "x-death",
             DELIVERY_COUNT,
