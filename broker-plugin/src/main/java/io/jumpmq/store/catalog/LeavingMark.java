@@ -1,7 +1,5 @@
 package io.jumpmq.store.catalog;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.MarkFile;
@@ -33,9 +31,7 @@ public final class LeavingMark extends MarkFile {
 
     /** The new identity in a mark that is set; a random one if the mark is from 0.5.0 or earlier. */
     public static NodeId identity(Disk disk) throws IOException {
-        return US_ASCII.decode(disk.read(NAME))
-                .toString()
-                .lines()
+        return lines(disk, NAME)
                 .filter(line -> line.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"))
                 .map(line -> new NodeId(UUID.fromString(line)))
                 .findFirst()
@@ -44,6 +40,6 @@ public final class LeavingMark extends MarkFile {
 
     /** The advice of a mark that is set. */
     public static String advice(Disk disk) throws IOException {
-        return US_ASCII.decode(disk.read(NAME)).toString().lines().findFirst().orElse("");
+        return lines(disk, NAME).findFirst().orElse("");
     }
 }

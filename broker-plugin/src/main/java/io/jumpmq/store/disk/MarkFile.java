@@ -4,10 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.stream.Stream;
 
 /**
- * A durable flag, which is set while a file exists and is not empty. The file's text only explains the flag to
- * operators.
+ * A durable flag, which is set while a file exists and is not empty. The file's text explains the flag to
+ * operators, and a subclass may keep values in its first lines.
  */
 public class MarkFile {
     private final Disk disk;
@@ -23,6 +24,10 @@ public class MarkFile {
 
     protected static ByteBuffer content(String reason) {
         return US_ASCII.encode(reason + " Do not delete this file.\n");
+    }
+
+    protected static Stream<String> lines(Disk disk, String name) throws IOException {
+        return US_ASCII.decode(disk.read(name)).toString().lines();
     }
 
     /** Whether the flag is set. Any thread may call it. */

@@ -1,7 +1,5 @@
 package io.jumpmq.store.raft;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.MarkFile;
@@ -28,9 +26,7 @@ public final class PendingStart {
         }
 
         static OptionalLong admitted(Disk disk) throws IOException {
-            return US_ASCII.decode(disk.read(NAME))
-                    .toString()
-                    .lines()
+            return lines(disk, NAME)
                     .filter(line -> line.matches("\\d{1,18}"))
                     .mapToLong(Long::parseLong)
                     .findFirst();
