@@ -39,8 +39,8 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     /** Decoding continues in another turn after this long, so that costly requests delay the loop's other work only briefly. */
     private static final long SLICE_MILLIS = 10;
 
-    /** The clock is read only before one in this many frames. A small message has three. */
-    private static final int FRAMES_PER_CHECK = 4;
+    /** Reading the clock is not cheap, so it is read only before one in this many frames. A small message has three. */
+    private static final int FRAMES_PER_CHECK = 16;
 
     private final ConnectionContext context;
     private final HeldMemory memory;
@@ -158,13 +158,18 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     protected final boolean mayDecode(ByteBuf in) {
         if (isSuspended()) {
             return false;
-        } else if (++uncheckedFrames < FRAMES_PER_CHECK || !in.isReadable()) {
-            return true;
+        }
+        hasYielded = in.isReadable() && (context.loop().isTurnFull() || isSliceOver());
+        return !hasYielded;
+    }
+
+    private boolean isSliceOver() {
+        if (++uncheckedFrames < FRAMES_PER_CHECK) {
+            return false;
         }
         uncheckedFrames = 0;
         Loop loop = context.loop();
-        hasYielded = loop.isTurnFull() || loop.clockMillis() - loop.nowMillis() >= SLICE_MILLIS;
-        return !hasYielded;
+        return loop.clockMillis() - loop.nowMillis() >= SLICE_MILLIS;
     }
 
     @Override

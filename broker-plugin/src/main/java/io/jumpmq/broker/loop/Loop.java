@@ -69,6 +69,8 @@ public final class Loop {
     private boolean isEndingRound;
     private boolean inTurn;
     private long turnMillis;
+    private boolean hasTurnOffset;
+    private long turnOffsetMillis;
     private Runnable longTurnAction = () -> {};
 
     // Statistics, which the loop writes and management threads read.
@@ -187,6 +189,15 @@ public final class Loop {
      */
     public long wallMillis() {
         return thread.wallMillis();
+    }
+
+    /** How far the system clock is ahead of the clock of {@link #nowMillis}. It is read once per turn. */
+    public long wallOffsetMillis() {
+        if (!hasTurnOffset) {
+            turnOffsetMillis = thread.wallMillis() - thread.nowMillis();
+            hasTurnOffset = inTurn;
+        }
+        return turnOffsetMillis;
     }
 
     /** Sends a message, to be received on the target's thread after the current call. */
@@ -311,6 +322,7 @@ public final class Loop {
         }
         inTurn = false;
         turnMillis = 0;
+        hasTurnOffset = false;
         turnSteps = 0;
         subject = null;
         turns++;

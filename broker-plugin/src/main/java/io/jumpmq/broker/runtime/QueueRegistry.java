@@ -305,20 +305,24 @@ public final class QueueRegistry {
      * @return by how much the clock has been set since the last call; 0 if it has not
      */
     public long followClock() {
-        clockOffsetMillis(context.commands().loop());
+        Loop reader = context.commands().loop();
+        checkOffset(reader, reader.wallMillis() - reader.clockMillis());
         return unreportedStepMillis.getAndSet(0);
     }
 
     /**
-     * As {@link #clockOffsetMillis()}, after reading the clocks. A queue calls it after its work, so that it stores a step
-     * together with the messages that it confirms next.
+     * As {@link #clockOffsetMillis()}, by the clocks of this loop's turn. A queue calls it after its work, so that it stores a
+     * step together with the messages that it confirms next.
      */
     public long clockOffsetMillis(Loop reader) {
-        long offset = reader.wallMillis() - reader.clockMillis();
-        if (Math.abs(offset - clockOffsetMillis) >= MIN_CLOCK_STEP_MILLIS) {
+        checkOffset(reader, reader.wallOffsetMillis());
+        return clockOffsetMillis;
+    }
+
+    private void checkOffset(Loop reader, long offsetMillis) {
+        if (Math.abs(offsetMillis - clockOffsetMillis) >= MIN_CLOCK_STEP_MILLIS) {
             adoptOffset(reader);
         }
-        return clockOffsetMillis;
     }
 
     private synchronized void adoptOffset(Loop reader) {

@@ -37,6 +37,20 @@ class LoopTest {
     }
 
     @Test
+    void aStepOfTheSystemClockShowsInTheNextTurn() {
+        firstThread.wallOffsetMillis = 5;
+        assertThat(first.wallOffsetMillis()).as("asked before a turn").isEqualTo(5);
+        firstThread.wallOffsetMillis = 6;
+        first.run(() -> {
+            events.add(String.valueOf(first.wallOffsetMillis()));
+            firstThread.wallOffsetMillis = -7;
+            events.add(String.valueOf(first.wallOffsetMillis()));
+        });
+        first.run(() -> events.add(String.valueOf(first.wallOffsetMillis())));
+        assertThat(events).containsExactly("6", "6", "-7");
+    }
+
+    @Test
     void aBatchTakesOneWakeUpAndKeepsItsOrder() {
         first.run(() -> {
             for (int i = 0; i < 100; i++) {

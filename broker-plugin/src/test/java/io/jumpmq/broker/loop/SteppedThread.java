@@ -10,6 +10,7 @@ public final class SteppedThread implements LoopThread {
     public final List<Runnable> timers = new ArrayList<>();
     public final List<Throwable> failures = new ArrayList<>();
     public int wakeUps;
+    long wallOffsetMillis;
     long nowMillis = 42;
 
     @Override
@@ -27,6 +28,11 @@ public final class SteppedThread implements LoopThread {
     @Override
     public long nowMillis() {
         return nowMillis;
+    }
+
+    @Override
+    public long wallMillis() {
+        return nowMillis + wallOffsetMillis;
     }
 
     @Override
