@@ -134,12 +134,12 @@ class LauncherOptionsTest {
     @CsvSource({
         "server, 16, -XX:MaxRAM=512m, Serial, 64",
         "server, 2, -XX:MaxRAM=2g, Serial, 64",
-        "server, 2, -XX:MaxRAM=2g -XX:MaxRAMPercentage=75, G1, 48",
+        "server, 2, -XX:MaxRAM=2g -XX:MaxRAMPercentage=75, G1, 36",
         "server, 16, -XX:MaxRAM=2g, G1, 256",
-        "server, 1, -XX:MaxRAM=24g, G1, 24",
-        "server, 16, -XX:MaxRAM=24g, G1, 312",
+        "server, 1, -XX:MaxRAM=24g, G1, 36",
+        "server, 16, -XX:MaxRAM=24g, G1, 300",
         "server, 16, -XX:MaxRAM=24g -Xmx512m, Serial, 64",
-        "server, 2, -Xmx4g -javaagent:missing.jar, G1, 48",
+        "server, 2, -Xmx4g -javaagent:missing.jar, G1, 36",
         "router, 16, -XX:MaxRAM=24g, Serial, 64"
     })
     void theGarbageCollectorAndYoungGenerationSizeDependOnTheMachine(
