@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,7 @@ final class RequestIncidents {
 
     private final EventCounts counts;
     private final ReplicatedCluster cluster;
+    private final WorkNodes nodes;
     private final WorkLedger jobs;
     private final WorkClients clients;
     private final StandardQueue standard;
@@ -34,6 +36,7 @@ final class RequestIncidents {
     RequestIncidents(WorkContext context, WorkClients clients, StandardQueue standard) {
         this.counts = context.counts();
         this.cluster = context.cluster();
+        this.nodes = context.nodes();
         this.jobs = context.jobs();
         this.clients = clients;
         this.standard = standard;
@@ -79,9 +82,10 @@ final class RequestIncidents {
         worker = consumer;
         requested = job;
         long now = cluster.nowMillis();
+        LongSupplier clockErrors = nodes.watchClockErrors();
         Runnable confirmed = () -> {
             confirmedMillis = now;
-            jobs.watch(delivered -> check(verb, delivered));
+            jobs.watch(delivered -> check(verb, delivered, clockErrors.getAsLong()));
         };
         if (verb == Verb.EXTEND) {
             tag = consumer.beginLongJob(3 * LONG_MILLIS, confirmed);
@@ -91,13 +95,21 @@ final class RequestIncidents {
         return true;
     }
 
-    /** The queue's maximum retry delay limits a back-off. An extended job returns only if its consumer's node fails. */
-    private void check(Verb verb, Job delivered) {
+    /**
+     * The queue's maximum retry delay limits a back-off. An extended job returns only if its consumer's node fails. A new leader
+     * whose clock is ahead ends a postponement early by as much.
+     */
+    private void check(Verb verb, Job delivered, long clockErrorMillis) {
         if (delivered.key.equals(Objects.requireNonNull(requested).key)
                 && (verb != Verb.EXTEND || Objects.requireNonNull(worker).isOpen())) {
             assertThat(cluster.nowMillis() - confirmedMillis)
                     .as("the time from %s of %s to the delivery of %s", verb, requested, delivered)
-                    .isGreaterThanOrEqualTo(verb == Verb.BACK_OFF ? WorkQueue.STANDARD_DELAY_MILLIS : LONG_MILLIS);
+                    .isGreaterThanOrEqualTo(
+                            switch (verb) {
+                                case BACK_OFF -> WorkQueue.STANDARD_DELAY_MILLIS;
+                                case POSTPONE -> LONG_MILLIS - clockErrorMillis;
+                                case EXTEND -> LONG_MILLIS;
+                            });
         }
     }
 

@@ -138,7 +138,9 @@ final class TenantIncidents {
         clients.run(dice.below(200));
         standard.awaitProcessed(standard.publishToEachKey(node), "tenants served beside an outage");
         standard.disturb(Kind.TENANT_OUTAGE);
-        standard.awaitProblem("tenant_outage", tenant);
+        // Without memory, each failing key stops its line. With few lines, too few keys then fail to show an outage.
+        boolean hasFewLines = plan.capacities().lines() < Capacities.DEFAULT.lines();
+        standard.awaitProblem("tenant_outage", tenant, () -> hasFewLines && standard.reports("key_memory", null));
         standard.await("the outage ends", () -> {
             clients.run(dice.oneIn(10) ? 1 : 0);
             return cluster.nowMillis() >= end;

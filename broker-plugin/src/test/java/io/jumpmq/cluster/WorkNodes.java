@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,7 @@ final class WorkNodes {
     private final Map<Broker, Shovels> shovels = new HashMap<>();
     private final Map<DropReason, Long> dropsOfCrashedNodes = new EnumMap<>(DropReason.class);
     private final Map<SimulatedNode, Long> clockErrors = new LinkedHashMap<>();
+    private long correctedClockMillis;
     private ClusteredNode drained;
     private long nextReviewMillis;
 
@@ -92,6 +94,7 @@ final class WorkNodes {
             nextReviewMillis = cluster.nowMillis() + REVIEW_MILLIS;
             running().forEach(node -> broker(node).queues().reviewConsumers());
             clockErrors.forEach((node, millis) -> node.setSystemClock(-millis));
+            correctedClockMillis += clockErrorMillis();
             clockErrors.clear();
         }
     }
@@ -103,7 +106,27 @@ final class WorkNodes {
         node.broker().setSystemClock(millis);
     }
 
-    /** The problems that the running nodes report for the queues that they lead. */
+    private long clockErrorMillis() {
+        return clockErrors.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Begins to add up the errors of the clocks: those that last now, and all later ones. */
+    LongSupplier watchClockErrors() {
+        long before = correctedClockMillis;
+        return () -> correctedClockMillis - before + clockErrorMillis();
+    }
+
+    private boolean hasLaterLeader(QueueRecord queue) {
+        return running()
+                .flatMap(node -> Stream.ofNullable(record(node, queue.name())))
+                .anyMatch(other -> other.id() == queue.id() && leaderEpoch(other) > leaderEpoch(queue));
+    }
+
+    private static long leaderEpoch(QueueRecord queue) {
+        return queue.replicas() == null ? 0 : queue.replicas().epoch();
+    }
+
+    /** The problems that the running nodes report for the queues that they lead, unless another knows of a later leader. */
     List<ListedProblem> problems() {
         List<ListedProblem> problems = new ArrayList<>();
         running().forEach(node -> {
@@ -111,7 +134,7 @@ final class WorkNodes {
             vhost.ordinaryQueues().forEach(queue -> {
                 QueueLeader leader =
                         broker(node).queues().localQueue(queue.site().id());
-                if (leader != null) {
+                if (leader != null && !hasLaterLeader(queue)) {
                     problems.addAll(
                             ListedProblem.of(vhost, queue, leader, node.broker().nowMillis()));
                 }
