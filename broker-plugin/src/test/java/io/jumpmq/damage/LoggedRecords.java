@@ -34,7 +34,7 @@ final class LoggedRecords {
     record Key(long queue, long position) {}
 
     /** One record, from {@code offset} to {@code end}. The bytes up to the next record are padding. */
-    record Logged(long segment, long offset, long end, int type, ByteBuffer payload) {
+    record Logged(long segment, long salt, long offset, long end, int type, ByteBuffer payload) {
         boolean touches(long from, long to) {
             return from < end && to > offset;
         }
@@ -84,26 +84,27 @@ final class LoggedRecords {
             throw new IllegalStateException("segment " + number + " of an undamaged store has no head");
         }
         ByteBuffer bytes = ByteBuffer.wrap(file);
+        long salt = number ^ bytes.getLong(HEAD_USED);
         List<Logged> records = new ArrayList<>();
         int offset = HEAD;
         while (offset + FRAME < file.length) {
             int length = bytes.getInt(offset);
             if (length <= 0
                     || offset + FRAME + length > file.length
-                    || bytes.getInt(offset + 4) != sum(number, offset, file, offset + FRAME, length)) {
+                    || bytes.getInt(offset + 4) != sum(salt, offset, file, offset + FRAME, length)) {
                 break;
             }
             int end = offset + FRAME + length;
             ByteBuffer payload = bytes.slice(offset + FRAME + 1, length - 1);
-            records.add(new Logged(number, offset, end, file[offset + FRAME], payload));
+            records.add(new Logged(number, salt, offset, end, file[offset + FRAME], payload));
             offset = (end + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
         }
         return records;
     }
 
-    private static int sum(long number, long offset, byte[] bytes, int from, int length) {
+    private static int sum(long salt, long offset, byte[] bytes, int from, int length) {
         CRC32C sum = new CRC32C();
-        sum.update(ByteBuffer.allocate(16).putLong(number).putLong(offset).flip());
+        sum.update(ByteBuffer.allocate(16).putLong(salt).putLong(offset).flip());
         sum.update(bytes, from, length);
         return (int) sum.getValue();
     }
@@ -199,9 +200,8 @@ final class LoggedRecords {
      * The offset up to which the last segment's FLUSHED records say that it was flushed. More may have been flushed.
      */
     long flushedInLast() {
-        long last = last();
-        return segment(last).stream()
-                .filter(record -> record.type() == FLUSHED && record.payload().getLong(0) == last)
+        return segment(last()).stream()
+                .filter(record -> record.type() == FLUSHED && record.payload().getLong(0) == record.salt())
                 .mapToLong(record -> record.payload().getLong(8))
                 .max()
                 .orElse(0);

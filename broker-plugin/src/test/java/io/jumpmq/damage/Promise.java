@@ -24,6 +24,7 @@ record Promise(Set<Outcome> outcomes, Set<String> lost, long tail, boolean catal
         SET_ASIDE
     }
 
+    private static final Set<String> DISPENSABLE = Set.of("lock", "secret", "reserve");
     private static final String SUMMARY = ".log.sum";
     private static final String SEGMENT = ".log";
 
@@ -35,7 +36,7 @@ record Promise(Set<Outcome> outcomes, Set<String> lost, long tail, boolean catal
             return only(Outcome.REFUSED);
         }
         String name = damage.file().substring(damage.file().lastIndexOf('/') + 1);
-        if (name.equals("lock") || name.endsWith(SUMMARY) || name.endsWith(".new") || name.endsWith(".tmp")) {
+        if (DISPENSABLE.contains(name) || name.endsWith(SUMMARY) || name.endsWith(".new") || name.endsWith(".tmp")) {
             return only(Outcome.SERVED);
         }
         // Each of these files has two copies of its content.
