@@ -1113,7 +1113,7 @@
                   </targetClasses>
                   <targetTests>
                     <param>io.jumpmq.store.disk.*Test</param>
-                    <param>~io.jumpmq.store.messages.(SegmentFiles|SegmentReuse|UnzeroedSegments)Test</param>
+                    <param>~io.jumpmq.store.messages.(GrowingFile|SegmentFiles|SegmentReuse|UnzeroedSegments)Test</param>
                     <param>io.jumpmq.store.writer.*Test</param>
                   </targetTests>
                 </configuration>

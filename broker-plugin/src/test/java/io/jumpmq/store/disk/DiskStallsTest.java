@@ -92,6 +92,26 @@ class DiskStallsTest {
     }
 
     @Test
+    void anOperationMayDelayItsOwnThreadAtOnceAndOthersAfterTwoChecks() throws IOException {
+        SimulatedDisk simulated = new SimulatedDisk();
+        Thread own = Thread.currentThread();
+        Thread other = new Thread(() -> {});
+        List<Boolean> delays = new ArrayList<>();
+        simulated.duringCalls(() -> {
+            delays.add(stalls.mayDelay(own));
+            stalls.check(1);
+            delays.add(stalls.mayDelay(other));
+            stalls.check(1);
+            delays.add(stalls.mayDelay(other));
+        });
+
+        stalls.watch(simulated).usableBytes();
+
+        assertThat(delays).containsExactly(true, false, true);
+        assertThat(stalls.mayDelay(own)).as("once it has returned").isFalse();
+    }
+
+    @Test
     void aFailedOperationIsNoLongerWatched() throws IOException {
         SimulatedDisk simulated = new SimulatedDisk();
         Disk disk = stalls.watch(simulated);

@@ -106,7 +106,7 @@ class FileDiskTest {
                 Disk.File recycled = disk.create("recycled", 1, UTF_8.encode("1"))) {
             disk.replace("replaced", UTF_8.encode("2"));
             disk.delete("deleted");
-            disk.recycle("recycled", "next");
+            assertThat(disk.recycle("recycled", "next")).isFalse();
             disk.create("next", 1, UTF_8.encode("2")).close();
 
             assertThat(disk.list()).containsExactlyInAnyOrder("replaced", "next");
@@ -123,12 +123,31 @@ class FileDiskTest {
         disk.create("old", 1, UTF_8.encode("1")).close();
         Path link = Files.createLink(directory.resolve("link"), directory.resolve("old"));
         try (Disk.File other = disk.open("link")) {
-            disk.recycle("old", "next");
+            assertThat(disk.recycle("old", "next")).isTrue();
             disk.create("next", 2, UTF_8.encode("2")).close();
 
             assertThat(other.size()).isEqualTo(2);
             assertThat(Files.isSameFile(link, directory.resolve("next"))).isTrue();
         }
+    }
+
+    @Test
+    void theWrappersOfADiskTellWhetherAFileIsReused() throws IOException {
+        Disk wrapped = new DiskStalls().watch(new FailStopDisk(disk));
+        wrapped.create("old", 1, UTF_8.encode("1")).close();
+
+        assertThat(wrapped.recycle("old", "next")).isTrue();
+        assertThat(wrapped.recycle("missing", "other")).isFalse();
+    }
+
+    @Test
+    void deletingTheUnfinishedFilesSparesTheOthers() throws IOException {
+        Files.writeString(directory.resolve("log.tmp"), "unfinished");
+        disk.replace("manifest", UTF_8.encode("whole"));
+
+        new DiskStalls().watch(disk).deleteUnfinished();
+
+        assertThat(directory.toFile().list()).containsExactly("manifest");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.jumpmq.store.messages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.app.CapturedLog;
 import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.SimulatedDisk.Call;
 import io.jumpmq.store.SimulatedDisk.Fault;
@@ -45,7 +46,8 @@ class SegmentFilesTest {
             public File create(String name, long size, ByteBuffer head) throws IOException {
                 return new ForwardingFile(super.create(name, size, head)) {
                     @Override
-                    public void close() {
+                    public void close() throws IOException {
+                        super.close();
                         if (!name.equals(Reserve.NAME)) {
                             closed.add(name);
                         }
@@ -211,6 +213,105 @@ class SegmentFilesTest {
         checkAfter(Duration.ofSeconds(2));
         assertThat(done).containsExactly("first with 1", "second");
         assertThat(failure.isThere()).isFalse();
+    }
+
+    @Test
+    void anOrderedChoreThatKeepsFailingIsLoggedOnce() throws IOException {
+        try (CapturedLog log = new CapturedLog("jumpmq.store")) {
+            for (String name : List.of("first", "second")) {
+                files.chores().runInOrder(() -> disk.read(name));
+                checkAfter(Duration.ofSeconds(2));
+                checkAfter(Duration.ofSeconds(2));
+                disk.replace(name, ByteBuffer.allocate(1));
+                checkAfter(Duration.ofSeconds(2));
+            }
+
+            assertThat(log.lines()).hasSize(2).allMatch(line -> line.startsWith("WARN Cannot reclaim disk space"));
+        }
+    }
+
+    @Test
+    void theBeginningAndTheEndOfALackOfSpaceAreLoggedOnce() {
+        try (CapturedLog log = new CapturedLog("jumpmq.store")) {
+            disk.room(0);
+            start();
+            checkAfter(Duration.ofSeconds(2));
+            disk.room(3 * SIZE);
+            checkAfter(Duration.ofSeconds(2));
+            files.isReady(2 * SIZE);
+            chores.runAll();
+
+            assertThat(log.lines())
+                    .satisfiesExactly(
+                            line -> assertThat(line).startsWith("WARN Cannot create the next message segment"),
+                            line -> assertThat(line).startsWith("INFO Disk space is available again"));
+        }
+    }
+
+    @Test
+    void theMissingSpaceIsTheDistanceToTheLimit() {
+        disk.room(1_000);
+        files.measure();
+
+        assertThat(files.missingBytes(1_500)).isEqualTo(500);
+        assertThat(files.missingBytes(900)).isZero();
+    }
+
+    @Test
+    void aFileGrowsOnlyWhileFiveSegmentsWouldFit() throws IOException {
+        disk.room(5 * SIZE);
+        start();
+        assertThat(files.take(2, SIZE)).isInstanceOf(GrowingFile.class);
+
+        chores.runAll();
+        assertThat(files.take(3, SIZE)).isNotInstanceOf(GrowingFile.class);
+    }
+
+    @Test
+    void theReserveCountsAsAvailableOnlyWhileNoFileNeedsIt() throws IOException {
+        start();
+        disk.room(0);
+        files.measure();
+        assertThat(files.available()).as("the reserve, for the next file").isEqualTo(1);
+
+        Disk.File growing = files.take(2, SIZE);
+        assertThat(files.available()).as("while a file grows").isZero();
+
+        disk.room(SIZE - Segment.HEAD_BYTES);
+        growing.write(ByteBuffer.allocate(SIZE - Segment.HEAD_BYTES), Segment.HEAD_BYTES);
+        assertThat(files.available()).as("once that is full").isEqualTo(1);
+    }
+
+    @Test
+    void aFileThatMovesIntoTheReserveKeepsItsBytesAndReplacesThePreparedOne() throws IOException {
+        start();
+        Disk.File growing = files.take(2, SIZE);
+        chores.runAll();
+        growing.write(ByteBuffer.wrap(new byte[] {1}), Segment.HEAD_BYTES);
+        disk.room(0);
+
+        growing.write(ByteBuffer.wrap(new byte[] {2}), Segment.HEAD_BYTES + 1);
+
+        assertThat(disk.flushed().content(Segment.name(2))).endsWith(1);
+        assertThat(disk.content(Segment.name(2))).hasSize(SIZE).containsSequence(1, 2, 0);
+        assertThat(closed).containsExactlyInAnyOrder(Segment.name(2), Segment.name(3));
+        assertThat(disk.list()).containsExactly(Segment.name(1), Segment.name(2));
+        chores.runAll();
+        assertThat(files.isLowOnDisk(0)).as("the alarm").isTrue();
+        assertThat(((GrowingFile) growing).isGrowing()).isFalse();
+    }
+
+    @Test
+    void aFileDoesNotMoveIntoAReserveThatIsInUse() throws IOException {
+        start();
+        Disk.File growing = files.take(2, SIZE);
+        disk.room(0);
+
+        try (Disk.File reserve = disk.open(Reserve.NAME)) {
+            assertThatThrownBy(() -> growing.write(ByteBuffer.allocate(1), Segment.HEAD_BYTES))
+                    .hasMessage("messages/" + reserve.name() + " is missing or in use");
+        }
+        assertThat(disk.content(Segment.name(2))).hasSize(Segment.HEAD_BYTES);
     }
 
     @Test
