@@ -62,6 +62,9 @@ final class Job {
     /** Whether an attempt has failed because of an outage. */
     boolean hasMetOutage;
 
+    /** Whether the queue may be unable to try enough of its tenant's keys to recognize that outage. */
+    boolean mayFailAlone;
+
     /** Whether a consumer has held it while a message of a fatal tenant crashed that consumer. */
     boolean hasMetFatalTenant;
 

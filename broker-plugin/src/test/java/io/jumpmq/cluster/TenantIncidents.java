@@ -134,19 +134,25 @@ final class TenantIncidents {
     private void outage(ClusteredNode node) throws IOException {
         clients.setServiceDownFor(this::isOwn);
         List<Job> failing = publish(node, 30);
+        // Without memory, each failing key stops its line. If the whole queue has under five, too few keys then fail.
+        boolean hidesKeys = plan.lacksKeyMemory() && plan.capacities().lines() < WaitInvariants.LEAST_LINES;
+        failing.forEach(job -> job.mayFailAlone = hidesKeys);
         long end = cluster.nowMillis() + StandardQueue.OUTAGE_MILLIS;
         clients.run(dice.below(200));
         standard.awaitProcessed(standard.publishToEachKey(node), "tenants served beside an outage");
         standard.disturb(Kind.TENANT_OUTAGE);
-        // Without memory, each failing key stops its line. With few lines, too few keys then fail to show an outage.
-        boolean hasFewLines = plan.capacities().lines() < Capacities.DEFAULT.lines();
-        standard.awaitProblem("tenant_outage", tenant, () -> hasFewLines && standard.reports("key_memory", null));
+        standard.awaitProblem("tenant_outage", tenant, () -> hidesKeys && standard.reports("key_memory", null));
         standard.await("the outage ends", () -> {
             clients.run(dice.oneIn(10) ? 1 : 0);
             return cluster.nowMillis() >= end;
         });
         clients.setServiceDownFor(job -> false);
-        standard.awaitProcessed(failing, "outages of a tenant without a loss");
+        standard.await(
+                "the tenant's messages have left",
+                () -> standard.areProcessed(failing.stream()
+                        .filter(job -> !(hidesKeys && jobs.isDead(job)))
+                        .toList()));
+        counts.add("outages of a tenant without a loss", hidesKeys || standard.noteRetirement() ? 0 : 1);
     }
 
     /**

@@ -69,7 +69,7 @@ final class WaitInvariants {
     private static final long CRASH_MILLIS = 1_000;
 
     /** A tenant may always have this many lines, if the whole queue may. */
-    private static final int LEAST_LINES = 4;
+    static final int LEAST_LINES = 5;
 
     /** A leader, and since when the story has seen it lead. */
     private record Term(QueueLeader leader, long sinceMillis) {}

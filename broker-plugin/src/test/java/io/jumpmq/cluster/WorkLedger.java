@@ -296,7 +296,8 @@ final class WorkLedger {
         counts.add("dead letters: " + reason);
         ring.died(job);
         // A queue with a limit of its own counts every failure, also of a message that it relays into an outage.
-        boolean isExcused = job.hasMetOutage && !WorkQueue.STANDARD.equals(headers.text("x-last-death-queue"));
+        boolean isExcused = job.hasMetOutage
+                && (job.mayFailAlone || !WorkQueue.STANDARD.equals(headers.text("x-last-death-queue")));
         if (reason.equals("delivery_limit") && !isExcused) {
             assertThat(job.fate).as("%s has reached the delivery limit", job).isNotIn(Fate.HEALTHY, Fate.FLAKY);
         }

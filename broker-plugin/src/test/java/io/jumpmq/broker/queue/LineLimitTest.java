@@ -42,12 +42,25 @@ class LineLimitTest {
     @Test
     void aTenantThatHasUsedItsShareGetsTheLinesThatAnotherFrees() {
         queue = withLines(8, log);
-        publishTwice("other.a", "other.b", "other.c", "other.d", "t.a", "t.b", "t.c", "t.d");
+        publishTwice("other.a", "other.b", "other.c", "t.a", "t.b", "t.c", "t.d", "t.e");
         publish("t.last");
         join(100);
 
         assertThat(workOff(name -> name.startsWith("other.") || name.equals("t.last")))
                 .contains("t.last");
+    }
+
+    @Test
+    void aTenantAlwaysGetsEnoughLinesToShowAnOutage() {
+        queue = withLines(8, log);
+        publishTwice("stuck.a", "stuck.b", "stuck.c", "stuck.d", "stuck.e", "stuck.f", "stuck.g", "stuck.h");
+        publishTwice("t.a", "t.b", "t.c", "t.d", "t.e", "t.f");
+        join(100);
+        List<String> delivered = new ArrayList<>();
+
+        workOff(name -> !delivered.add(name));
+
+        assertThat(delivered).filteredOn(name -> name.startsWith("t.")).hasSize(5);
     }
 
     @Test

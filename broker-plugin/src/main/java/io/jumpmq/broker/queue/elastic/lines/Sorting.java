@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * than its messages in the common line.
  */
 public final class Sorting {
-    /** A tenant's share of the lines is at least this many. */
-    private static final int MIN_SHARE = 4;
+    /** A tenant's share of the lines is at least this many, because it takes five failing keys to show its outage. */
+    private static final int MIN_SHARE = 5;
 
     /** The capacity is divided by this while the memory for keys is used up. */
     private static final int SHORTAGE_DIVISOR = 16;
