@@ -71,11 +71,11 @@ class SortingTest {
     @Test
     void freeLinesAreNotPromisedToTwoTenants() {
         useLines("a", 5);
-        useLines("b", 4);
+        useLines("b", 5);
         useLines("c", 1);
         Stream.of("a", "b", "c").forEach(this::recover);
 
-        assertThat(choose(100)).containsExactly("a2", "c3");
+        assertThat(choose(100)).containsExactly("a1", "c4");
     }
 
     @Test
