@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.simulation.Seeds;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Runs {@link KeyedWorkStory} for many seeds. */
 class KeyedWorkStoryTest {
@@ -180,6 +182,7 @@ class KeyedWorkStoryTest {
 
     @Test
     @Tag("sweep")
+    @Timeout(value = 45, unit = TimeUnit.MINUTES) // The 200 seeds take 13 minutes on a busy core.
     void allFeaturesWorkTogetherForManySeeds() {
         run(Seeds.from(SEEDS_OF_THE_GATE + 1, 200), RARE_EVENTS);
     }
