@@ -510,4 +510,42 @@ class OutageRulesTest {
             assertThat(test.delivery("bad").deliveryCount()).isEqualTo(failures);
         }
     }
+
+    @Test
+    void rejectedProbesUseUpTheBudgetAsFailuresDo() {
+        beginOutage();
+        for (int i = 0; i < 150 - 5; i++) {
+            test.publish("e" + i);
+            test.settle(Settlement.REJECT, "e" + i);
+        }
+
+        test.publish("next");
+
+        assertThat(test.held()).isEmpty();
+    }
+
+    @Test
+    void rejectionsOutsideAnOutageCostNothing() {
+        test.consume("c", 0);
+        test.publish(names("e", 150));
+        test.settle(Settlement.REJECT, names("e", 150));
+        test.publish(KEYS);
+        test.keepFailing(KEYS);
+
+        test.publish("next");
+
+        assertThat(test.held()).containsExactly("next");
+    }
+
+    @Test
+    void anOutageAfterARecoveryHasItsWholeBudgetAgain() {
+        beginOutageWithBacklog();
+        test.update(elastic().deliveryLimit(1).retry(ScriptedQueue.retry(Incidents.NONE)));
+        test.update(elastic().deliveryLimit(1));
+
+        test.failHeld();
+        test.publish("next");
+
+        assertThat(test.held()).contains("next");
+    }
 }

@@ -324,4 +324,38 @@ class PackedKeysTest {
         assertThat(test.awaitDone(List.of(ScriptedQueue.names("t/bad", KEYS)), HOUR))
                 .isLessThan(10_000);
     }
+
+    @Test
+    void aQueueThatStopsReturnsTheMemoryOfItsKeys() {
+        park(true, "t/k");
+        assertThat(test.output.keyBytes).isPositive();
+
+        test.queue.abandon();
+
+        assertThat(test.output.keyBytes).isZero();
+    }
+
+    @Test
+    void aPausedKeyIsNeverPackedAndSoStaysPausedAfterItsDelay() {
+        List<String> names = park(true, "t/k");
+        test.queue.keys().pause(ScriptedQueue.key("t/k499"), test.now);
+        test.handler = job -> job.request(1, Verb.POSTPONE, HOUR / 2);
+        test.publish("t/more", 100);
+        test.pass(1_000);
+        test.handler = job -> job.ack(1);
+
+        test.pass(2 * HOUR);
+
+        assertThat(test.doneMillis.keySet()).containsAll(names.subList(0, KEYS - 1)).doesNotContain("t/k499");
+        assertThat(figures().pausedKeys()).isOne();
+    }
+
+    @Test
+    void aPostponedKeyStillCountsAfterAnOperatorHasLookedAtIt() {
+        park(false, "t/k");
+
+        assertThat(test.queue.keys().resume(ScriptedQueue.key("t/k400"), test.now)).isEqualTo(Outcome.NOT_PARKED);
+
+        assertThat(figures().postponedKeys()).isEqualTo(KEYS);
+    }
 }

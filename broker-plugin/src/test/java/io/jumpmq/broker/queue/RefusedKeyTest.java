@@ -67,4 +67,16 @@ class RefusedKeyTest {
         assertThat(test.deliveries - 100).isBetween(50, 70);
         assertThat(test.queue.keys().figures().stuckKeys()).isZero();
     }
+
+    @Test
+    void aSuccessBeforeTheFirstRefusalDoesNotShowThatOnlyOneKeyIsRefused() {
+        TimedWorkers test = refusing(rules(Balance.AUTO, true), "t/hot"::equals);
+        test.awaitDone(test.publish("t/earlier", 1), 1_000);
+        test.publish("t/hot");
+
+        test.pass(10_000);
+
+        assertThat(test.deliveries - 1).isBetween(9, 11);
+        assertThat(test.queue.keys().figures().stuckKeys()).isZero();
+    }
 }

@@ -514,4 +514,36 @@ class TenantOutageRulesTest {
         test.ack(test.get());
         assertThat(test.get()).isNotNull();
     }
+
+    @Test
+    void turningDetectionOffEndsATenantsHoldAtOnce() {
+        keepFailing(KEYS);
+
+        test.update(rules(1).retry(retry(Incidents.NONE)));
+
+        assertThat(test.hold("a")).isNull();
+    }
+
+    @Test
+    void aDeliveryWithoutAcknowledgementEndsATenantsOutage() {
+        keepFailing(KEYS);
+        test.crash("c");
+        test.consumeWithoutAck("auto");
+
+        test.publish("a/untried");
+
+        assertThat(reports()).containsExactly(BEGAN, ENDED);
+        test.pass(1_000);
+        assertThat(test.held()).contains(KEYS);
+    }
+
+    @Test
+    void twoTenantsWhoseOutagesBeginTogetherBothGetProbes() {
+        String[] both = Stream.concat(Stream.of(KEYS), Stream.of(names("b/j", 5))).toArray(String[]::new);
+        keepFailing(both);
+        test.publish("c/good");
+        test.ack("c/good");
+
+        assertThat(failProbes(8)).contains("a/k1", "b/j1");
+    }
 }

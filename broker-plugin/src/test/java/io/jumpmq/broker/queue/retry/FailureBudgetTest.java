@@ -10,34 +10,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** How many deliveries a queue allows before and during an outage and after it. */
-class FailureBudgetTest implements OutageGate {
+class FailureBudgetTest {
     private static final long START = 1_000_000;
 
-    private final FailureBudget budget = new FailureBudget(this);
+    private final RecordingGate gate = new RecordingGate();
+    private final FailureBudget budget = new FailureBudget(gate);
     private long now = START;
-    private boolean isPaused;
-    private boolean prefersNewest;
-    private boolean awaitsProbe;
-
-    @Override
-    public void setPausedForOutage(boolean on) {
-        isPaused = on;
-    }
-
-    @Override
-    public void setAwaitsProbe(boolean on) {
-        awaitsProbe = on;
-    }
-
-    @Override
-    public void setPrefersNewest(boolean on) {
-        prefersNewest = on;
-    }
 
     /** Delivers as many messages as are allowed, up to 100,000. */
     private int deliver() {
         int count = 0;
-        for (; !isPaused && count < 100_000; count++) {
+        for (; !gate.isPaused && count < 100_000; count++) {
             budget.delivered(now);
         }
         return count;
@@ -73,12 +56,12 @@ class FailureBudgetTest implements OutageGate {
     @Test
     void onlyAnOutageWithAnEmptyBudgetIsLimitedToProbes() {
         spend(150);
-        assertThat(isPaused).isFalse();
+        assertThat(gate.isPaused).isFalse();
 
         budget.refill();
         budget.beginOutage(now);
         spend(149);
-        assertThat(isPaused).isFalse();
+        assertThat(gate.isPaused).isFalse();
 
         spend(1);
         assertThat(budget.step(START + 249)).isFalse();
@@ -90,13 +73,13 @@ class FailureBudgetTest implements OutageGate {
     @Test
     void theNewestMessagesGetTheSecondHalfOfTheBudget() {
         spend(74);
-        assertThat(prefersNewest).isFalse();
+        assertThat(gate.prefersNewest).isFalse();
 
         spend(1);
-        assertThat(prefersNewest).isTrue();
+        assertThat(gate.prefersNewest).isTrue();
 
         budget.refill();
-        assertThat(prefersNewest).isFalse();
+        assertThat(gate.prefersNewest).isFalse();
     }
 
     @Test
@@ -106,7 +89,7 @@ class FailureBudgetTest implements OutageGate {
 
         for (int i = 0; i < 6; i++) {
             step();
-            newest.add(prefersNewest);
+            newest.add(gate.prefersNewest);
         }
 
         assertThat(newest).containsExactly(true, true, false, true, true, false);
@@ -129,10 +112,10 @@ class FailureBudgetTest implements OutageGate {
         budget.delivered(now);
 
         budget.answered(now - 1, now + 10);
-        assertThat(awaitsProbe).isTrue();
+        assertThat(gate.awaitsProbe).isTrue();
 
         budget.answered(now, now + 10);
-        assertThat(awaitsProbe).isFalse();
+        assertThat(gate.awaitsProbe).isFalse();
     }
 
     @ParameterizedTest

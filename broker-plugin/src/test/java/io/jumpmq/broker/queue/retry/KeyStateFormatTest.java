@@ -71,5 +71,18 @@ class KeyStateFormatTest {
 
         assertThat(bytes).hasSizeLessThanOrEqualTo(30);
         assertThat(KeyStateFormat.decode(7, bytes, null).isOnlyPostponed()).isTrue();
+        assertThat(KeyStateFormat.decode(7, bytes, null).isRefusedAlone).isFalse();
+    }
+
+    @Test
+    void theTimeOfAFirstFailureSurvivesAlsoBeforeAnySuccessAndAfterAPostponement() {
+        KeyState state = new KeyState(7, new byte[20], NOW);
+        state.isPostponed = true;
+        state.queueMarks().successesAtFirstFailure = 0;
+        state.queueMarks().firstDeliveredMillis = NOW - 5;
+
+        KeyState copy = KeyStateFormat.decode(7, KeyStateFormat.encode(state), null);
+
+        assertThat(copy.queueMarks().firstDeliveredMillis).isEqualTo(NOW - 5);
     }
 }

@@ -34,6 +34,8 @@ class KeyStateTest {
     void theNextMessageInheritsNeitherCountsNorEvidence() {
         fail(7);
         state.timeouts = 1;
+        state.backOffs = 2;
+        state.isRefusedAlone = true;
         state.isPostponed = true;
         state.endedConsumerAtMillis = 2_000;
         List<OutageEvidence.Marks> marks = List.of(state.queueMarks(), state.tenantMarks());
@@ -43,7 +45,8 @@ class KeyStateTest {
         assertThat(describe())
                 .extracting(StuckKey::attempts, StuckKey::lastOutcome, StuckKey::exemption, StuckKey::ageMillis)
                 .containsExactly(0, null, null, 4_000L);
-        assertThat(List.of(state.deliveryCount, state.timeouts)).containsOnly(0);
+        assertThat(List.of(state.deliveryCount, state.timeouts, state.backOffs)).containsOnly(0);
+        assertThat(state.isRefusedAlone).isFalse();
         assertThat(state.isOnlyPostponed()).isFalse();
         assertThat(state.endedConsumerAtMillis).isEqualTo(QueueEntry.NEVER);
         assertThat(List.of(state.queueMarks(), state.tenantMarks())).doesNotContainAnyElementsOf(marks);
@@ -78,6 +81,21 @@ class KeyStateTest {
 
         assertThat(describe().awaitsEndOfOutage()).isTrue();
         assertThat(describe().nextAttemptInMillis()).isEqualTo(-1);
+    }
+
+    @Test
+    void aKeyIsParkedUntilBothItsDelayAndItsPauseHaveEnded() {
+        state.dueMillis = 7_000;
+        assertThat(state.parkedUntilMillis()).isEqualTo(7_000);
+
+        state.isPausedByOperator = true;
+        assertThat(state.parkedUntilMillis()).isEqualTo(QueueEntry.NEVER);
+
+        state.pausedUntilMillis = 6_000;
+        assertThat(state.parkedUntilMillis()).isEqualTo(7_000);
+
+        state.dueMillis = KeyState.AFTER_OUTAGE;
+        assertThat(state.parkedUntilMillis()).isEqualTo(6_000);
     }
 
     @Test

@@ -1,13 +1,13 @@
 package io.jumpmq.broker.queue.tenant;
 
 /** A tenant whose backlog is only a count. */
-final class FakeTenant extends Tenant {
+public final class FakeTenant extends Tenant {
     int ready;
 
     /** When its messages may leave, as a dispatcher knows it: from the latest {@link #restraintChanged}. */
     long announcedMillis = Long.MIN_VALUE;
 
-    FakeTenant(String name) {
+    public FakeTenant(String name) {
         super(name);
     }
 
