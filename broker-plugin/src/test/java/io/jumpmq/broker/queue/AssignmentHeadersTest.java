@@ -3,8 +3,10 @@ package io.jumpmq.broker.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -116,5 +118,21 @@ class AssignmentHeadersTest {
         test.queue.annotate(delivery, delivery.message().header().with("x-note", 1), test.now);
         test.queue.remove(List.of(consumer), List.of(delivery), test.now);
         assertThat(test.queue.get(true, test.now).message().headers()).containsOnlyKeys("x-note");
+    }
+
+    @Test
+    void aHeaderThatAConsumerReturnsDoesNotStoreItsAssignment() {
+        QueueConsumer labelled = join(true);
+        flush();
+        Delivery delivery = receive();
+        test.queue.annotate(delivery, delivery.message().header().with("note", 1), test.now);
+        test.queue.remove(labelled, test.now);
+        test.queue.settle(Settlement.RETURN, List.of(delivery), test.now);
+
+        join(false);
+
+        MessageHeader again = test.channel.taken().get(0).message().header();
+        assertThat(again.header("note")).isEqualTo(1);
+        assertThat(again.header("x-assignment")).isNull();
     }
 }

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A queue keeps up only if no message has waited 30 s. Otherwise its verdict says which one waits, and for what. */
@@ -213,8 +214,10 @@ class LateMessageTest {
         assertThat(test.queue.get(false, test.now)).isNull();
     }
 
-    @Test
-    void aMessageThatCannotBeLoadedIsNamedAndWaitsForTheDisk() {
+    @ParameterizedTest
+    @EnumSource(names = {"AUTO", "FREE"})
+    void aMessageThatCannotBeLoadedIsNamedAndWaitsForTheDisk(Balance balance) {
+        test = new TimedWorkers(rules(balance, true));
         test.publish("t/k");
         test.queue.pageOut(0);
         test.output.hasMemory = false;
@@ -312,5 +315,17 @@ class LateMessageTest {
         TenantFigures.Occupation occupation = test.figures().tenants().occupation();
         assertThat(occupation.tenant().tenant()).isEqualTo("hung");
         assertThat(occupation.unsettled()).isEqualTo(10);
+    }
+
+    @Test
+    void aMessageThatAnyConsumerCouldTakeWaitsForOneWhileAllAreFull() {
+        test = new TimedWorkers(rules(Balance.FREE, true));
+        test.handler = job -> job.request(0, Verb.EXTEND, 600_000);
+        test.join(2, 1);
+        test.publish("t/k", 3);
+
+        test.pass(34_000);
+
+        assertThat(late().waitsFor()).isEqualTo(Obstacle.CONSUMER);
     }
 }

@@ -218,4 +218,29 @@ class LendingTest {
         assertThat(test.awaitDone(test.publish("t/k", 40), 10_000)).isLessThan(10_000);
         assertThat(failures[0]).isZero();
     }
+
+    @Test
+    void aChangeToTheBalanceKeysEndsAllLending() {
+        hang(Balance.AUTO, 1);
+        test.pass(10_000);
+        assertThat(longestWait("good/lent", 100)).isEqualTo(JOB_MILLIS);
+
+        test.queue.update(rules(Balance.KEYS, true).settings(), test.now);
+
+        assertThat(test.awaitDone(test.publish("good/k", 100), 60_000)).isGreaterThan(60_000);
+    }
+
+    @Test
+    void idleConsumersTakeTurnsWithTheLentKeys() {
+        hang(Balance.AUTO, 10);
+        test.pass(10_000);
+
+        longestWait("good/k", 200);
+
+        assertThat(Stream.of(ScriptedQueue.names("good/k", 200))
+                        .filter(name -> receivers.containsKey(name) && !isAtOwner(name))
+                        .map(receivers::get)
+                        .distinct())
+                .hasSizeGreaterThan(5);
+    }
 }

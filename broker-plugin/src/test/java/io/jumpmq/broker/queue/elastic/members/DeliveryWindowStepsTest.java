@@ -133,4 +133,25 @@ class DeliveryWindowStepsTest {
         assertThat(window.widenIfSilent(0, now + 1_599)).isFalse();
         assertThat(window.widenIfSilent(0, now + 1_600)).isTrue();
     }
+
+    /** Lets the consumer be silent for ten seconds with a full window, and returns by how much that has grown. */
+    private int growthInSilence() {
+        int before = fill();
+        for (int second = 0; second < 10; second++) {
+            now += 1_000;
+            window.widenIfSilent(0, now);
+            fill();
+        }
+        return fill() - before;
+    }
+
+    @Test
+    void theStepsForASilentConsumerBeginAnewAfterAnAcknowledgement() {
+        run(1, 1, 10);
+        int first = growthInSilence();
+
+        acknowledge(0, 1, 10);
+
+        assertThat(growthInSilence()).isPositive().isEqualTo(first);
+    }
 }

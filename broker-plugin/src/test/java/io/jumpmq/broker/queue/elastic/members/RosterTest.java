@@ -58,6 +58,7 @@ class RosterTest {
         roster.connect("a", new MemberOptions("a", 1, 0));
         roster.connect("b", new MemberOptions("b", 3, 0));
         assertThat(roster.nextDeadline()).isLessThanOrEqualTo(0);
+        assertThat(roster.hasPendingChange()).isTrue();
 
         assertThat(roster.review(0)).isTrue();
 

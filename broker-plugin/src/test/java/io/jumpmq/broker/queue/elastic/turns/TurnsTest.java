@@ -227,4 +227,59 @@ class TurnsTest {
 
         assertThat(ofSlow).isBetween(9, 11);
     }
+
+    @Test
+    void aMemberTakesItsOwnAndLentLinesByTurns() {
+        RankedLine own = line("a", 0, 9);
+        RankedLine lent = test.line(turns.pool(), "a", 5, 9, true);
+
+        assertThat(Stream.generate(this::next).limit(4)).containsExactly(lent, own, lent, own);
+    }
+
+    @Test
+    void aMemberWithoutLinesOfItsOwnTakesOnlyLentOnes() {
+        RankedLine lent = test.line(turns.pool(), "a", 5, 9, true);
+
+        assertThat(Stream.generate(this::next).limit(2)).containsOnly(lent);
+    }
+
+    @Test
+    void aMemberThatMayNotBorrowTakesOnlyItsOwnLines() {
+        RankedLine own = line("a", 5, 9);
+        test.line(turns.pool(), "a", 0, 9, true);
+
+        assertThat(owner.setLending(false, false)).isTrue();
+
+        assertThat(Stream.generate(this::next).limit(2)).containsOnly(own);
+        assertThat(owner.setLending(false, false)).as("a change").isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anUrgentLineDoesNotWaitForItsTurnBetweenOwnAndLentOnes(boolean isLent) {
+        test.line(isLent ? owner : turns.pool(), "a", 0, 9, true);
+
+        RankedLine urgent = due(test.line(isLent ? turns.pool() : owner, "a", 5, 9, true), true);
+
+        assertThat(Stream.generate(this::next).limit(2)).containsOnly(urgent);
+    }
+
+    @Test
+    void aMemberIsFullFromItsFirstDeliveryUntilItHasRoomOrAnotherConsumer() {
+        owner.received(1_000);
+        owner.received(2_000);
+        assertThat(owner.fullSinceMillis()).isEqualTo(1_000);
+
+        owner.setActive(null);
+
+        assertThat(owner.fullSinceMillis()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void offersOfAnotherLineEndAStreak() {
+        IntStream.range(0, 15).forEach(unused -> owner.repeats(1));
+
+        assertThat(IntStream.range(0, 15)).noneMatch(unused -> owner.repeats(2));
+        assertThat(owner.repeats(2)).isTrue();
+    }
 }
