@@ -1043,7 +1043,7 @@
                     <param>~io.jumpmq.broker.queue.(BoundedOvertaking|BucketLoads|LateAcknowledgement|LengthLimit|LifeCycle|LineLimit|LoadWaits|ProbeDelivery|QuorumPriority|Relay)Test</param>
                     <param>~io.jumpmq.broker.queue.(SingleActiveConsumer|TenantLimits|TenantTurns|UnsettledDeliveries|WaitingDeadLetters|WaitingSuspect|WorkerRequests)Test</param>
                     <param>~io.jumpmq.broker.queue.(DeepPrefetch|DispatchEdges|ElasticQueue|KeyChange|Lag|LateMessage|Lending|ParkedKeys|RetryEdges|RetryRules)Test</param>
-                    <param>~io.jumpmq.broker.queue.(ConsumerCapacity|UsefulConsumers)Test</param>
+                    <param>~io.jumpmq.broker.queue.(ConsumerCapacity|Obstacles)Test</param>
                     <param>io.jumpmq.broker.queue.delivery.*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.*Test</param>
                   </targetTests>

@@ -135,4 +135,15 @@ class AssignmentHeadersTest {
         assertThat(again.header("note")).isEqualTo(1);
         assertThat(again.header("x-assignment")).isNull();
     }
+
+    @Test
+    void aHeaderOfThatNameIsTheMessagesOwnWhileNoConsumerAsksForAssignments() {
+        join(false);
+        Delivery delivery = receive();
+
+        test.queue.annotate(delivery, delivery.message().header().with("x-assignment", 7), test.now);
+        test.queue.settle(Settlement.RETURN, List.of(delivery), test.now);
+
+        assertThat(test.channel.taken().get(0).message().header("x-assignment")).isEqualTo(7);
+    }
 }

@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.TenantRules;
@@ -117,5 +118,71 @@ class ChangedQueueTest {
                         .get(0)
                         .ready())
                 .isEqualTo(1_000);
+    }
+
+    /** Of three messages, only the second has been delivered and returned. The key then changes this often. */
+    private static TimedWorkers changeAfterOneDelivery(int changes) {
+        TimedWorkers changed = new TimedWorkers(TimedWorkers.rules(Balance.KEYS, false));
+        changed.queue.keys().pause(ScriptedQueue.key("a"), changed.now);
+        changed.handler = job -> changed.after(1, () -> {
+            changed.queue.remove(job.consumer, changed.now);
+            changed.queue.settle(Settlement.RELEASE, List.of(job.delivery), changed.now);
+        });
+        changed.publish("a");
+        changed.publish("b");
+        changed.join(1, 1);
+        changed.pass(10);
+        changed.publish("c");
+        for (int change = 1; change <= changes; change++) {
+            changed.change(ScriptedQueue.elastic().elastic(TimedWorkers.settings(Balance.KEYS, null, change)));
+        }
+        return changed;
+    }
+
+    @Test
+    void aMessageThatWasReturnedWithoutAFailureIsFlaggedToo() {
+        TimedWorkers changed = changeAfterOneDelivery(1);
+        changed.handler = jobs::add;
+
+        changed.join(1, 3);
+        changed.pass(10_000);
+
+        assertThat(jobs)
+                .hasSize(3)
+                .filteredOn(job -> job.delivery.redelivered())
+                .extracting(job -> job.name)
+                .containsExactly("b");
+    }
+
+    @Test
+    void theNextLeaderLearnsWhichMessagesWereDeliveredBeforeAChange() {
+        TimedWorkers changed = changeAfterOneDelivery(2);
+
+        assertThat(changed.queue.noteSeen()).isEqualTo(changed.log.kept.lowerKey(changed.log.kept.lastKey()));
+    }
+
+    @Test
+    void aPurgeForgetsThem() {
+        TimedWorkers changed = changeAfterOneDelivery(1);
+
+        changed.queue.purge();
+
+        assertThat(changed.queue.noteSeen()).isEqualTo(-1);
+    }
+
+    @Test
+    void theyAreForgottenOnceOnlyLaterMessagesAreLeft() {
+        TimedWorkers changed = changeAfterOneDelivery(1);
+        changed.handler = job -> job.ack(1);
+        changed.join(1, 1);
+        changed.pass(10_000);
+        changed.queue.pause(Long.MAX_VALUE, changed.now);
+        changed.publish("later");
+        changed.queue.pageOut(0);
+
+        changed.queue.resume(changed.now);
+        changed.pass(10_000);
+
+        assertThat(changed.queue.noteSeen()).isEqualTo(-1);
     }
 }
