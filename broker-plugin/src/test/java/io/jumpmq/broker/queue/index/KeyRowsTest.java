@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 
 import java.util.HashMap;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -47,5 +49,17 @@ class KeyRowsTest {
                         .isEqualTo(group.keysByRank.firstEntry().getValue());
             }
         }
+    }
+
+    @Test
+    void rowsThatLeaveTheirGroupsKeepTheirKeysButNotTheirValues() {
+        KeyRows<KeyRows.Group, String> table = new KeyRows<>();
+        IdHeap heap = table.newHeap();
+        table.add(7, () -> heap, 0, "value");
+
+        table.leaveGroups();
+
+        assertThat(table.group(table.find(7))).isNull();
+        assertThatNullPointerException().isThrownBy(() -> table.value(0));
     }
 }

@@ -98,4 +98,21 @@ class PositionListEdgesTest {
         assertThat(line.size()).isOne();
         assertThat(positions()).containsExactly(5_000);
     }
+
+    @Test
+    void aListTakesOverTheLaterPositionsOfAnother() {
+        PositionList taker = new PositionList();
+        PositionList later = new PositionList();
+        taker.add(1);
+        later.add(5);
+        later.add(6);
+
+        taker.takeFrom(later);
+        taker.takeFrom(new PositionList());
+
+        assertThat(taker.stream()).containsExactly(1L, 5L, 6L);
+        assertThat(taker.size()).isEqualTo(3);
+        assertThat(taker.last()).isEqualTo(6);
+        assertThat(later.size()).isZero();
+    }
 }

@@ -230,4 +230,19 @@ class LineIndexTest {
         assertThat(visited).isEqualTo(entries.subList(1, 5));
         assertThat(line.count()).isEqualTo(5);
     }
+
+    @Test
+    void aVisitorSeesEachTenantsLinesByAgeUntilItDeclines() {
+        LinesUnderTest lines = new LinesUnderTest();
+        Stream.of(0, 1, 2).forEach(bucket -> lines.publish("a", bucket, 0));
+        lines.publish("b", 0, 0);
+        lines.restrain("b");
+        List<Long> seen = new ArrayList<>();
+
+        lines.buckets.table().visitByAge(line -> seen.add(line.headPosition()) && line.headPosition() == 0);
+
+        assertThat(seen).containsExactly(0L, 1L, 3L);
+        assertThat(lines.buckets.table().laggingTenants()).containsExactly(lines.tenant("a"));
+        assertThat(lines.tenant("b").oldestUnparkedPosition()).isEqualTo(3);
+    }
 }

@@ -83,11 +83,15 @@ final class LinesUnderTest {
 
     /** A message that is in no line. The key is a number that need only be unique within the tenant and the bucket. */
     BucketEntry entry(String tenant, int bucket, int key) {
-        long hash = 1_000_000L * tenant.charAt(0) + 1_000L * key;
+        return entry(tenant(tenant), bucket, key);
+    }
+
+    BucketEntry entry(TenantBacklog tenant, int bucket, int key) {
+        long hash = 1_000_000L * tenant.name().charAt(0) + 1_000L * key;
         while (ElasticHash.bucket(hash, BUCKETS) != bucket) {
             hash++;
         }
-        return new BucketEntry(MESSAGE, position++, QueueEntry.NEVER, null, bucket, hash, tenant(tenant));
+        return new BucketEntry(MESSAGE, position++, QueueEntry.NEVER, null, bucket, hash, tenant);
     }
 
     BucketEntry publish(String tenant, int bucket, int key) {

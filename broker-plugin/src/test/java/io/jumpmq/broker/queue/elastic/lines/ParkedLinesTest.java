@@ -3,7 +3,10 @@ package io.jumpmq.broker.queue.elastic.lines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.elastic.turns.Owner;
+import io.jumpmq.broker.queue.elastic.turns.Turns;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where the messages of a parked key wait, also on disk and packed, and who gets a lent bucket. */
 class ParkedLinesTest {
@@ -125,5 +128,54 @@ class ParkedLinesTest {
         assertThat(bucket.isLent()).isTrue();
         assertThat(bucket.owner()).isSameAs(pool);
         assertThat(pool.hasInMemory()).isTrue();
+    }
+
+    @Test
+    void aLentBucketStaysWithItsHolderButTakesNoMoreToOneThatMayNotBorrow() {
+        test.deliver(test.publish("a", 0, 1));
+        BucketEntry next = test.publish("a", 0, 2);
+        assertThat(buckets.order().isOpen(bucket, next.position())).isTrue();
+
+        test.member.setLending(true, false);
+        buckets.reassign(number -> test.member, 0);
+
+        assertThat(buckets.order().isOpen(bucket, next.position())).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMessageHasWaitedOnlySinceTheEndOfItsDelayAndAfterAPostponementSoHaveTheLaterOnes(boolean wasPostponed) {
+        KeyLine line = parkOnDisk();
+        assertThat(line.isRetry()).isFalse();
+        assertThat(line.shared().delayedUntilMillis()).isEqualTo(Long.MIN_VALUE);
+
+        buckets.unpark(line.hash());
+        line.delayEnded(7_000, wasPostponed);
+
+        assertThat(line.isRetry()).isTrue();
+        assertThat(line.delayedUntilMillis()).isEqualTo(7_000);
+        line.setDueRank(Turns.NOT_DUE);
+        assertThat(line.delayedUntilMillis()).isEqualTo(wasPostponed ? 7_000 : Long.MIN_VALUE);
+    }
+
+    @Test
+    void aMessageInMemoryIsARetryIfItWasDeliveredBefore() {
+        BucketEntry entry = test.publish("a", 0, 1);
+        assertThat(test.lineOf(entry).isRetry()).isFalse();
+
+        entry.countReturn();
+
+        assertThat(test.lineOf(entry).isRetry()).isTrue();
+    }
+
+    @Test
+    void aMessageAwaitsItsOwnKeyOnlyWhileAnEarlierOneIsUnsettled() {
+        BucketEntry first = test.publish("a", 0, 1);
+        BucketEntry second = test.publish("a", 0, 1);
+        assertThat(buckets.order().awaitsOwnKey(test.lineOf(first))).isFalse();
+
+        test.deliver(first);
+
+        assertThat(buckets.order().awaitsOwnKey(test.lineOf(second).front())).isTrue();
     }
 }

@@ -142,4 +142,47 @@ class SortingTest {
         assertThat(choose(100)).isEmpty();
         assertThat(unsorted.maySort()).isFalse();
     }
+
+    private TenantBacklog withoutNumber(String name) {
+        return test.buckets.newTenant(name, false);
+    }
+
+    /** The line in which the tenant's next message waits, if that would need a new shared line. */
+    private UnsortedLine lineFor(TenantBacklog tenant) {
+        return unsorted.lineFor(test.entry(tenant, 0, 0), true);
+    }
+
+    @Test
+    void aTenantWithoutANumberWaitsBehindTheCommonLineButNoOtherDoes() {
+        TenantBacklog unnumbered = withoutNumber("x");
+        assertThat(unnumbered.hasUnsorted()).isFalse();
+
+        test.recover(withoutNumber("y"), 1);
+
+        assertThat(unnumbered.hasUnsorted()).isTrue();
+        assertThat(lineFor(unnumbered)).isSameAs(unsorted.common());
+        assertThat(lineFor(test.tenant("a"))).isNull();
+    }
+
+    @Test
+    void newTenantsWithoutNumbersWaitInTheCommonLineOnceAsManyHaveLeftItAsThereAreLines() {
+        for (int i = 0; i < MAX_LINES; i++) {
+            TenantBacklog tenant = withoutNumber("x" + i);
+            assertThat(lineFor(tenant)).isNull();
+            test.add(test.entry(tenant, 0, i), true);
+        }
+
+        assertThat(lineFor(withoutNumber("new"))).isSameAs(unsorted.common());
+        assertThat(lineFor(test.tenant("numbered"))).isNull();
+    }
+
+    @Test
+    void onlyALineThatMayBeSortedWaitsForALoad() {
+        useLines("a", MAX_LINES);
+        recover("a");
+        UnsortedLine withinShare = recover("b");
+        choose(100);
+
+        assertThat(unsorted.awaitingLoads()).containsExactly(withinShare);
+    }
 }
