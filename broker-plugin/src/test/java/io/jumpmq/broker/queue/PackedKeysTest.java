@@ -346,7 +346,9 @@ class PackedKeysTest {
 
         test.pass(2 * HOUR);
 
-        assertThat(test.doneMillis.keySet()).containsAll(names.subList(0, KEYS - 1)).doesNotContain("t/k499");
+        assertThat(test.doneMillis.keySet())
+                .containsAll(names.subList(0, KEYS - 1))
+                .doesNotContain("t/k499");
         assertThat(figures().pausedKeys()).isOne();
     }
 
@@ -354,7 +356,8 @@ class PackedKeysTest {
     void aPostponedKeyStillCountsAfterAnOperatorHasLookedAtIt() {
         park(false, "t/k");
 
-        assertThat(test.queue.keys().resume(ScriptedQueue.key("t/k400"), test.now)).isEqualTo(Outcome.NOT_PARKED);
+        assertThat(test.queue.keys().resume(ScriptedQueue.key("t/k400"), test.now))
+                .isEqualTo(Outcome.NOT_PARKED);
 
         assertThat(figures().postponedKeys()).isEqualTo(KEYS);
     }

@@ -539,7 +539,8 @@ class TenantOutageRulesTest {
 
     @Test
     void twoTenantsWhoseOutagesBeginTogetherBothGetProbes() {
-        String[] both = Stream.concat(Stream.of(KEYS), Stream.of(names("b/j", 5))).toArray(String[]::new);
+        String[] both =
+                Stream.concat(Stream.of(KEYS), Stream.of(names("b/j", 5))).toArray(String[]::new);
         keepFailing(both);
         test.publish("c/good");
         test.ack("c/good");

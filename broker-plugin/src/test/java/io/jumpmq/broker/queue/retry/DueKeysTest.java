@@ -79,7 +79,10 @@ class DueKeysTest {
 
         List<KeyState> due = makeDue();
 
-        assertThat(due).hasSize(MAX_DUE_KEYS).filteredOn(key -> a.equals(key.tenant)).hasSize(MAX_DUE_KEYS / 2);
+        assertThat(due)
+                .hasSize(MAX_DUE_KEYS)
+                .filteredOn(key -> a.equals(key.tenant))
+                .hasSize(MAX_DUE_KEYS / 2);
         assertThat(packed.mayBecomeDue(key(a, 0))).isFalse();
         assertThat(packed.mayBecomeDue(key(new FakeTenant("new"), 0))).isTrue();
     }

@@ -42,7 +42,9 @@ class PackedMessagesTest {
         pack(2, 3, 3);
         pack(3, 2, 4);
 
-        assertThat(packed.seen()).as("the last key's mark is below its messages").isEqualTo(3);
+        assertThat(packed.seen())
+                .as("the last key's mark is below its messages")
+                .isEqualTo(3);
         assertThat(packed.seenPositions(position -> position == 6)).containsExactlyInAnyOrder(1L, 2L, 3L, 6L);
     }
 

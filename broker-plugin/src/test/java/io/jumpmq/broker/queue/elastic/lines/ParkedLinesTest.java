@@ -28,7 +28,9 @@ class ParkedLinesTest {
         KeyLine line = parkOnDisk();
 
         assertThat(line.pagedOut().size()).isEqualTo(2);
-        assertThat(line.covers(1)).as("a message that is loaded or requeued finds its line").isTrue();
+        assertThat(line.covers(1))
+                .as("a message that is loaded or requeued finds its line")
+                .isTrue();
         assertThat(buckets.parked().messages()).isEqualTo(2);
         assertThat(test.member.hasDeliverable()).isFalse();
     }
