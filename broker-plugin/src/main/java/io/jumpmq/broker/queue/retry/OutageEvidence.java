@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.RetrySettings.Incidents;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutageEvidence {
     /** The number of different keys that must fail in a row, and of successes that show a key's failures to be its own. */
-    static final int MIN_KEYS = 5;
+    static final int MIN_KEYS = Incidents.OUTAGE_KEYS;
 
     /** Such failures are an outage once they have lasted this long, or number {@link FailureBudget#SIZE}. */
     private static final long CERTAIN_MILLIS = 5_000;

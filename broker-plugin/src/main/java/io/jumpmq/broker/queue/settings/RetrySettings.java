@@ -44,6 +44,9 @@ public record RetrySettings(
      */
     public record Incidents(
             boolean timesOutMessages, boolean limitsTimeouts, boolean probesOutages, boolean hasJitter) {
+        /** The number of different keys that must fail in a row to show an outage. */
+        public static final int OUTAGE_KEYS = 5;
+
         public static final Incidents NONE = new Incidents(false, false, false, false);
     }
 

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.elastic.lines;
 
+import io.jumpmq.broker.queue.settings.RetrySettings.Incidents;
 import io.jumpmq.broker.queue.tenant.Tenants;
 import java.util.LinkedHashSet;
 import java.util.NavigableMap;
@@ -24,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * than its messages in the common line.
  */
 public final class Sorting {
-    /** A tenant's share of the lines is at least this many, because it takes five failing keys to show its outage. */
-    private static final int MIN_SHARE = 5;
+    /** A tenant's share of the lines is at least this many, so that enough of its keys can fail to show its outage. */
+    private static final int MIN_SHARE = Incidents.OUTAGE_KEYS;
 
     /** The capacity is divided by this while the memory for keys is used up. */
     private static final int SHORTAGE_DIVISOR = 16;
