@@ -123,6 +123,17 @@ final class BackOffs {
         byEnd.forEach(saved -> apply(saved.key, saved.backOff));
     }
 
+    /** Moves the inherited back-offs after a step of the system clock. Their records stay as they are. */
+    void followClock(long stepMillis) {
+        for (Saved saved : List.copyOf(byEnd)) {
+            if (records.times().isInherited(saved.position)) {
+                BackOff moved = new BackOff(saved.backOff.untilMillis() - stepMillis);
+                put(saved.key, moved, saved.position);
+                apply(saved.key, moved);
+            }
+        }
+    }
+
     /** Whether the queue or a tenant still gets no deliveries at all. */
     boolean isAnyWaiting(long nowMillis) {
         return !byEnd.isEmpty() && byEnd.last().backOff.untilMillis() > nowMillis;

@@ -466,9 +466,14 @@ public final class MessageQueue {
 
     /** Follows the system clock, which is now this far ahead of the queue's. It does nothing if that has not changed. */
     public void followClock(long offsetMillis, long nowMillis) {
-        if (offsetMillis != storage.times().offsetMillis() && !lifecycle.isClosed()) {
+        long stepMillis = offsetMillis - storage.times().offsetMillis();
+        if (stepMillis != 0 && !lifecycle.isClosed()) {
             storage.times().follow(offsetMillis, storage.nextPosition(), storage.states());
-            update(settings(), nowMillis); // Some times that earlier leaders have stored follow the system clock.
+            // The waits that earlier leaders have stored follow the system clock.
+            parts.pause().followClock(stepMillis);
+            parts.backOffs().followClock(stepMillis);
+            parts.retries().followClock(stepMillis, nowMillis);
+            update(settings(), nowMillis);
         }
     }
 

@@ -77,7 +77,7 @@ public final class StoredTimes {
     }
 
     private long offsetAt(long position) {
-        return (position < firstPosition && !hasDueTimes ? firstOffsetMillis : offsetMillis) - correctionAt(position);
+        return (isInherited(position) && !hasDueTimes ? firstOffsetMillis : offsetMillis) - correctionAt(position);
     }
 
     /** The entry as the log must store it; the same object unless its expiry differs. */
@@ -105,9 +105,17 @@ public final class StoredTimes {
         return shifted(storedMillis, correctionAt(position));
     }
 
-    /** What a due time in memory becomes after a step of the system clock. Only those of earlier leaders change. */
+    /** Whether an earlier leader has stored the entry at this position. */
+    public boolean isInherited(long position) {
+        return position < firstPosition;
+    }
+
+    /**
+     * What the end of a wait in memory becomes after a step of the system clock. Only those of earlier leaders change,
+     * because this leader has read them by the wrong clock.
+     */
     public long afterStep(long position, long dueMillis, long stepMillis) {
-        return position < firstPosition ? shifted(dueMillis, -stepMillis) : dueMillis;
+        return isInherited(position) ? shifted(dueMillis, -stepMillis) : dueMillis;
     }
 
     /** Applies {@link #afterStep} to an entry. */

@@ -59,6 +59,9 @@ public final class KeyState {
     /** Whether a consumer has chosen {@link #dueMillis}, so that only an operator can bring it forward. */
     boolean isDueByChoice;
 
+    /** Whether that time comes from the header of a message that an earlier leader has stored. */
+    boolean isDueInherited;
+
     /** Whether a worker has postponed the message since its last failure, so that it does not make the key stuck. */
     boolean isPostponed;
 

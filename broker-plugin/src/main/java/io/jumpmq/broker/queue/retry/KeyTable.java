@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -125,10 +124,10 @@ final class KeyTable implements Suspects.Turns {
         release(state);
     }
 
-    /** The same for all keys whose failing messages have one of these positions. */
-    void forgetMessages(LongPredicate hasLeft) {
+    /** The same for all keys that pass a test. */
+    void forgetMessages(Predicate<KeyState> applies) {
         long[] ids = Stream.concat(states.unpacked(), states.packed().copies())
-                .filter(state -> hasLeft.test(state.position))
+                .filter(applies)
                 .mapToLong(KeyState::id)
                 .toArray();
         Arrays.stream(ids).forEach(id -> forgetMessage(Objects.requireNonNull(find(id))));
@@ -311,6 +310,7 @@ final class KeyTable implements Suspects.Turns {
             }
             awaitingTurn.remove(state);
             state.isDueByChoice = false;
+            state.isDueInherited = false;
         }
         state.dueMillis = dueMillis;
         state.isPausedByOperator = isPausedByOperator;
@@ -405,6 +405,16 @@ final class KeyTable implements Suspects.Turns {
             }
         }
         states.unpacked().toList().forEach(this::save);
+    }
+
+    /**
+     * Moves the inherited waits after a step of the system clock. It only unparks a postponed key: its message's header has
+     * the time, and parks the key again before a delivery.
+     */
+    void followClock(long stepMillis, long nowMillis) {
+        pauses.followClock(stepMillis)
+                .forEach(pause -> setEndOfPause(Objects.requireNonNull(find(pause.id())), pause.untilMillis()));
+        forgetMessages(state -> state.isDueInherited && state.dueMillis > nowMillis);
     }
 
     void clear() {

@@ -30,6 +30,10 @@ final class PauseRecords {
             return untilMillis != QueueEntry.NEVER;
         }
 
+        private Pause until(long millis) {
+            return new Pause(millis, id, position, sinceMillis, attempts, key);
+        }
+
         StateSlot slot() {
             return isTimed() ? StateSlot.TIMED_PAUSES : StateSlot.PAUSES;
         }
@@ -102,6 +106,14 @@ final class PauseRecords {
         if (replaced != null) {
             records.delete(replaced.recordPosition);
         }
+    }
+
+    /** Moves the ends of the inherited pauses after a step of the system clock, and returns the operators' pauses. */
+    Stream<Pause> followClock(long stepMillis) {
+        byOperator.replaceAll((id, saved) -> new Saved(
+                saved.pause.until(records.times().afterStep(saved.recordPosition, saved.pause.untilMillis, stepMillis)),
+                saved.recordPosition));
+        return byOperator.values().stream().map(Saved::pause);
     }
 
     /** All pauses, the oldest first. */
