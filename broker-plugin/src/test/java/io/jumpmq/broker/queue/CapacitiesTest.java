@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.ScriptedQueue.PAUSED;
 import static io.jumpmq.broker.queue.TimedWorkers.JOB_MILLIS;
 import static io.jumpmq.broker.queue.TimedWorkers.rules;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +10,6 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.settings.Balance;
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import java.util.ArrayList;
@@ -43,9 +43,8 @@ class CapacitiesTest {
     }
 
     private static Rules withPausedTenants(int count, int keyChanges) {
-        TenantRules paused = new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
         Map<String, TenantRules> overrides = new HashMap<>();
-        IntStream.range(0, count).forEach(tenant -> overrides.put("t" + tenant, paused));
+        IntStream.range(0, count).forEach(tenant -> overrides.put("t" + tenant, PAUSED));
         return ScriptedQueue.elastic().elastic(TimedWorkers.settings(Balance.AUTO, overrides, keyChanges));
     }
 

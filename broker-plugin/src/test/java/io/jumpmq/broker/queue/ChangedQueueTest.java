@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.ScriptedQueue.PAUSED;
 import static io.jumpmq.broker.queue.TimedWorkers.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,8 +11,6 @@ import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
-import io.jumpmq.broker.queue.settings.TenantRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -105,8 +104,7 @@ class ChangedQueueTest {
         TimedWorkers small = new TimedWorkers(
                 TimedWorkers.rules(Balance.AUTO, false), new Capacities(16, 100, 100, 100, 100, 64, 100));
         small.publish("paused/k", 1_000);
-        TenantRules paused = new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
-        small.change(ScriptedQueue.elastic().elastic(settings(Balance.AUTO, Map.of("paused", paused), 1)));
+        small.change(ScriptedQueue.elastic().elastic(settings(Balance.AUTO, Map.of("paused", PAUSED), 1)));
         small.join(1, 1);
 
         assertThat(small.awaitDone(small.publish("t/k", 1), 30_000)).isLessThan(2_000);

@@ -1,12 +1,10 @@
 package io.jumpmq.broker.queue;
 
-import static io.jumpmq.broker.queue.settings.DeliveryLimits.UNLIMITED;
+import static io.jumpmq.broker.queue.ScriptedQueue.PAUSED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
-import io.jumpmq.broker.queue.settings.TenantRules;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -98,9 +96,8 @@ class ElasticDropsTest {
 
     @Test
     void theLengthLimitDropsTheOldestMessagesOfPausedTenantsAndAfterAFailover() {
-        TenantRules paused = new TenantRules(1, DeliveryLimits.NONE, UNLIMITED, Long.MAX_VALUE);
         Rules rules =
-                KeyedQueue.withTenants(Balance.KEYS, Map.of("paused", paused)).maxLength(2);
+                KeyedQueue.withTenants(Balance.KEYS, Map.of("paused", PAUSED)).maxLength(2);
         test = new KeyedQueue(rules);
         test.publish("paused.a", "other.b", "other.c");
         assertThat(test.output.deadLetters).containsExactly("paused.a maxlen");

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.ScriptedQueue.PAUSED;
 import static io.jumpmq.broker.queue.TimedWorkers.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,8 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.settings.Balance;
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
-import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.TenantFigures;
@@ -22,8 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A queue keeps up only if no message has waited 30 s. Otherwise its verdict says which one waits, and for what. */
 class LateMessageTest {
-    private static final TenantRules PAUSED =
-            new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
 
     private TimedWorkers test = new TimedWorkers(rules(Balance.AUTO, true));
 

@@ -49,12 +49,17 @@ class LostDelaysTest {
         return results.get(0);
     }
 
+    /** A get that has waited for its load; null if no message is ready. */
+    private String get() {
+        test.queue.awaitsLoad(false, test.now);
+        test.pass(0);
+        return test.get();
+    }
+
     private List<String> getAll() {
         List<String> names = new ArrayList<>();
         for (int tries = 0; tries < 100; tries++) {
-            test.queue.awaitsLoad(false, test.now);
-            test.pass(0);
-            String name = test.get();
+            String name = get();
             if (name != null) {
                 names.add(name);
             }
@@ -93,9 +98,7 @@ class LostDelaysTest {
         test.pass(4_000);
 
         for (int i = 0; i <= FAILED.length; i++) {
-            test.queue.awaitsLoad(false, test.now);
-            test.pass(0);
-            assertThat(test.get()).isNotNull();
+            assertThat(get()).isNotNull();
         }
         assertThat(test.stuckKeys()).isEmpty();
     }

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.ScriptedQueue.PAUSED;
 import static io.jumpmq.broker.queue.settings.DeliveryLimits.UNLIMITED;
 import static io.jumpmq.broker.queue.settings.TenantRules.NOT_PAUSED;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -144,16 +145,15 @@ final class MeteredWorkload {
     }
 
     private TenantSettings tenantSettings() {
-        TenantRules paused = new TenantRules(1, DeliveryLimits.NONE, UNLIMITED, Long.MAX_VALUE);
         Map<String, TenantRules> overridden = new TreeMap<>();
         for (int tenant = 0; situation == Situation.SOME_PAUSED && tenant < tenants; tenant += 2) {
-            overridden.put("t" + tenant, paused);
+            overridden.put("t" + tenant, PAUSED);
         }
         TenantRules defaults = switch (situation) {
             case TENANT_RATE -> limited(Rate.parse("20/s"), UNLIMITED);
             case TENANT_MAX_UNACKED -> limited(null, 1);
             case ALL_AT_RATE -> limited(Rate.parse("1/h"), UNLIMITED);
-            case ALL_PAUSED -> paused;
+            case ALL_PAUSED -> PAUSED;
             default -> TenantRules.DEFAULT;
         };
         return new TenantSettings(null, 1, defaults, overridden);

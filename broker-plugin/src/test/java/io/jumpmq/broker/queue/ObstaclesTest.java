@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.ScriptedQueue.PAUSED;
 import static io.jumpmq.broker.queue.TimedWorkers.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,8 +8,6 @@ import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.settings.Balance;
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
-import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -79,11 +78,10 @@ class ObstaclesTest {
     @Test
     void theyStayParkedWhileTheirTenantIsPaused() {
         postponeAll(true);
-        TenantRules paused = new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
 
         test.queue.update(
                 ScriptedQueue.elastic()
-                        .elastic(TimedWorkers.settings(Balance.KEYS, Map.of("t", paused), 0))
+                        .elastic(TimedWorkers.settings(Balance.KEYS, Map.of("t", PAUSED), 0))
                         .settings(),
                 test.now);
 
@@ -106,16 +104,7 @@ class ObstaclesTest {
             scripted.update(limited);
         }
         scripted.publish(ScriptedQueue.names("k", 10_000));
-        scripted.consume("a", 1);
-        scripted.pass(100);
-        scripted.consume("b", 1);
 
-        for (int step = 0; step < 300; step++) {
-            scripted.pass(100);
-            scripted.ack(scripted.held().get(0));
-            scripted.queue.reviewConsumers(scripted.now);
-        }
-
-        assertThat(scripted.review(0).neededConsumers()).isEqualTo(3);
+        assertThat(scripted.work(1).neededConsumers()).isEqualTo(3);
     }
 }

@@ -538,7 +538,7 @@ class OutageRulesTest {
     }
 
     @Test
-    void anOutageAfterARecoveryHasItsWholeBudgetAgain() {
+    void turningDetectionOffAndOnRestoresTheWholeBudget() {
         beginOutageWithBacklog();
         test.update(elastic().deliveryLimit(1).retry(ScriptedQueue.retry(Incidents.NONE)));
         test.update(elastic().deliveryLimit(1));

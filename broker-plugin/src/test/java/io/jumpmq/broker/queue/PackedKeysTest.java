@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.ScriptedQueue.PAUSED;
 import static io.jumpmq.broker.queue.TimedWorkers.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,9 +13,7 @@ import io.jumpmq.broker.queue.port.KeyOperations.Action;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.KeyRange;
 import io.jumpmq.broker.queue.settings.Balance;
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.RetrySettings;
-import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.stats.LongDelay;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKeys;
@@ -158,11 +157,10 @@ class PackedKeysTest {
     void dueKeysStayPackedUntilConsumersTakeThemAndAPausedTenantsDelayNoOthers() {
         park(false, "paused/k");
         List<String> others = park(false, "t/k");
-        TenantRules paused = new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
         test.queue.update(
                 rules(Balance.AUTO, true)
                         .retry(HOURLY)
-                        .elastic(TimedWorkers.settings(Balance.AUTO, Map.of("paused", paused), 0))
+                        .elastic(TimedWorkers.settings(Balance.AUTO, Map.of("paused", PAUSED), 0))
                         .settings(),
                 test.now);
 

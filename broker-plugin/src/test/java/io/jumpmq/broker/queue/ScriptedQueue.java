@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.settings.RetrySettings.Incidents;
@@ -38,6 +39,9 @@ final class ScriptedQueue implements ConsumerEndpoint {
     static final long NOTHING = -1;
 
     static final long START = 1_800_000_000_000L;
+
+    /** The rules of a tenant that an operator has paused without an end. */
+    static final TenantRules PAUSED = new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
 
     private static final long HOUR = 3_600_000;
 
@@ -240,6 +244,19 @@ final class ScriptedQueue implements ConsumerEndpoint {
         List<String> names = held();
         names.forEach(this::fail);
         return names;
+    }
+
+    /** Lets two consumers work for half a minute, at ten messages a second. One in {@code failOneIn} fails; none with 1. */
+    Verdict work(int failOneIn) {
+        consume("a", 1);
+        pass(100);
+        consume("b", 1);
+        for (int step = 1; step <= 300; step++) {
+            pass(100);
+            settle(step / 2 % failOneIn == 1 ? Settlement.REQUEUE : Settlement.ACK, held().get(0));
+            queue.reviewConsumers(now);
+        }
+        return review(0);
     }
 
     // Time.

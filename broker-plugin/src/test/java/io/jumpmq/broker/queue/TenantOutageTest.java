@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.ScriptedQueue.PAUSED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,7 +9,6 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.settings.TenantRules;
@@ -149,8 +149,7 @@ class TenantOutageTest {
         publish("other", 1);
         Delivery other = test.channel.taken().get(0);
         publishSuspect("stopped");
-        TenantRules paused = new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
-        test.queue.update(rules(true, Map.of("stopped", paused)).settings(), test.now);
+        test.queue.update(rules(true, Map.of("stopped", PAUSED)).settings(), test.now);
         test.acknowledge(other);
 
         publishSuspect("healthy");

@@ -1,11 +1,11 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.ScriptedQueue.PAUSED;
 import static io.jumpmq.broker.queue.ScriptedQueue.retry;
 import static io.jumpmq.broker.queue.ScriptedQueue.withTenants;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.port.Settlement;
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.RetrySettings.Incidents;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
@@ -17,8 +17,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The rules for a tenant whose messages end consumers, one at a time. {@link FatalTenantTest} runs whole incidents. */
 class TenantTrialTest {
-    private static final TenantRules PAUSED =
-            new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
 
     private final ScriptedQueue test = new ScriptedQueue(rules(Map.of()));
 

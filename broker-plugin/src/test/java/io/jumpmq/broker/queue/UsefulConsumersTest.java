@@ -5,7 +5,6 @@ import static io.jumpmq.broker.queue.ScriptedQueue.names;
 import static io.jumpmq.broker.queue.ScriptedQueue.withTenants;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.broker.queue.settings.TenantRules;
@@ -24,17 +23,7 @@ class UsefulConsumersTest {
     private Verdict work(Rules rules, int failOneIn) {
         test = new ScriptedQueue(rules);
         test.publish(names("t/k", 50_000));
-        test.consume("a", 1);
-        test.pass(100);
-        test.consume("b", 1);
-        for (int step = 1; step <= 300; step++) {
-            test.pass(100);
-            test.settle(
-                    step / 2 % failOneIn == 1 ? Settlement.REQUEUE : Settlement.ACK,
-                    test.held().get(0));
-            test.queue.reviewConsumers(test.now);
-        }
-        return test.review(0);
+        return test.work(failOneIn);
     }
 
     private int needed(Rules rules) {
