@@ -6,6 +6,7 @@ import io.jumpmq.management.http.HttpMemory;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Principal;
 import io.jumpmq.security.Token;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,32 +17,25 @@ public final class ProblemRecorder {
     /** It sees all problems and may read no queue, so the history names no key and no tenant. */
     private static final Principal OBSERVER = new Token("(history)", Set.of("monitoring"), List.of(), Long.MAX_VALUE);
 
-    /** The pause after a sample is this many times as long as the sample, so that very many queues cost little time. */
-    private static final int PAUSE_FACTOR = 100;
-
-    private static final long MAX_PAUSE_MILLIS = 60_000;
-
     private final Node node;
     private final ProblemHistory history;
     private final HttpMemory memory;
     private final Function<Call, ProblemList> lister;
-    private volatile long dueMillis;
+    private final SamplePace pace;
 
     ProblemRecorder(Node node, ProblemHistory history, HttpMemory memory, Function<Call, ProblemList> lister) {
         this.node = node;
         this.history = history;
         this.memory = memory;
         this.lister = lister;
+        this.pace = new SamplePace(
+                () -> node.clock().nowMillis(),
+                () -> ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime());
     }
 
     /** Call it every few seconds. It can wait for other nodes. */
     public void sampleIfDue() {
-        long startMillis = node.clock().nowMillis();
-        if (startMillis >= dueMillis) {
-            boolean hasWaited = sample();
-            long tookMillis = hasWaited ? 0 : node.clock().nowMillis() - startMillis;
-            dueMillis = startMillis + Math.min(MAX_PAUSE_MILLIS, PAUSE_FACTOR * tookMillis);
-        }
+        pace.runIfDue(this::sample);
     }
 
     /** Makes sure that the history has a problem that a monitor has seen, and its end. */
@@ -51,11 +45,11 @@ public final class ProblemRecorder {
         }
     }
 
-    /** Returns whether a node did not answer. A router takes no samples, because it shows the nodes' history. */
+    /** Returns whether all nodes have answered. A router takes no samples, because it shows the nodes' history. */
     private boolean sample() {
         Cluster cluster = node.cluster();
         if (cluster.members().stream().noneMatch(state -> state.member().id().equals(cluster.self()))) {
-            return false;
+            return true;
         }
         try (HttpMemory.Reservation reservation = memory.reservation(OBSERVER)) {
             ProblemList list = lister.apply(new Call(
@@ -65,7 +59,7 @@ public final class ProblemRecorder {
                     list.rows(),
                     type -> list.omitted() == 0 && (list.unanswered().isEmpty() || type.equals("node")),
                     node.clock().wallMillis());
-            return !list.unanswered().isEmpty();
+            return list.unanswered().isEmpty();
         }
     }
 }
