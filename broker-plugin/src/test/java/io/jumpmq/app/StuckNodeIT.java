@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +44,8 @@ class StuckNodeIT {
 
     private static final String STALL = "has made no progress for over 10 s";
     private static final int EXIT_CODE = 5;
+    private static final Pattern LONGEST_TURN =
+            Pattern.compile("jumpmq_longest_turn_seconds\\{thread=\"event loop 0\"} (\\d+)");
 
     private final List<NodeProcess> nodes = new ArrayList<>();
     private final List<Connection> triggers = new ArrayList<>();
@@ -120,6 +124,12 @@ class StuckNodeIT {
                 "readiness answers " + status, () -> probe(node, "ready").statusCode() == status);
     }
 
+    private static int longestTurnSeconds(NodeProcess node) {
+        Matcher turn = LONGEST_TURN.matcher(fetch(node, "/metrics").body());
+        assertThat(turn.find()).as("the metrics have the longest turn").isTrue();
+        return Integer.parseInt(turn.group(1));
+    }
+
     @Test
     void aNodeThatSpinsLeavesServiceAndThenExitsWithoutLoss() throws Exception {
         NodeProcess node = startAlone(add("alone"));
@@ -133,12 +143,15 @@ class StuckNodeIT {
         assertThat(probe(node, "ready").body()).contains(STALL);
         assertThat(probe(node, "live").statusCode()).isEqualTo(200);
         assertThat(node.get("problems").toString()).contains(STALL);
-        assertThat(fetch(node, "/metrics").body())
-                .containsPattern("jumpmq_longest_turn_seconds\\{thread=\"event loop 0\"} \\d\\d");
+        assertThat(longestTurnSeconds(node)).isGreaterThanOrEqualTo(10);
         assertThat(node.log())
                 .containsOnlyOnce("has finished no turn for 1 s, while it serves connection")
                 .contains("com.example.Routing");
         ledger.awaitDisconnect();
+        // The node counts the spin in CPU time. On a busy machine, a minute of that takes longer than one wait may.
+        for (int seconds : List.of(25, 40)) {
+            NodeProcess.await("a turn of " + seconds + " s", () -> longestTurnSeconds(node) >= seconds);
+        }
         assertThat(node.awaitEnd()).isEqualTo(EXIT_CODE);
         assertThat(node.log()).contains("has made no progress for over 60 s");
         Ledger.check(List.of(ledger), startAlone(node), List.of("q"));
