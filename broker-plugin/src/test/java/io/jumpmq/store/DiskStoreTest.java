@@ -275,24 +275,19 @@ class DiskStoreTest {
     void aFullDiskBlocksPublishersUntilConsumersFreeSpace() throws IOException {
         disk.room(4 * SEGMENT);
         Subject subject = new Subject(disk, settings(0));
-        AtomicInteger published = new AtomicInteger();
+        int published = 0;
         // Like a real publisher, this pauses while the store is congested, and limits its unconfirmed messages.
-        // An earlier alarm may last for a moment, while a new file has taken its space but is not ready yet.
-        await("an alarm after most of the room was used")
-                .pollInterval(Duration.ofMillis(1))
-                .until(() -> {
-                    Congestion congestion = subject.store.messages().congestion();
-                    if (congestion == Congestion.NONE && published.get() - confirmed.get() < 10_000) {
-                        subject.publish(published.getAndAdd(100), 100, 1000);
-                        assertThat(published.get())
-                                .as("the disk has room for far fewer")
-                                .isLessThan(60_000);
-                    }
-                    return congestion == Congestion.DISK && published.get() > 5_000;
-                });
+        while (subject.store.messages().congestion() != Congestion.DISK) {
+            if (subject.store.messages().congestion() == Congestion.NONE && published - confirmed.get() < 10_000) {
+                subject.publish(published, 100, 1000);
+                published += 100;
+                assertThat(published).as("the disk has room for far fewer").isLessThan(60_000);
+            }
+        }
         assertThat(subject.store.messages().figures().lowOnDisk()).isTrue();
-        int total = published.get();
+        int total = published;
         int before = confirmed.get();
+        assertThat(total).as("most of the room was used").isGreaterThan(5_000);
         assertThat(before).isPositive().isLessThanOrEqualTo(total);
         List<String> first = subject.take(total - 2_000);
         assertThat(first).startsWith("0", "1", "2").hasSize(total - 2_000);

@@ -38,6 +38,14 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     /** A prepared file. */
     private record Ready(long number, Disk.File file, long size) {}
 
+    /**
+     * The space for further segments. A preparation turns one kind of space into another, so the writing thread sees only
+     * the counts from before and after it. Any count in between would be too low, and raise the disk alarm.
+     *
+     * @param files the allocated file, if one is prepared, and those that fit into the free space
+     */
+    private record Space(long files, boolean hasReserve) {}
+
     private final Disk disk;
     private final long segmentBytes;
     private volatile @Nullable Ready ready;
@@ -60,6 +68,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private volatile boolean noRoom;
     private volatile boolean started;
     private volatile long usableBytes = Long.MAX_VALUE;
+    private volatile Space space = new Space(Long.MAX_VALUE, false);
     private long checkedNanos;
 
     /**
@@ -93,6 +102,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         taken = file;
         lastTaken = number;
         takenNanos = nanoTime.getAsLong();
+        countSpace();
         if (started) {
             prepareNext(segmentBytes);
         }
@@ -128,10 +138,19 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     @Override
     public long available() {
+        Space counted = space;
+        return counted.files + (counted.hasReserve && !isGrowing(taken) ? 1 : 0);
+    }
+
+    private synchronized void countSpace() {
         Ready next = ready;
-        int allocated =
-                (next == null || isGrowing(next.file) ? 0 : 1) + (reserve.exists() && !isGrowing(taken) ? 1 : 0);
-        return allocated + usableBytes / segmentBytes;
+        int allocated = next == null || isGrowing(next.file) ? 0 : 1;
+        space = new Space(allocated + usableBytes / segmentBytes, reserve.exists());
+    }
+
+    private void measureAndCount() {
+        measure();
+        countSpace();
     }
 
     private static boolean isGrowing(Disk.@Nullable File file) {
@@ -141,7 +160,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     /** Starts preparing files. */
     public void start() {
         started = true;
-        measure();
+        measureAndCount();
         prepareNext(segmentBytes);
     }
 
@@ -157,6 +176,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
                     LOG.warn("Cannot create the next message segment; publishers are blocked: {}", e.getMessage());
                 }
                 noRoom = true;
+                countSpace();
             } finally {
                 preparing = false;
             }
@@ -171,7 +191,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             Disk.File file = shouldGrow(size) ? createGrowing(number) : create(number, size);
             measure();
             ready = new Ready(number, file, size);
-
+            countSpace();
             if (before != null) {
                 before.file.close();
             }
@@ -201,6 +221,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             next.file.close();
             disk.delete(next.file.name());
         }
+        countSpace();
         prepareNext(segmentBytes);
         return moved;
     }
@@ -273,7 +294,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             if (now - takenNanos > (needsRoom ? ALARM_REUSE_NANOS : REUSE_NANOS)) {
                 chores.run(this::deleteDiscarded);
             }
-            thread.execute(this::measure);
+            thread.execute(this::measureAndCount);
             if (noRoom && !preparing) {
                 prepareNext(segmentBytes); // Publishers are blocked, so no write will trigger a retry.
             }

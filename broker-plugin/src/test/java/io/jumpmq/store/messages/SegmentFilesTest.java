@@ -33,6 +33,7 @@ class SegmentFilesTest {
     private final StoreFailure failure = new StoreFailure(cause -> {});
     private long now = TimeUnit.DAYS.toNanos(1);
     private final List<String> closed = new ArrayList<>();
+    private Runnable afterCreation = () -> {};
     private final SegmentFiles files = new SegmentFiles(notingCloses(), SIZE, chores, failure, () -> now);
 
     /** Takes the file of the first segment. */
@@ -44,7 +45,9 @@ class SegmentFilesTest {
         return new ForwardingDisk(disk) {
             @Override
             public File create(String name, long size, ByteBuffer head) throws IOException {
-                return new ForwardingFile(super.create(name, size, head)) {
+                File created = super.create(name, size, head);
+                afterCreation.run();
+                return new ForwardingFile(created) {
                     @Override
                     public void close() throws IOException {
                         super.close();
@@ -271,7 +274,7 @@ class SegmentFilesTest {
     void theReserveCountsAsAvailableOnlyWhileNoFileNeedsIt() throws IOException {
         start();
         disk.room(0);
-        files.measure();
+        checkAfter(Duration.ZERO);
         assertThat(files.available()).as("the reserve, for the next file").isEqualTo(1);
 
         Disk.File growing = files.take(2, SIZE);
@@ -280,6 +283,37 @@ class SegmentFilesTest {
         disk.room(SIZE - Segment.HEAD_BYTES);
         growing.write(ByteBuffer.allocate(SIZE - Segment.HEAD_BYTES), Segment.HEAD_BYTES);
         assertThat(files.available()).as("once that is full").isEqualTo(1);
+    }
+
+    @Test
+    void freeSpaceStaysAvailableWhileItBecomesAFile() {
+        disk.room(2 * SIZE);
+        files.start();
+
+        assertAvailableThroughoutPreparation(2);
+    }
+
+    @Test
+    void theReserveStaysAvailableWhileItBecomesAFile() throws IOException {
+        disk.room(5 * SIZE);
+        start();
+        files.take(2, SIZE).write(ByteBuffer.allocate(SIZE - Segment.HEAD_BYTES), Segment.HEAD_BYTES);
+        disk.room(3 * SIZE);
+
+        assertAvailableThroughoutPreparation(4);
+        assertThat(disk.list()).doesNotContain(Reserve.NAME);
+    }
+
+    private void assertAvailableThroughoutPreparation(long expected) {
+        List<Long> counts = new ArrayList<>(List.of(files.available()));
+        afterCreation = () -> {
+            files.measure();
+            counts.add(files.available());
+        };
+        chores.runAll();
+        counts.add(files.available());
+
+        assertThat(counts).as("before, during and after").containsExactly(expected, expected, expected);
     }
 
     @Test
