@@ -41,7 +41,7 @@ final class ScriptedQueue implements ConsumerEndpoint {
     static final long START = 1_800_000_000_000L;
 
     /** The rules of a tenant that an operator has paused without an end. */
-    static final TenantRules PAUSED = new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, Long.MAX_VALUE);
+    static final TenantRules PAUSED = pausedUntil(Long.MAX_VALUE);
 
     private static final long HOUR = 3_600_000;
 
@@ -302,6 +302,10 @@ final class ScriptedQueue implements ConsumerEndpoint {
     }
 
     // What operators see.
+
+    static TenantRules pausedUntil(long millis) {
+        return new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, millis);
+    }
 
     static byte[] key(String name) {
         return name.getBytes(UTF_8);

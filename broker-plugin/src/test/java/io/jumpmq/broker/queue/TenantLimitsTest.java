@@ -36,7 +36,7 @@ class TenantLimitsTest {
     }
 
     private static TenantRules pausedFor(long millis) {
-        return new TenantRules(1, DeliveryLimits.NONE, UNLIMITED, QueueUnderTest.START + millis);
+        return ScriptedQueue.pausedUntil(QueueUnderTest.START + millis);
     }
 
     private void start(TenantRules ofT) {

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.Settlement;
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
 import io.jumpmq.broker.queue.settings.RetrySettings.Incidents;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
@@ -482,7 +481,7 @@ class TenantOutageRulesTest {
     @Test
     void anOperatorsRetryWaitsForTheEndOfItsTenantsPause() {
         beginBothOutagesWithUntriedKeys();
-        TenantRules paused = new TenantRules(1, DeliveryLimits.NONE, DeliveryLimits.UNLIMITED, test.now + 1);
+        TenantRules paused = ScriptedQueue.pausedUntil(test.now + 1);
         test.update(withTenants(Map.of("a", paused)).deliveryLimit(1));
 
         test.queue.keys().retry(key("a/k0"), test.now);
