@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.simulation.EventCounts;
+import io.jumpmq.simulation.SimulatedNode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class RequestIncidents {
     private static final int LONG_MILLIS = 20_000;
     private static final int TIMEOUT_MILLIS = 3_000;
+
+    /** Far more than the story waits for any message. */
+    private static final long CLOCK_ERROR_MILLIS = 3_600_000;
 
     private final EventCounts counts;
     private final ReplicatedCluster cluster;
@@ -119,9 +123,26 @@ final class RequestIncidents {
                 "a back-off has passed",
                 () -> cluster.nowMillis() >= confirmedMillis + WorkQueue.STANDARD_DELAY_MILLIS);
         standard.awaitProcessed(standard.publishToEachKey(node), "keys served beside " + verb);
-        standard.replaceLeader(verb);
+        if (verb == Verb.POSTPONE) {
+            replaceLeaderByOneWithAWrongClock(node);
+        } else {
+            standard.replaceLeader(verb);
+        }
         if (verb != Verb.BACK_OFF) {
             standard.await(verb + " has lasted", () -> cluster.nowMillis() >= confirmedMillis + LONG_MILLIS);
         }
+    }
+
+    /** The new leader reads the postponement by a clock that is behind, which is then corrected. */
+    private void replaceLeaderByOneWithAWrongClock(ClusteredNode node) throws IOException {
+        ClusteredNode leader = standard.leaderAccordingTo(node);
+        List<SimulatedNode> others = nodes.serving()
+                .filter(other -> other != leader)
+                .map(ClusteredNode::broker)
+                .toList();
+        others.forEach(other -> other.setSystemClock(-CLOCK_ERROR_MILLIS));
+        standard.replaceLeader(Verb.POSTPONE);
+        clients.idle(10);
+        others.forEach(other -> other.setSystemClock(CLOCK_ERROR_MILLIS));
     }
 }

@@ -21,9 +21,6 @@ final class QueuePause {
     private final Consumer<QueueEvent> events;
     private volatile @Nullable PausePeriod period;
 
-    /** Whether an earlier leader has stored the period. */
-    private boolean isInherited;
-
     QueuePause(StateRecords records, DeliveryControl control, Lease lease, Consumer<QueueEvent> events) {
         this.events = events;
         this.records = records;
@@ -45,7 +42,6 @@ final class QueuePause {
             records.save(
                     StateSlot.QUEUE_PAUSE,
                     record.putLong(next.sinceMillis()).putLong(untilMillis).array());
-            isInherited = false;
             apply(next, nowMillis);
         }
     }
@@ -61,7 +57,6 @@ final class QueuePause {
     void restore(long nowMillis) {
         ByteBuffer record = ByteBuffer.wrap(records.get(StateSlot.QUEUE_PAUSE));
         if (record.hasRemaining()) {
-            isInherited = true;
             apply(new PausePeriod(record.getLong(), record.getLong()), nowMillis);
         }
     }
@@ -69,7 +64,7 @@ final class QueuePause {
     /** Moves an inherited pause after a step of the system clock. Its record stays as it is. */
     void followClock(long stepMillis) {
         PausePeriod current = period;
-        if (current != null && isInherited) {
+        if (current != null && records.isInherited(StateSlot.QUEUE_PAUSE)) {
             period = current.shifted(-stepMillis);
         }
     }

@@ -53,7 +53,8 @@ final class DeliveredProperties {
             "x-postponed-until",
             "x-postponed-count",
             Receipt.HEADER,
-            "x-failed-uncounted");
+            "x-failed-uncounted",
+            "x-postponed-clock");
 
     private DeliveredProperties() {}
 

@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
+import io.jumpmq.simulation.Seeds;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A queue fails over to a leader whose clock is wrong, and that clock is then corrected. */
 class InheritedWaitsTest {
@@ -46,13 +50,19 @@ class InheritedWaitsTest {
 
     private final ScriptedQueue test = new ScriptedQueue(ScriptedQueue.elastic());
 
-    private void failOverToClock(long errorMillis) {
-        test.now += errorMillis;
+    /** How far the leader's system clock has been set since its start. */
+    private long offsetMillis;
+
+    /** Fails over to a leader whose system clock is this far ahead of the present leader's. */
+    private void failOverToClock(long aheadMillis) {
+        test.now += offsetMillis + aheadMillis;
+        offsetMillis = 0;
         test.failOver();
     }
 
     private void setClock(long stepMillis) {
-        test.queue.followClock(stepMillis, test.now);
+        offsetMillis += stepMillis;
+        test.queue.followClock(offsetMillis, test.now);
     }
 
     private void inherit(Wait wait, long errorMillis) {
@@ -85,7 +95,7 @@ class InheritedWaitsTest {
 
         setClock(BEHIND);
         test.pass(1_000);
-        setClock(0);
+        setClock(-BEHIND);
 
         assertThat(test.awaitDelivery()).isEqualTo(MILLIS - 1_000);
     }
@@ -102,6 +112,58 @@ class InheritedWaitsTest {
         assertThat(test.awaitDelivery()).isEqualTo(MILLIS);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void itKeepsItsLengthUnderAFurtherLeaderWithAWrongClock(Wait wait) {
+        test.publish(MESSAGE);
+        failOverToClock(BEHIND);
+        wait.begin.accept(test);
+        setClock(-BEHIND);
+
+        failOverToClock(BEHIND);
+        test.consume("c", 1);
+        setClock(-BEHIND);
+
+        assertThat(test.awaitDelivery()).isEqualTo(MILLIS);
+    }
+
+    static LongStream seeds() {
+        Seeds seeds = Seeds.from(1, 60);
+        return LongStream.range(seeds.first(), seeds.first() + seeds.count());
+    }
+
+    /** The wait begins under any of five leaders, before or after that one's clock is corrected. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void aWaitKeepsItsLengthIfEachLeadersClockIsCorrected(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        Wait wait = Wait.values()[random.nextInt(Wait.values().length)];
+        int steps = 10;
+        int beginning = random.nextInt(steps);
+        int publication = random.nextInt(beginning + 1);
+        long errorMillis = 0;
+        for (int step = 0; step < steps; step++) {
+            if (step % 2 == 1) {
+                setClock(-errorMillis);
+            } else {
+                errorMillis = random.nextBoolean() ? 0 : random.nextLong(-10 * MILLIS, MILLIS / 2);
+                failOverToClock(errorMillis);
+                if (step > beginning) {
+                    test.consume("c", 1);
+                }
+            }
+            if (step == publication) {
+                test.publish(MESSAGE);
+            }
+            if (step == beginning) {
+                wait.begin.accept(test);
+            }
+            test.pass(1_000);
+        }
+
+        assertThat(test.awaitDelivery()).as("%s, seed %d", wait, seed).isEqualTo(MILLIS - 1_000L * (steps - beginning));
+    }
+
     @Test
     void aPauseThatTheNewLeaderHasChangedKeepsItsLength() {
         inherit(Wait.QUEUE_PAUSE, BEHIND);
@@ -114,7 +176,7 @@ class InheritedWaitsTest {
 
     @Test
     void packedKeysFollowTheClockToo() {
-        test.output.capacities = new Capacities(1_000, 100, 100, 100, 4, 64, 100);
+        test.output.capacities = new Capacities(1_000, 100, 100, 4, 100, 64, 100);
         String[] messages = names("k", 40);
         test.publish(messages);
         test.consume("c", 0);

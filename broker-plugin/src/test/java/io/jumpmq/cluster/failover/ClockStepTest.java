@@ -198,15 +198,30 @@ class ClockStepTest extends FailoverScenario {
 
     @Test
     void aPostponementKeepsItsLength() {
-        assertRequestKeepsItsLength("postpone");
+        assertRequestKeepsItsLength("postpone", () -> fill(1));
+    }
+
+    @Test
+    void aPostponementOfAnEarlierLeadersMessageKeepsItsLength() {
+        assertRequestKeepsItsLength("postpone", () -> {
+            handOver(THIRD);
+            fill(1);
+            handOver(LEADER);
+        });
+    }
+
+    private void handOver(int node) {
+        cluster.beginHandOver(Q, node);
+        cluster.await("the hand-over", () -> cluster.isLedBy(Q, node));
+        cluster.run(1_000);
     }
 
     @Test
     void aBackOffKeepsItsLength() {
-        assertRequestKeepsItsLength("back-off");
+        assertRequestKeepsItsLength("back-off", () -> fill(1));
     }
 
-    private void assertRequestKeepsItsLength(String verb) {
+    private void assertRequestKeepsItsLength(String verb, Runnable publishing) {
         RecordingClient worker = connect();
         failOverAfter(
                 Map.of(
@@ -219,7 +234,7 @@ class ClockStepTest extends FailoverScenario {
                         "x-delayed-retry-max",
                         10 * MILLIS),
                 () -> {
-                    fill(1);
+                    publishing.run();
                     worker.consume(Q, 1, false).awaitDeliveries(1);
                     FieldTable request = FieldTable.of(Map.of("tag", 1L, "ms", MILLIS));
                     worker.peer.publish(1, "amq.delivery", verb, MessageProperties.ofHeaders(request), "");

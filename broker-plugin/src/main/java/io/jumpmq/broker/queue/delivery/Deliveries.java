@@ -365,7 +365,7 @@ public final class Deliveries implements Claimable {
             annotate(
                     held,
                     dueMillis > nowMillis
-                            ? ChosenTimes.with(counted, held.position(), dueMillis, storage.times())
+                            ? ChosenTimes.with(counted, held.position(), dueMillis, storage.states())
                             : ChosenTimes.without(counted));
         }
         QueueEntry entry = take(delivery);

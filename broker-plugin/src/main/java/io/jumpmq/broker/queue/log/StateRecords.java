@@ -61,6 +61,11 @@ public final class StateRecords {
         return values.getOrDefault(slot.number, EMPTY);
     }
 
+    /** Whether this leader has saved none of a slot's records. */
+    public boolean isInherited(StateSlot slot) {
+        return positionsOf(slot).stream().allMatch(times::isInherited);
+    }
+
     /** Replaces a slot's value. The caller must not change the array afterwards. */
     public void save(StateSlot slot, byte[] value) {
         save(slot, value, isDurable);

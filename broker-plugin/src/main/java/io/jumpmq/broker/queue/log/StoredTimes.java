@@ -36,6 +36,7 @@ public final class StoredTimes {
 
     private long firstPosition;
     private boolean hasStoredTimes;
+    private boolean hasOwnRecord;
 
     /**
      * Starts the conversions of a new leader.
@@ -139,7 +140,19 @@ public final class StoredTimes {
         return slot.shifted(value, offsetAt(position));
     }
 
-    /** A time for the header of the message at a position. The header keeps that form in memory too. */
+    /**
+     * A position whose corrections are those of this leader's clock. The first call stores a record, so that later leaders
+     * begin after that position even if this one stores no message.
+     */
+    public long ownPosition(StateRecords records) {
+        if (!hasOwnRecord) {
+            hasOwnRecord = true;
+            records.save(StateSlot.CLOCK_STEPS, encode());
+        }
+        return firstPosition;
+    }
+
+    /** A time for a header, to which the corrections of a position apply. The header keeps that form in memory too. */
     public long toHeader(long position, long steadyMillis) {
         hasStoredTimes = true;
         return shifted(steadyMillis, offsetMillis - correctionAt(position));

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -16,6 +17,12 @@ public final class ChosenTimes {
 
     /** In milliseconds since the epoch. It counts only if this queue has changed the message's headers. */
     private static final String HEADER = "x-postponed-until";
+
+    /**
+     * The position whose corrections apply to that time; see {@link StoredTimes}. Only a message that one leader has stored and
+     * a later one has postponed has this header. For all others, it is the message's own position.
+     */
+    private static final String CLOCK_HEADER = "x-postponed-clock";
 
     private ChosenTimes() {}
 
@@ -33,12 +40,29 @@ public final class ChosenTimes {
         return headers != null && headers.get(RetrySettings.DELIVERY_TIME) instanceof Long millis ? millis : NONE;
     }
 
-    public static MessageHeader with(MessageHeader header, long position, long millis, StoredTimes times) {
-        return header.with(HEADER, times.toHeader(position, millis));
+    public static MessageHeader with(MessageHeader header, long position, long millis, StateRecords records) {
+        StoredTimes times = records.times();
+        MessageHeader withClock = times.isInherited(position)
+                ? header.with(CLOCK_HEADER, times.ownPosition(records))
+                : withoutClock(header);
+        return withClock.with(HEADER, times.toHeader(clockPosition(withClock, position), millis));
     }
 
     public static MessageHeader without(MessageHeader header) {
-        return header.without(HEADER);
+        return withoutClock(header).without(HEADER);
+    }
+
+    private static MessageHeader withoutClock(MessageHeader header) {
+        return header.brokerHeader(CLOCK_HEADER) == null ? header : header.without(CLOCK_HEADER);
+    }
+
+    private static long clockPosition(MessageHeader header, long position) {
+        return header.brokerHeader(CLOCK_HEADER) instanceof Number named ? named.longValue() : position;
+    }
+
+    /** Whether an earlier leader has stored a message's chosen time. */
+    static boolean isInherited(QueueEntry entry, StoredTimes times) {
+        return times.isInherited(clockPosition(entry.message().header(), entry.position()));
     }
 
     public static boolean isAhead(LogListener.Stored stored, long nowMillis, StoredTimes times) {
@@ -59,7 +83,7 @@ public final class ChosenTimes {
 
     private static long of(MessageHeader header, long position, long nowMillis, StoredTimes times) {
         long millis = header.brokerHeader(HEADER) instanceof Number stored
-                ? times.fromHeader(position, stored.longValue())
+                ? times.fromHeader(clockPosition(header, position), stored.longValue())
                 : NONE;
         return millis > nowMillis ? millis : NONE;
     }

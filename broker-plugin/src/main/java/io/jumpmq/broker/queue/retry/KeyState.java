@@ -59,7 +59,7 @@ public final class KeyState {
     /** Whether a consumer has chosen {@link #dueMillis}, so that only an operator can bring it forward. */
     boolean isDueByChoice;
 
-    /** Whether that time comes from the header of a message that an earlier leader has stored. */
+    /** Whether an earlier leader has stored that time. */
     boolean isDueInherited;
 
     /** Whether a worker has postponed the message since its last failure, so that it does not make the key stuck. */
