@@ -20,11 +20,14 @@ final class Problem {
     private static final List<String> SEVERITIES =
             List.of(Severity.CRITICAL.text(), Severity.WARNING.text(), Severity.INFO.text());
 
-    /** Orders rows by severity. Within one, nodes come first because they often cause the rest, and then the oldest. */
-    static final Comparator<Map<String, @Nullable Object>> ORDER = Comparator.comparingInt(
+    /** Orders rows by severity. Within one, nodes come first because they often cause the rest. */
+    static final Comparator<Map<String, @Nullable Object>> URGENCY = Comparator.comparingInt(
                     (Map<String, @Nullable Object> row) -> rank(String.valueOf(row.get("severity"))))
-            .thenComparing(row -> !"node".equals(row.get("type")))
-            .thenComparingLong(row -> -Listing.number(row, "age_milliseconds"))
+            .thenComparing(row -> !"node".equals(row.get("type")));
+
+    /** Orders rows by {@link #URGENCY}, and then the oldest first. */
+    static final Comparator<Map<String, @Nullable Object>> ORDER = URGENCY.thenComparingLong(
+                    row -> -Listing.number(row, "age_milliseconds"))
             .thenComparing(row -> String.valueOf(row.get("name")));
 
     private final Map<String, @Nullable Object> row = new LinkedHashMap<>();

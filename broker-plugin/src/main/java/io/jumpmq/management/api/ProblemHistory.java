@@ -91,15 +91,13 @@ public final class ProblemHistory {
         return rows.stream().map(Subject::of).collect(Collectors.toSet());
     }
 
-    /**
-     * Records the problems that exist now.
-     *
-     * @param isComplete whether the rows have all problems of a type of object. If not, a missing problem may not have ended
-     */
-    synchronized void record(List<Map<String, @Nullable Object>> rows, Predicate<String> isComplete, long nowMillis) {
+    /** Records the problems that exist now. */
+    synchronized void record(ProblemList list, long nowMillis) {
+        List<Map<String, @Nullable Object>> rows = list.rows();
         Set<Subject> present = subjects(rows);
         List<Period> gone = current.values().stream()
-                .filter(period -> !present.contains(period.subject) && isComplete.test(period.subject.type))
+                .filter(period ->
+                        !present.contains(period.subject) && list.hasAll(period.subject.type, period.subject.kind))
                 .toList();
         for (Period period : gone) {
             current.remove(period.subject);

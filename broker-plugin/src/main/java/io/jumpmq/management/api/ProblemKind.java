@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.stats.Verdict;
 import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The states that need an operator, each with its name and severity. The list of problems, the queues' documents, the pages
@@ -93,6 +94,15 @@ public enum ProblemKind {
     /** The problem of the same name. Every verdict but {@link Verdict.Kind#KEEPS_UP} has one. */
     static ProblemKind of(Verdict.Kind verdict) {
         return valueOf(verdict.name());
+    }
+
+    /** The least severity of the kind with this text. A kind from a later release may have any. */
+    static Severity leastSeverityOf(String text) {
+        return Stream.of(values())
+                .filter(kind -> kind.text().equals(text))
+                .map(kind -> kind.usual)
+                .findAny()
+                .orElse(Severity.INFO);
     }
 
     public String text() {

@@ -16,4 +16,20 @@ record ProblemList(
         List<Map<String, @Nullable Object>> rows,
         long omitted,
         List<String> unanswered,
-        List<Map<String, @Nullable Object>> remembered) {}
+        List<Map<String, @Nullable Object>> remembered) {
+    /** Whether the rows have every problem of this kind, for this type of object. If not, a missing one may still exist. */
+    boolean hasAll(String type, String kind) {
+        if (!unanswered.isEmpty() && !type.equals("node")) {
+            return false; // The problems of the queues that a silent node leads are unknown.
+        }
+        return omitted == 0
+                || Problem.URGENCY.compare(
+                                Map.of(
+                                        "type",
+                                        type,
+                                        "severity",
+                                        ProblemKind.leastSeverityOf(kind).text()),
+                                rows.get(rows.size() - 1))
+                        < 0;
+    }
+}

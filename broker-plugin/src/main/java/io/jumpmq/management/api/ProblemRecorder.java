@@ -54,11 +54,7 @@ public final class ProblemRecorder {
         try (HttpMemory.Reservation reservation = memory.reservation(OBSERVER)) {
             ProblemList list = lister.apply(new Call(
                     node.broker(), cluster, OBSERVER, Map.of(), Map.of(), name -> null, new byte[0], reservation));
-            // The problems of the queues that a silent node leads are unknown, and have not ended.
-            history.record(
-                    list.rows(),
-                    type -> list.omitted() == 0 && (list.unanswered().isEmpty() || type.equals("node")),
-                    node.clock().wallMillis());
+            history.record(list, node.clock().wallMillis());
             return list.unanswered().isEmpty();
         }
     }

@@ -6,9 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ProblemHistoryTest {
     private static final long MINUTE = 60_000;
+    private static final ProblemList WITH_A_SILENT_NODE = new ProblemList(List.of(), 0, List.of("n2"), List.of());
 
     private final ProblemHistory history = new ProblemHistory();
 
@@ -22,18 +25,37 @@ class ProblemHistoryTest {
         return row("q", ProblemKind.HANGING, isAcute);
     }
 
+    private static ProblemList whole(List<Map<String, Object>> rows) {
+        return new ProblemList(rows, 0, List.of(), List.of());
+    }
+
     private List<Map<String, Object>> ended() {
         return history.ended(row -> true);
     }
 
+    @ParameterizedTest
+    @CsvSource({"ABANDONED, node_absent", "STUCK_KEYS, node_absent outage", "PAUSED, node_absent outage hanging"})
+    void whileRowsAreOmittedOnlyAProblemThatWouldBeListedHasEnded(ProblemKind lastListed, String endedKinds) {
+        Map<String, Object> absent = new Problem("node", null, "n2")
+                .is(ProblemKind.NODE_ABSENT, 0L, "")
+                .next("", "");
+        history.record(whole(List.of(absent, row("q", ProblemKind.OUTAGE, false), hang(true))), 10_000);
+
+        history.record(new ProblemList(List.of(row("other", lastListed, false)), 1, List.of(), List.of()), 15_000);
+
+        assertThat(ended())
+                .extracting(row -> (String) row.get("kind"))
+                .containsExactlyInAnyOrder(endedKinds.split(" "));
+    }
+
     @Test
     void aProblemIsRememberedAtItsWorstForADayAfterItsEnd() {
-        history.record(List.of(hang(false)), type -> true, 10_000);
-        history.record(List.of(hang(true)), type -> true, 15_000);
-        history.record(List.of(hang(false)), type -> true, 20_000);
+        history.record(whole(List.of(hang(false))), 10_000);
+        history.record(whole(List.of(hang(true))), 15_000);
+        history.record(whole(List.of(hang(false))), 20_000);
         assertThat(ended()).isEmpty();
 
-        history.record(List.of(), type -> true, 25_000);
+        history.record(whole(List.of()), 25_000);
         assertThat(ended())
                 .singleElement()
                 .satisfies(row -> assertThat(row)
@@ -42,24 +64,24 @@ class ProblemHistoryTest {
                         .containsEntry("started_at", 9_000L)
                         .containsEntry("ended_at", 25_000L));
 
-        history.record(List.of(), type -> true, 25_000 + 24 * 60 * MINUTE);
+        history.record(whole(List.of()), 25_000 + 24 * 60 * MINUTE);
         assertThat(ended()).hasSize(1);
-        history.record(List.of(), type -> true, 25_001 + 24 * 60 * MINUTE);
+        history.record(whole(List.of()), 25_001 + 24 * 60 * MINUTE);
         assertThat(ended()).isEmpty();
     }
 
     @Test
     void aQueuesProblemDoesNotEndWhileOnlyThoseOfNodesAreKnown() {
-        history.record(List.of(hang(false)), type -> true, 10_000);
-        history.record(List.of(), "node"::equals, 15_000);
+        history.record(whole(List.of(hang(false))), 10_000);
+        history.record(WITH_A_SILENT_NODE, 15_000);
         assertThat(ended()).isEmpty();
     }
 
     @Test
     void aProblemThatReturnsSoonIsOneAndOneThatReturnsLaterIsTwo() {
         for (long start : new long[] {MINUTE, MINUTE + 30_000, 10 * MINUTE}) {
-            history.record(List.of(hang(false)), type -> true, start);
-            history.record(List.of(), type -> true, start + 5_000);
+            history.record(whole(List.of(hang(false))), start);
+            history.record(whole(List.of()), start + 5_000);
         }
 
         assertThat(ended())
@@ -69,17 +91,17 @@ class ProblemHistoryTest {
 
     @Test
     void aProblemThatAnIncompleteListLacksHasNotEnded() {
-        history.record(List.of(hang(false)), type -> true, MINUTE);
-        history.record(List.of(), type -> false, 2 * MINUTE);
+        history.record(whole(List.of(hang(false))), MINUTE);
+        history.record(WITH_A_SILENT_NODE, 2 * MINUTE);
 
         assertThat(ended()).isEmpty();
     }
 
     @Test
     void muchInformationDoesNotDisplaceAnIncident() {
-        history.record(List.of(hang(true)), type -> true, MINUTE);
+        history.record(whole(List.of(hang(true))), MINUTE);
         for (int i = 0; i < 2 * ProblemHistory.MAX_PROBLEMS; i++) {
-            history.record(List.of(row("q" + i, ProblemKind.PAUSED, false)), type -> true, 2 * MINUTE + i);
+            history.record(whole(List.of(row("q" + i, ProblemKind.PAUSED, false))), 2 * MINUTE + i);
         }
 
         assertThat(ended()).hasSize(ProblemHistory.MAX_PROBLEMS);
@@ -93,10 +115,10 @@ class ProblemHistoryTest {
     @Test
     void whatTwoNodesRememberIsOneRowUnlessTheProblemStillExists() {
         ProblemHistory other = new ProblemHistory();
-        history.record(List.of(hang(false)), type -> true, MINUTE);
-        other.record(List.of(hang(true)), type -> true, MINUTE + 3_000);
-        history.record(List.of(), type -> true, 2 * MINUTE);
-        other.record(List.of(), type -> true, 2 * MINUTE + 3_000);
+        history.record(whole(List.of(hang(false))), MINUTE);
+        other.record(whole(List.of(hang(true))), MINUTE + 3_000);
+        history.record(whole(List.of()), 2 * MINUTE);
+        other.record(whole(List.of()), 2 * MINUTE + 3_000);
         List<Map<String, Object>> both = Stream.concat(ended().stream(), other.ended(row -> true).stream())
                 .toList();
 
