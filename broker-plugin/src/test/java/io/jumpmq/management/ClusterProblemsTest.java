@@ -62,6 +62,46 @@ class ClusterProblemsTest {
     }
 
     @Test
+    @Tag("slow")
+    void theOldestOfManyUnservedQueuesAreListedAndTheOthersAreCounted(@TempDir Path folder) throws Exception {
+        List<JumpMq> nodes = start(folder);
+        try {
+            addUnservedQueues(nodes.get(1), "oldest", 5);
+            addUnservedQueues(nodes.get(0), "old", 5);
+            addUnservedQueues(nodes.get(1), "new", 210);
+
+            for (JumpMq node : nodes) {
+                JsonNode list = await().atMost(Duration.ofMinutes(1))
+                        .until(
+                                () -> Api.of(node).get("problems").json(),
+                                now -> now.path("omitted").asInt() == 20);
+                assertThat(rows(list))
+                        .hasSize(200)
+                        .filteredOn(row -> row.contains(" old"))
+                        .hasSize(10);
+            }
+        } finally {
+            nodes.forEach(JumpMq::close);
+        }
+    }
+
+    private static void addUnservedQueues(JumpMq node, String prefix, int count) throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(node.uri());
+        try (Connection connection = factory.newConnection()) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            channel.exchangeDeclare("ring", "x-consistent-hash", true);
+            for (int i = 0; i < count; i++) {
+                channel.queueDeclare(prefix + i, true, false, false, Map.of());
+                channel.queueBind(prefix + i, "ring", "1");
+                channel.basicPublish("", prefix + i, null, new byte[1]);
+            }
+            channel.waitForConfirmsOrDie();
+        }
+    }
+
+    @Test
     void aWeightThatClientsOfTwoNodesChangeBackAndForthIsOneRowEverywhere(@TempDir Path folder) throws Exception {
         List<JumpMq> nodes = start(folder);
         try {

@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.management.api.ProblemKind.Severity;
 import io.jumpmq.management.node.Node;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +40,8 @@ public final class ProblemCounts {
     private final List<OfQueue> ofQueues;
 
     public ProblemCounts(Node node) {
-        List<Map<String, @Nullable Object>> rows =
-                new ProblemScan(node).rows(node.broker().catalog().vhosts(), (vhost, queue) -> false);
+        List<Map<String, @Nullable Object>> rows = new ArrayList<>();
+        new ProblemScan(node).forEachRow(node.broker().catalog().vhosts(), (vhost, queue) -> false, rows::add);
         this.ofQueues = rows.stream()
                 .sorted(Problem.ORDER)
                 .map(row -> new OfQueue(

@@ -93,7 +93,8 @@ final class ProblemResources {
                 ? List.of(PART, UnservedQueues.PART, NodeResources.ALARMS, ShovelResources.STATUSES)
                 : List.of(PART, UnservedQueues.PART, NodeResources.ALARMS);
         long askedMillis = node.clock().wallMillis();
-        Function<String, List<Part>> parts = gathering.promptly(call, names);
+        Function<String, List<Part>> parts =
+                gathering.promptly(call.asking(Map.of(UnservedQueues.LIMIT, Integer.toString(MAX_ROWS))), names);
         ClockComparison clocks = new ClockComparison(askedMillis, node.clock().wallMillis());
         Set<Map<String, @Nullable Object>> reported = new LinkedHashSet<>(); // Several nodes may report the same row.
         List<Map<String, @Nullable Object>> remembered = new ArrayList<>();
@@ -113,21 +114,23 @@ final class ProblemResources {
                 reported.add(new NodeProblems(node).ofSilentNode(member, conditions));
             }
         }
-        List<Map<String, @Nullable Object>> rows = new ArrayList<>(reported);
-        rows.addAll(clocks.rows());
-        gathering.ofRouters(REFUSALS, call).forEach(document -> rows.addAll(Listing.maps(document)));
+        FirstItems<Map<String, @Nullable Object>> rows = new FirstItems<>(MAX_ROWS, Problem.ORDER);
+        reported.forEach(rows::add);
+        clocks.rows().forEach(rows::add);
+        gathering
+                .ofRouters(REFUSALS, call)
+                .forEach(document -> Listing.maps(document).forEach(rows::add));
+        UnservedQueues unserved = new UnservedQueues(parts.apply(UnservedQueues.PART));
+        unserved.all().forEach(queue -> rows.add(UnservedProblem.of(queue)));
         addDerived(rows, parts, call);
-        return new ProblemList(
-                mostSerious(rows), omitted + Math.max(0, rows.size() - MAX_ROWS), unanswered, remembered);
+        return new ProblemList(rows.sorted(), omitted + unserved.omitted() + rows.omitted(), unanswered, remembered);
     }
 
     /** Adds the rows that follow from other lists, and from this node's catalog. */
-    private void addDerived(List<Map<String, @Nullable Object>> rows, Function<String, List<Part>> parts, Call call) {
+    private void addDerived(
+            FirstItems<Map<String, @Nullable Object>> rows, Function<String, List<Part>> parts, Call call) {
         parts.apply(NodeResources.ALARMS)
                 .forEach(part -> Listing.maps(part.document()).forEach(alarm -> rows.add(NodeProblems.ofAlarm(alarm))));
-        new UnservedQueues(parts.apply(UnservedQueues.PART))
-                .all()
-                .forEach(queue -> rows.add(UnservedProblem.of(queue)));
         ShovelResources.merged(parts.apply(ShovelResources.STATUSES))
                 .values()
                 .forEach(shovel -> addShovel(rows, shovel));
@@ -136,7 +139,8 @@ final class ProblemResources {
             replicas.downQueues(vhost).ifPresent(rows::add);
             replicas.underReplicatedQueues(vhost).ifPresent(rows::add);
             vhost.exchanges()
-                    .forEach(ring -> rows.addAll(UndoneWeight.problems(vhost, ring, System.currentTimeMillis())));
+                    .forEach(ring -> UndoneWeight.problems(vhost, ring, System.currentTimeMillis())
+                            .forEach(rows::add));
         }
     }
 
@@ -147,9 +151,10 @@ final class ProblemResources {
     }
 
     private Answer own(Call call) {
-        List<Map<String, @Nullable Object>> rows = new ProblemScan(node).rows(call);
+        FirstItems<Map<String, @Nullable Object>> rows = new FirstItems<>(MAX_ROWS, Problem.ORDER);
+        new ProblemScan(node).forEachRow(call, rows::add);
         for (VirtualHost vhost : call.visibleVhosts()) {
-            rows.addAll(node.keptObjects().problems(vhost));
+            node.keptObjects().problems(vhost).forEach(rows::add);
             vhost.exchanges().stream()
                     .filter(ExchangeRecord::hasRing)
                     .flatMap(NestedRing::starvedBy)
@@ -159,21 +164,17 @@ final class ProblemResources {
                     .forEach(flapping -> rows.add(flapping.problem()));
         }
         NodeProblems ofNode = new NodeProblems(node);
-        rows.addAll(ofNode.own(conditions.outOfServiceMillis()));
+        ofNode.own(conditions.outOfServiceMillis()).forEach(rows::add);
         ofNode.lowDisk(conditions).ifPresent(rows::add);
-        rows.addAll(RefusalProblems.of(node, call));
+        RefusalProblems.of(node, call).forEach(rows::add);
         Map<String, Object> document = new LinkedHashMap<>();
-        document.put("problems", mostSerious(rows));
-        document.put("omitted", Math.max(0, rows.size() - MAX_ROWS));
+        document.put("problems", rows.sorted());
+        document.put("omitted", rows.omitted());
         document.put(CLOCK, node.clock().wallMillis());
         if (call.asks(RECENT)) {
             document.put(RECENT, ProblemHistory.merge(remembered(call), List.of(), 0, MAX_ROWS));
         }
         return Answer.of(document);
-    }
-
-    private static List<Map<String, @Nullable Object>> mostSerious(List<Map<String, @Nullable Object>> rows) {
-        return rows.stream().sorted(Problem.ORDER).limit(MAX_ROWS).toList();
     }
 
     private List<Map<String, @Nullable Object>> remembered(Call call) {
@@ -186,7 +187,8 @@ final class ProblemResources {
                         && !ProblemKind.REQUESTS_REFUSED.text().equals(row.get("kind"))));
     }
 
-    private static void addShovel(List<Map<String, @Nullable Object>> rows, Map<String, @Nullable Object> shovel) {
+    private static void addShovel(
+            FirstItems<Map<String, @Nullable Object>> rows, Map<String, @Nullable Object> shovel) {
         String vhost = String.valueOf(shovel.get("vhost"));
         String name = String.valueOf(shovel.get("name"));
         String reason = String.valueOf(shovel.get("reason"));

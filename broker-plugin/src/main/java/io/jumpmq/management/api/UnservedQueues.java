@@ -22,6 +22,14 @@ import org.jspecify.annotations.Nullable;
 final class UnservedQueues {
     static final String PART = "unserved ring queues";
 
+    /** The query parameter that limits each node's part to that many queues, the most serious ones. Releases up to 0.5.0 ignore it. */
+    static final String LIMIT = "limit";
+
+    /** The {@link Problem#ORDER} of the queues' rows. Their severity rises with their age. */
+    private static final Comparator<RingQueue> MOST_SERIOUS_FIRST = Comparator.comparingLong(
+                    (RingQueue one) -> -one.unusedMillis())
+            .thenComparing(one -> one.queue().name());
+
     /** The most abandoned queues that a ring's document lists. */
     private static final int MAX_LISTED = 100;
 
@@ -51,6 +59,7 @@ final class UnservedQueues {
 
     private final List<Queue> all = new ArrayList<>();
     private final Map<List<String>, List<Queue>> abandonedByRing;
+    private final long omitted;
 
     /** Merges the nodes' parts. */
     UnservedQueues(List<ScatterGather.Part> parts) {
@@ -69,6 +78,9 @@ final class UnservedQueues {
                     Listing.number(queue, "milliseconds"),
                     Boolean.TRUE.equals(queue.get("expiry_deferred"))));
         }
+        omitted = parts.stream()
+                .mapToLong(part -> Listing.number(Listing.map(part.document()), "omitted"))
+                .sum();
         all.sort(Comparator.comparing(Queue::name));
         abandonedByRing = all.stream()
                 .filter(queue -> queue.state == State.ABANDONED)
@@ -106,6 +118,9 @@ final class UnservedQueues {
     static Answer part(Node node, Call call) {
         List<RingQueue> own = RingQueue.all(
                 node, call.path().containsKey("vhost") ? List.of(call.visibleVhost()) : call.visibleVhosts());
+        FirstItems<RingQueue> unserved =
+                new FirstItems<>((int) call.number(LIMIT, Integer.MAX_VALUE, 1, Integer.MAX_VALUE), MOST_SERIOUS_FIRST);
+        own.stream().filter(RingQueue::mayBeUnserved).forEach(unserved::add);
         return Answer.of(Map.of(
                 "served",
                 own.stream()
@@ -115,10 +130,9 @@ final class UnservedQueues {
                         .map(ring -> Map.of("vhost", ring.vhost(), "exchange", ring.name()))
                         .toList(),
                 "queues",
-                own.stream()
-                        .filter(RingQueue::mayBeUnserved)
-                        .map(one -> document(node, one))
-                        .toList()));
+                unserved.sorted().stream().map(one -> document(node, one)).toList(),
+                "omitted",
+                unserved.omitted()));
     }
 
     private static Map<String, Object> document(Node node, RingQueue one) {
@@ -136,6 +150,11 @@ final class UnservedQueues {
 
     List<Queue> all() {
         return all;
+    }
+
+    /** The number of queues that the nodes have left out because of the {@link #LIMIT}. */
+    long omitted() {
+        return omitted;
     }
 
     /** The field {@code abandoned} of a ring's document. */

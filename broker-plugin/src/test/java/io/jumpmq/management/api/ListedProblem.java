@@ -12,7 +12,7 @@ public record ListedProblem(
     /** The rows that a queue's leader reports to a user who may read the queue. */
     public static List<ListedProblem> of(VirtualHost vhost, QueueRecord queue, QueueLeader leader, long nowMillis) {
         return new QueueProblems(vhost, queue, leader, () -> true, nowMillis, 0)
-                .rows(false).stream()
+                .rows(() -> false).stream()
                         .map(row -> new ListedProblem(
                                 queue.name(),
                                 String.valueOf(row.get("kind")),
