@@ -49,6 +49,9 @@ final class Compaction {
     private @Nullable Commit emptied;
     private boolean hasProgressed;
 
+    /** Whether compaction has begun to copy because of the disk alarm. */
+    private boolean isEndingAlarm;
+
     Compaction(
             SegmentTable segments,
             MessageIndex index,
@@ -100,16 +103,29 @@ final class Compaction {
         return hasProgressed;
     }
 
-    /** Space is freed in whole files, so deleted data that is up to a segment short of the missing space may end an alarm. */
     private boolean isWorthCopying(long liveBytes, long missingBytes) {
-        if (segments.diskBytes() > 2 * liveBytes + 2 * segmentBytes) {
-            return true;
-        } else if (missingBytes == 0) {
-            return false;
-        }
+        isEndingAlarm = missingBytes > 0 && mayEndAlarm(liveBytes, missingBytes);
+        return isEndingAlarm || segments.diskBytes() > 2 * liveBytes + 2 * segmentBytes;
+    }
+
+    /** Space is freed in whole files, so deleted data that is up to a segment short of the missing space may end an alarm. */
+    private boolean mayEndAlarm(long liveBytes, long missingBytes) {
         long deletedBytes = segments.all().stream().mapToLong(Segment::end).sum() - liveBytes;
-        return deletedBytes >= missingBytes - segmentBytes
-                && deletedBytes >= Math.max(liveBytes / MAX_COPIES, segmentBytes / MIN_GAIN_SHARE);
+        long leastGain = Math.max(liveBytes / MAX_COPIES, segmentBytes / MIN_GAIN_SHARE);
+        if (isEndingAlarm) {
+            return deletedBytes >= leastGain; // The copies themselves take free space for a while.
+        }
+        return deletedBytes >= missingBytes - segmentBytes && deletedBytes - leftToConsumers(liveBytes) >= leastGain;
+    }
+
+    /**
+     * The deleted bytes of the oldest segment, if more live ones follow it. Consumers usually take its other messages next.
+     * Copies of those would leave their gap at the end of the log, and only a copy of the whole log could free that.
+     */
+    private long leftToConsumers(long liveBytes) {
+        Segment oldest = segments.oldest();
+        long deletedBytes = oldest.end() - oldest.liveBytes();
+        return liveBytes - oldest.liveBytes() > deletedBytes ? deletedBytes : 0;
     }
 
     /**

@@ -112,6 +112,19 @@ final class GrowingFile implements Disk.File {
         allocated = size;
     }
 
+    /**
+     * Fills the unused end with zeros. Compaction later reuses the file for a whole segment, possibly on a disk that has no
+     * space left to extend it.
+     */
+    void allocateRest() throws IOException {
+        try {
+            file.zero(allocated, capacity);
+            allocated = capacity;
+        } catch (IOException e) {
+            relocate(e);
+        }
+    }
+
     private synchronized void relocate(IOException cause) throws IOException {
         // If the disk has lost some of the bytes that are copied, only a flush of this file reports it.
         file.flush();

@@ -90,9 +90,9 @@ public final class MessageSegments {
     private final Disk disk;
     private final Supply supply;
     private final long segmentBytes;
-    private final SegmentTable segments = new SegmentTable();
-    private final MessageIndex index = new MessageIndex(segments);
-    private final PendingNotes notes = new PendingNotes(index);
+    private final SegmentTable segments;
+    private final MessageIndex index;
+    private final PendingNotes notes;
 
     private SegmentWriter writer;
     private FlushProgress progress;
@@ -109,6 +109,9 @@ public final class MessageSegments {
         this.disk = disk;
         this.supply = supply;
         this.segmentBytes = segmentBytes;
+        this.segments = new SegmentTable(segmentBytes);
+        this.index = new MessageIndex(segments);
+        this.notes = new PendingNotes(index);
     }
 
     /**
@@ -166,7 +169,7 @@ public final class MessageSegments {
         }
         int size = Records.messageSize(message, ShortString.MAX_BYTES);
         boolean hasRoom = writer.hasRoom(size);
-        isKeepingRoom = hasRoom && !writer.leavesRoomForCompaction(size);
+        isKeepingRoom = hasRoom && !writer.leavesRoomForCompaction(size, index.liveBytes());
         return hasRoom && !isKeepingRoom;
     }
 
@@ -355,7 +358,7 @@ public final class MessageSegments {
 
     /** Whether so little space is left for messages that publishers must stop, so that those in flight still fit. */
     public boolean isShortOfRoom() {
-        return !writer.leavesRoomForCompaction((int) (segmentBytes / IN_FLIGHT_SHARE));
+        return !writer.leavesRoomForCompaction((int) (segmentBytes / IN_FLIGHT_SHARE), index.liveBytes());
     }
 
     /** See {@link Compaction#run}. */

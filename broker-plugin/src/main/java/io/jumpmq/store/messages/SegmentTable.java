@@ -13,8 +13,14 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentTable {
     private final TreeMap<Long, Segment> segments = new TreeMap<>();
     private final ArrayDeque<Segment> sealed = new ArrayDeque<>();
+    private final long segmentBytes;
     private @Nullable DualSlotFile manifest;
     private long diskBytes;
+    private long fragmentBytes;
+
+    SegmentTable(long segmentBytes) {
+        this.segmentBytes = segmentBytes;
+    }
 
     /** Adds a segment that recovery has found. */
     void found(Segment segment) {
@@ -24,12 +30,12 @@ public final class SegmentTable {
     /** Starts recording changes in the manifest. */
     void begin(DualSlotFile openManifest) {
         manifest = openManifest;
-        segments.values().forEach(segment -> diskBytes += segment.capacity());
+        segments.values().forEach(segment -> count(segment, 1));
     }
 
     /** Adds a new segment as the newest. */
     void add(Segment segment) throws IOException {
-        diskBytes += segment.capacity();
+        count(segment, 1);
         segments.put(segment.number, segment);
         note();
     }
@@ -37,8 +43,13 @@ public final class SegmentTable {
     /** Removes the oldest segment from the log. */
     void remove(Segment oldest) throws IOException {
         segments.remove(oldest.number);
-        diskBytes -= oldest.capacity();
+        count(oldest, -1);
         note();
+    }
+
+    private void count(Segment segment, int sign) {
+        diskBytes += sign * segment.capacity();
+        fragmentBytes += sign * (segment.capacity() % segmentBytes);
     }
 
     private void note() throws IOException {
@@ -83,6 +94,11 @@ public final class SegmentTable {
     /** The total size of the segments. Any thread may read it, and may get a slightly stale value. */
     public long diskBytes() {
         return diskBytes;
+    }
+
+    /** The sum of what each file has beyond a whole number of segments. */
+    long fragmentBytes() {
+        return fragmentBytes;
     }
 
     void close() throws IOException {

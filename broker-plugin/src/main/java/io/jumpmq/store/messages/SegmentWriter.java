@@ -117,16 +117,23 @@ final class SegmentWriter {
 
     /**
      * Whether the oldest segment's live records could still be copied after a message of this size. Its file is then free for
-     * the next segment's records, so compaction can always continue.
+     * the next segment's records, so compaction can always continue. But a file of another size, as a restart leaves it, frees
+     * a fragment that is useless until further fragments make a whole file. So those need up to one more segment of room.
+     *
+     * @param liveBytes the live bytes of all segments
      */
-    boolean leavesRoomForCompaction(int size) {
+    boolean leavesRoomForCompaction(int size, long liveBytes) {
         boolean fits = fits(size + reserved);
         Segment oldest = segments.oldest();
-        if (supply.available() > (fits ? 0 : 1) || (fits && oldest == active)) {
+        long fragmentBytes = Math.min(segments.fragmentBytes(), segmentBytes);
+        long spareFiles = Math.max(0, supply.available() - (fits ? 0 : 1));
+        if (spareFiles > (fragmentBytes == 0 ? 0 : 1) || (fits && oldest == active)) {
             return true;
         }
         long room = fits ? active.capacity() - active.end() : fileBytes(size + reserved) - 2L * Segment.HEAD_BYTES;
-        return room - size - 2L * reserved >= oldest.liveBytes(); // Other records take some of the room meanwhile.
+        long needed = fragmentBytes == 0 ? oldest.liveBytes() : Math.min(liveBytes, segmentBytes + fragmentBytes);
+        // Other records take some of the room meanwhile.
+        return spareFiles * segmentBytes + room - size - 2L * reserved >= needed;
     }
 
     /** As {@link #hasRoom}, for compaction. If there can be no further file, it may use half of the reserve to free one. */
@@ -157,8 +164,15 @@ final class SegmentWriter {
     }
 
     private boolean isNextFileReady(int size) throws IOException {
-        empty(); // On a full disk, this write may use up the prepared file.
+        completeFile(); // On a full disk, this may use up the prepared file.
         return supply.isReady(fileBytes(size));
+    }
+
+    private void completeFile() throws IOException {
+        empty();
+        if (active.file instanceof GrowingFile growing) {
+            growing.allocateRest();
+        }
     }
 
     /** Whether this many bytes fit into the active segment. */
@@ -248,7 +262,7 @@ final class SegmentWriter {
      */
     private void roll(int needed) throws IOException {
         long number = active.number + 1;
-        empty();
+        completeFile();
         Disk.File file = supply.take(number, fileBytes(needed));
         active.file.flush();
         Segment before = active;

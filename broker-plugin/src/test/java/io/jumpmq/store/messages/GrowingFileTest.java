@@ -12,6 +12,8 @@ import io.jumpmq.store.disk.ForwardingDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A file that moves into the reserve because the disk is full. */
 class GrowingFileTest {
@@ -63,6 +65,18 @@ class GrowingFileTest {
         append();
 
         assertThat(disk.content("log")).asString(US_ASCII).hasSize(SIZE).startsWith("headmore");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, SIZE})
+    void itReachesItsFullSizeWithOrWithoutFreeSpace(int room) throws IOException {
+        disk.room(room);
+
+        file.allocateRest();
+
+        assertThat(file.isGrowing()).isFalse();
+        assertThat(disk.content("log")).asString(US_ASCII).hasSize(SIZE).startsWith("head");
+        assertThat(reserve.exists()).isEqualTo(room > 0);
     }
 
     @Test

@@ -60,7 +60,7 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
     private static final SlotReader READER = new SlotReader(List.of(BasicFormat.INSTANCE));
 
     final SimulatedDisk catalogDisk = new SimulatedDisk();
-    final SimulatedDisk disk = new SimulatedDisk();
+    final SimulatedDisk disk;
 
     /** The writes and flushes of the message log, and the flushes of the catalog's journal, in order. */
     final List<String> calls = new CopyOnWriteArrayList<>();
@@ -93,6 +93,12 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
 
     /** Opens a store. The file for its second segment is prepared only when the test runs the {@link #chores}. */
     StoreUnderTest(Duration flushEvery, long segmentBytes, Parking parking) throws IOException {
+        this(new SimulatedDisk(), flushEvery, segmentBytes, parking);
+    }
+
+    private StoreUnderTest(SimulatedDisk disk, Duration flushEvery, long segmentBytes, Parking parking)
+            throws IOException {
+        this.disk = disk;
         LongSupplier clock = () -> {
             onClockRead.run();
             return nanos.get();
@@ -119,6 +125,11 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
             flush();
         }
         calls.clear();
+    }
+
+    /** Kills a store that has the default settings, and opens its messages again. */
+    StoreUnderTest restart() throws IOException {
+        return new StoreUnderTest(disk.kill(), Duration.ZERO, SEGMENT, Parking.REAL);
     }
 
     private Disk observe(Disk observed) {
