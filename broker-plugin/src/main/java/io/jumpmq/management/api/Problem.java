@@ -20,10 +20,11 @@ final class Problem {
     private static final List<String> SEVERITIES =
             List.of(Severity.CRITICAL.text(), Severity.WARNING.text(), Severity.INFO.text());
 
-    /** Orders rows by severity. Within one, nodes come first because they often cause the rest. */
+    /** Orders rows by severity. Within one, nodes and then virtual hosts come first, because they concern many queues. */
     static final Comparator<Map<String, @Nullable Object>> URGENCY = Comparator.comparingInt(
                     (Map<String, @Nullable Object> row) -> rank(String.valueOf(row.get("severity"))))
-            .thenComparing(row -> !"node".equals(row.get("type")));
+            .thenComparing(row -> !"node".equals(row.get("type")))
+            .thenComparing(row -> !"vhost".equals(row.get("type")));
 
     /** Orders rows by {@link #URGENCY}, and then the oldest first. */
     static final Comparator<Map<String, @Nullable Object>> ORDER = URGENCY.thenComparingLong(

@@ -34,12 +34,19 @@ class ProblemHistoryTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ABANDONED, node_absent", "STUCK_KEYS, node_absent outage", "PAUSED, node_absent outage hanging"})
+    @CsvSource({
+        "ABANDONED, node_absent queues_down",
+        "STUCK_KEYS, node_absent queues_down outage",
+        "PAUSED, node_absent queues_down outage hanging"
+    })
     void whileRowsAreOmittedOnlyAProblemThatWouldBeListedHasEnded(ProblemKind lastListed, String endedKinds) {
         Map<String, Object> absent = new Problem("node", null, "n2")
                 .is(ProblemKind.NODE_ABSENT, 0L, "")
                 .next("", "");
-        history.record(whole(List.of(absent, row("q", ProblemKind.OUTAGE, false), hang(true))), 10_000);
+        Map<String, Object> down = new Problem("vhost", "/", "/")
+                .is(ProblemKind.QUEUES_DOWN, null, "")
+                .next("", "");
+        history.record(whole(List.of(absent, down, row("q", ProblemKind.OUTAGE, false), hang(true))), 10_000);
 
         history.record(new ProblemList(List.of(row("other", lastListed, false)), 1, List.of(), List.of()), 15_000);
 
