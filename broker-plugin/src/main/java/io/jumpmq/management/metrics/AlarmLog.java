@@ -65,7 +65,7 @@ public final class AlarmLog implements AutoCloseable {
         long stepMillis = node.broker().queues().followClock();
         if (stepMillis != 0) {
             LOG.warn(
-                    "The system clock was set {} by {} s. Running timeouts, TTLs and pauses keep their length; delayed messages and pauses of tenants follow the clock",
+                    "The system clock was set {} by {} s. Timeouts, TTLs and the waits that began on this node keep their length; waits from before a restart or a failover follow the clock",
                     stepMillis > 0 ? "forward" : "back",
                     Math.round(Math.abs(stepMillis) / 1000.0));
         }

@@ -4,23 +4,30 @@ import static io.jumpmq.broker.queue.ScriptedQueue.key;
 import static io.jumpmq.broker.queue.ScriptedQueue.names;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.simulation.Seeds;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A queue fails over to a leader whose clock is wrong, and that clock is then corrected. */
 class InheritedWaitsTest {
     private static final long MILLIS = 60_000;
     private static final long BEHIND = -7_200_000;
     private static final String MESSAGE = "t/k";
+    private static final String UNTIL = "x-postponed-until";
 
     /** Each keeps the only message from the consumer {@code c} for a minute. */
     enum Wait {
@@ -172,6 +179,72 @@ class InheritedWaitsTest {
         setClock(-BEHIND);
 
         assertThat(test.awaitDelivery()).isEqualTo(5_000);
+    }
+
+    private void requeueWith(Settlement how, UnaryOperator<MessageHeader> change) {
+        Delivery delivery = test.delivery(MESSAGE);
+        test.queue.annotate(delivery, change.apply(delivery.message().header()), test.now);
+        test.settle(how, MESSAGE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RETURN, false", "RETURN, true", "REQUEUE, false", "REQUEUE, true"})
+    void anInstantThatAConsumerHasNamedFollowsTheCorrectedClock(Settlement how, boolean failsOver) {
+        long instant = test.now + MILLIS;
+        failOverToClock(BEHIND);
+        test.publish(MESSAGE);
+        test.consume("c", 1);
+        requeueWith(how, header -> header.with(RetrySettings.DELIVERY_TIME, instant));
+
+        setClock(-BEHIND);
+        if (failsOver) {
+            failOverToClock(0);
+            test.consume("c", 1);
+        }
+
+        assertThat(test.awaitDelivery()).isEqualTo(MILLIS);
+    }
+
+    /** Returns the right time. The consumer then has the message again. */
+    private long passPostponementWithACorrection() {
+        failOverToClock(BEHIND);
+        test.publish(MESSAGE);
+        Wait.POSTPONEMENT.begin.accept(test);
+        setClock(-BEHIND);
+        test.awaitDelivery();
+        return test.now + offsetMillis;
+    }
+
+    @Test
+    void aPostponementAfterTheCorrectionShowsTheRightTime() {
+        long rightMillis = passPostponementWithACorrection();
+
+        test.request(Verb.POSTPONE, MESSAGE, MILLIS);
+
+        assertThat(test.awaitDelivery()).isEqualTo(MILLIS);
+        assertThat(test.delivery(MESSAGE).message().header().brokerHeader(UNTIL))
+                .isEqualTo(rightMillis + MILLIS);
+    }
+
+    @Test
+    void anOldCorrectionDoesNotApplyToATimeThatAnEarlierReleaseHasReplaced() {
+        long until = passPostponementWithACorrection() + MILLIS;
+
+        requeueWith(Settlement.RETURN, header -> header.with(UNTIL, until));
+
+        assertThat(test.awaitDelivery()).isEqualTo(MILLIS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "x", "99999999999999999999"})
+    void anInvalidPositionInTheHeaderIsIgnored(String position) {
+        long until = passPostponementWithACorrection() + MILLIS;
+
+        requeueWith(
+                Settlement.RETURN,
+                header -> header.with(UNTIL, until).with("x-postponed-clock", position + "/" + until));
+
+        assertThat(test.awaitDelivery()).isEqualTo(MILLIS);
     }
 
     @Test

@@ -365,7 +365,7 @@ public final class Deliveries implements Claimable {
             annotate(
                     held,
                     dueMillis > nowMillis
-                            ? ChosenTimes.with(counted, held.position(), dueMillis, storage.states())
+                            ? ChosenTimes.withEndOfWait(counted, dueMillis, storage.states())
                             : ChosenTimes.without(counted));
         }
         QueueEntry entry = take(delivery);

@@ -66,9 +66,9 @@ public final class StateRecords {
         return positionsOf(slot).stream().allMatch(times::isInherited);
     }
 
-    /** Replaces a slot's value. The caller must not change the array afterwards. */
-    public void save(StateSlot slot, byte[] value) {
-        save(slot, value, isDurable);
+    /** Replaces a slot's value, and returns its record's position. The caller must not change the array afterwards. */
+    public long save(StateSlot slot, byte[] value) {
+        return save(slot, value, isDurable);
     }
 
     /** As {@link #save}, for a value that has to survive a failover, but not a restart of all replicas. */
@@ -76,9 +76,9 @@ public final class StateRecords {
         save(slot, value, false);
     }
 
-    private void save(StateSlot slot, byte[] value, boolean persistent) {
+    private long save(StateSlot slot, byte[] value, boolean persistent) {
         values.put(slot.number, value);
-        append(slot, value, persistent, positionsOf(slot));
+        return append(slot, value, persistent, positionsOf(slot));
     }
 
     /** Deletes a slot's value. The oldest record is deleted first, so that a crash cannot bring back an older value. */

@@ -14,6 +14,9 @@ import java.util.stream.Stream;
  * state record says by how much the times that this leader has already stored are wrong. It runs on the queue's loop.
  */
 public final class StoredTimes {
+    /** A position before all others. No correction applies to its times, and they follow the system clock. */
+    public static final long UNCORRECTED = -1;
+
     /** Beyond this many corrections, the oldest is forgotten. */
     private static final int MAX_CORRECTIONS = 64;
 
@@ -36,7 +39,9 @@ public final class StoredTimes {
 
     private long firstPosition;
     private boolean hasStoredTimes;
-    private boolean hasOwnRecord;
+
+    /** Where this leader has last stored the corrections. */
+    private long recordPosition = UNCORRECTED;
 
     /**
      * Starts the conversions of a new leader.
@@ -141,23 +146,23 @@ public final class StoredTimes {
     }
 
     /**
-     * A position whose corrections are those of this leader's clock. The first call stores a record, so that later leaders
-     * begin after that position even if this one stores no message.
+     * A position to which exactly this leader's future corrections apply, for a time that it adds to an older entry. The first
+     * call stores a record there, so that later leaders begin after it.
      */
-    public long ownPosition(StateRecords records) {
-        if (!hasOwnRecord) {
-            hasOwnRecord = true;
-            records.save(StateSlot.CLOCK_STEPS, encode());
-        }
-        return firstPosition;
-    }
-
-    /** A time for a header, to which the corrections of a position apply. The header keeps that form in memory too. */
-    public long toHeader(long position, long steadyMillis) {
+    public long presentPosition(StateRecords records) {
         hasStoredTimes = true;
-        return shifted(steadyMillis, offsetMillis - correctionAt(position));
+        if (recordPosition == UNCORRECTED) {
+            saveCorrections(records);
+        }
+        return recordPosition;
     }
 
+    /** A time for a message's header. The header keeps that form in memory too. */
+    public long toHeader(long steadyMillis) {
+        return shifted(steadyMillis, offsetMillis);
+    }
+
+    /** Converts a time of a header, with the corrections of the given position. */
     public long fromHeader(long position, long storedMillis) {
         return shifted(storedMillis, correctionAt(position) - offsetMillis);
     }
@@ -195,14 +200,14 @@ public final class StoredTimes {
                             corrections.stream().skip(Math.max(0, corrections.size() + 1 - MAX_CORRECTIONS)),
                             Stream.of(new Correction(firstPosition, end, step)))
                     .toList();
-            records.save(StateSlot.CLOCK_STEPS, encode());
+            saveCorrections(records);
         }
     }
 
-    private byte[] encode() {
+    private void saveCorrections(StateRecords records) {
         ByteBuffer out = ByteBuffer.allocate(corrections.size() * Correction.BYTES);
         corrections.forEach(one -> out.putLong(one.first).putLong(one.end).putLong(one.millis));
-        return out.array();
+        recordPosition = records.save(StateSlot.CLOCK_STEPS, out.array());
     }
 
     private void decode(byte[] record) {

@@ -19,8 +19,9 @@ public final class ChosenTimes {
     private static final String HEADER = "x-postponed-until";
 
     /**
-     * The position whose corrections apply to that time; see {@link StoredTimes}. Only a message that one leader has stored and
-     * a later one has postponed has this header. For all others, it is the message's own position.
+     * Marks a time that is the end of a duration, and so must be corrected if its leader's clock was wrong. The value is the
+     * {@link StoredTimes#presentPosition}, a slash and that time. It repeats the time, because a leader of release 0.5.0
+     * replaces only the other header.
      */
     private static final String CLOCK_HEADER = "x-postponed-clock";
 
@@ -40,33 +41,40 @@ public final class ChosenTimes {
         return headers != null && headers.get(RetrySettings.DELIVERY_TIME) instanceof Long millis ? millis : NONE;
     }
 
-    public static MessageHeader with(MessageHeader header, long position, long millis, StateRecords records) {
-        StoredTimes times = records.times();
-        MessageHeader withClock = times.isInherited(position)
-                ? header.with(CLOCK_HEADER, times.ownPosition(records))
-                : withoutClock(header);
-        return withClock.with(HEADER, times.toHeader(clockPosition(withClock, position), millis));
+    /** Adds the end of a wait that keeps its length if the system clock is set. */
+    public static MessageHeader withEndOfWait(MessageHeader header, long steadyMillis, StateRecords records) {
+        long stored = records.times().toHeader(steadyMillis);
+        return header.with(HEADER, stored).with(CLOCK_HEADER, records.times().presentPosition(records) + "/" + stored);
+    }
+
+    /** Adds an instant that a consumer has named. */
+    static MessageHeader withInstant(MessageHeader header, long systemMillis) {
+        return header.without(CLOCK_HEADER).with(HEADER, systemMillis);
     }
 
     public static MessageHeader without(MessageHeader header) {
-        return withoutClock(header).without(HEADER);
+        return header.without(HEADER).without(CLOCK_HEADER);
     }
 
-    private static MessageHeader withoutClock(MessageHeader header) {
-        return header.brokerHeader(CLOCK_HEADER) == null ? header : header.without(CLOCK_HEADER);
+    /** Whether a message's wait changes when the system clock is set, because this leader has not measured it. */
+    static boolean followsSystemClock(QueueEntry entry, StoredTimes times) {
+        return times.isInherited(clockPosition(entry.message().header()));
     }
 
-    private static long clockPosition(MessageHeader header, long position) {
-        return header.brokerHeader(CLOCK_HEADER) instanceof Number named ? named.longValue() : position;
-    }
-
-    /** Whether an earlier leader has stored a message's chosen time. */
-    static boolean isInherited(QueueEntry entry, StoredTimes times) {
-        return times.isInherited(clockPosition(entry.message().header(), entry.position()));
+    private static long clockPosition(MessageHeader header) {
+        String suffix = "/" + header.brokerHeader(HEADER);
+        String text = String.valueOf(header.brokerHeader(CLOCK_HEADER));
+        try {
+            return text.endsWith(suffix)
+                    ? Long.parseLong(text, 0, text.length() - suffix.length(), 10)
+                    : StoredTimes.UNCORRECTED;
+        } catch (NumberFormatException e) {
+            return StoredTimes.UNCORRECTED; // A client has set the header.
+        }
     }
 
     public static boolean isAhead(LogListener.Stored stored, long nowMillis, StoredTimes times) {
-        return stored.annotated() && of(stored.message().header(), stored.position(), nowMillis, times) != NONE;
+        return stored.annotated() && of(stored.message().header(), nowMillis, times) != NONE;
     }
 
     public static boolean isAhead(QueueEntry entry, long nowMillis, StoredTimes times) {
@@ -78,12 +86,12 @@ public final class ChosenTimes {
      * no choice: retries without a delay would use up the delivery limit at once.
      */
     static long of(QueueEntry entry, long nowMillis, StoredTimes times) {
-        return entry.annotated() ? of(entry.message().header(), entry.position(), nowMillis, times) : NONE;
+        return entry.annotated() ? of(entry.message().header(), nowMillis, times) : NONE;
     }
 
-    private static long of(MessageHeader header, long position, long nowMillis, StoredTimes times) {
+    private static long of(MessageHeader header, long nowMillis, StoredTimes times) {
         long millis = header.brokerHeader(HEADER) instanceof Number stored
-                ? times.fromHeader(clockPosition(header, position), stored.longValue())
+                ? times.fromHeader(clockPosition(header), stored.longValue())
                 : NONE;
         return millis > nowMillis ? millis : NONE;
     }

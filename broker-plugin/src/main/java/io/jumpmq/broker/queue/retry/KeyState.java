@@ -59,8 +59,8 @@ public final class KeyState {
     /** Whether a consumer has chosen {@link #dueMillis}, so that only an operator can bring it forward. */
     boolean isDueByChoice;
 
-    /** Whether an earlier leader has stored that time. */
-    boolean isDueInherited;
+    /** Whether that time {@linkplain ChosenTimes#followsSystemClock follows the system clock}. */
+    boolean isDueBySystemClock;
 
     /** Whether a worker has postponed the message since its last failure, so that it does not make the key stuck. */
     boolean isPostponed;

@@ -18,7 +18,7 @@ final class KeyStateFormat {
     private static final int DUE_BY_CHOICE = 2;
     private static final int HAS_OUTAGE = 4;
     private static final int REFUSED_ALONE = 8;
-    private static final int DUE_INHERITED = 16;
+    private static final int DUE_BY_SYSTEM_CLOCK = 16;
 
     private static final int MAX_NUMBER_BYTES = 10;
     private static final StuckKey.Exemption[] EXEMPTIONS = StuckKey.Exemption.values();
@@ -35,7 +35,7 @@ final class KeyStateFormat {
                     | (state.isDueByChoice ? DUE_BY_CHOICE : 0)
                     | (state.outage == null ? 0 : HAS_OUTAGE)
                     | (state.isRefusedAlone ? REFUSED_ALONE : 0)
-                    | (state.isDueInherited ? DUE_INHERITED : 0),
+                    | (state.isDueBySystemClock ? DUE_BY_SYSTEM_CLOCK : 0),
             state.position,
             state.acquiredCount,
             state.exemption == null ? 0 : 1 + state.exemption.ordinal(),
@@ -83,7 +83,7 @@ final class KeyStateFormat {
         state.isDueByChoice = (flags & DUE_BY_CHOICE) != 0;
         state.outage = (flags & HAS_OUTAGE) == 0 ? null : outage;
         state.isRefusedAlone = (flags & REFUSED_ALONE) != 0;
-        state.isDueInherited = (flags & DUE_INHERITED) != 0;
+        state.isDueBySystemClock = (flags & DUE_BY_SYSTEM_CLOCK) != 0;
         state.position = read(in);
         state.acquiredCount = (int) read(in);
         state.exemption = constantOf(EXEMPTIONS, read(in));

@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.retry;
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKey;
@@ -149,13 +150,19 @@ final class KeyTable implements Suspects.Turns {
     }
 
     /** Lets a key wait for a time that a worker has chosen. Its message keeps its counts, but is no longer failing. */
-    void postpone(KeyState state, QueueEntry entry, long dueMillis) {
+    void postpone(KeyState state, QueueEntry entry, long dueMillis, StoredTimes times) {
         state.requeued(entry, Settlement.RETURN, StuckKey.Exemption.OUTCOME);
         state.isPostponed = !state.isRefusedAlone;
         crashing.remove(state);
         state.setOutage(null);
+        delayByChoice(state, entry, dueMillis, times);
+    }
+
+    /** Delays a key until the time in its message's header. */
+    void delayByChoice(KeyState state, QueueEntry entry, long dueMillis, StoredTimes times) {
         delay(state, entry, dueMillis);
         state.isDueByChoice = true;
+        state.isDueBySystemClock = ChosenTimes.followsSystemClock(entry, times);
     }
 
     /** Ends the delays that are due, as far as the limit on due keys allows, and packs keys if there are too many. */
@@ -310,7 +317,7 @@ final class KeyTable implements Suspects.Turns {
             }
             awaitingTurn.remove(state);
             state.isDueByChoice = false;
-            state.isDueInherited = false;
+            state.isDueBySystemClock = false;
         }
         state.dueMillis = dueMillis;
         state.isPausedByOperator = isPausedByOperator;
@@ -408,13 +415,13 @@ final class KeyTable implements Suspects.Turns {
     }
 
     /**
-     * Moves the inherited waits after a step of the system clock. It only unparks a postponed key: its message's header has
+     * Moves the waits that follow the system clock after a step. It only unparks a postponed key: its message's header has
      * the time, and parks the key again before a delivery.
      */
     void followClock(long stepMillis, long nowMillis) {
         pauses.followClock(stepMillis)
                 .forEach(pause -> setEndOfPause(Objects.requireNonNull(find(pause.id())), pause.untilMillis()));
-        forgetMessages(state -> state.isDueInherited && state.dueMillis > nowMillis);
+        forgetMessages(state -> state.isDueBySystemClock && state.dueMillis > nowMillis);
     }
 
     void clear() {
