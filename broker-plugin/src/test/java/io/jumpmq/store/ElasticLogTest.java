@@ -186,9 +186,8 @@ class ElasticLogTest {
 
     @Test
     void anAssignmentTableWaitsForDiskSpaceWithoutDelayingMessages() throws IOException {
-        put(0, 3, 40_000);
-        replica.disk.room(0);
-        put(3, 4, 40_000); // Uses up the preallocated segment file.
+        put(0, 4, 40_000);
+        replica.disk.room(0); // The growing segment then takes the reserve, so there is no further file.
         String large = "x".repeat(30_000);
         replica.call(log -> log.saveTable(large.getBytes(UTF_8)));
         List<Boolean> safe = replica.safe();

@@ -31,6 +31,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Segments that are reused or grow, with message bodies that imitate records. */
@@ -319,9 +320,10 @@ class UnzeroedSegmentsTest {
         }
     }
 
+    /** A segment of 1 MiB takes nine of these messages. Zeros fill its rest only if the log grows. */
     @ParameterizedTest
-    @ValueSource(ints = {10, Integer.MAX_VALUE})
-    void withLargeFlushesEachByteIsWrittenOnce(int backlog) throws IOException {
+    @CsvSource({"10, 10500000", "1000, 11700000"})
+    void withLargeFlushesEachByteIsWrittenOnce(int backlog, long maxBytes) throws IOException {
         Story story = new Story(6, GrowingFile.STEP, SECRET);
         long before = 0;
         for (int i = -40; i < 100; i++) {
@@ -331,7 +333,7 @@ class UnzeroedSegmentsTest {
             story.confirm();
         }
 
-        assertThat(story.disk.writtenBytes() - before).isBetween(10_000_000L, 10_500_000L);
+        assertThat(story.disk.writtenBytes() - before).isBetween(10_000_000L, maxBytes);
     }
 
     @Test
