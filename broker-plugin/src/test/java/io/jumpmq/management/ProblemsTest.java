@@ -469,8 +469,9 @@ class ProblemsTest extends KeyScenario {
         assertThat(row.path("age_milliseconds").asLong()).isGreaterThanOrEqualTo(10_000);
         paste("ctl list_queues");
         declare("missing", Map.of());
-        awaitNone();
+        assertThat(awaitRow("no_consumers").path("name").asText()).isEqualTo("missing");
         assertThat(drain("missing")).containsExactly("bad");
+        awaitNone();
     }
 
     @Test
