@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 
 /**
  * The seeds of a randomized test. {@code -Dseeds=N} runs another number of them, and {@code -Dseed=S} replays one or
@@ -20,6 +21,10 @@ public record Seeds(long first, int count) {
         return chosen == null
                 ? new Seeds(first, Integer.getInteger("seeds", count))
                 : new Seeds(chosen, Integer.getInteger("seeds", 1));
+    }
+
+    public LongStream stream() {
+        return LongStream.range(first, first + count);
     }
 
     /**

@@ -22,14 +22,8 @@ record ProblemList(
         if (!unanswered.isEmpty() && !type.equals("node")) {
             return false; // The problems of the queues that a silent node leads are unknown.
         }
-        return omitted == 0
-                || Problem.URGENCY.compare(
-                                Map.of(
-                                        "type",
-                                        type,
-                                        "severity",
-                                        ProblemKind.leastSeverityOf(kind).text()),
-                                rows.get(rows.size() - 1))
-                        < 0;
+        Map<String, @Nullable Object> leastUrgent = Map.of(
+                "type", type, "severity", ProblemKind.leastSeverityOf(kind).text());
+        return omitted == 0 || Problem.URGENCY.compare(leastUrgent, rows.get(rows.size() - 1)) < 0;
     }
 }

@@ -103,8 +103,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     private MessageQueue queue = start();
 
     static LongStream seeds() {
-        Seeds seeds = Seeds.from(1, 30);
-        return LongStream.range(seeds.first(), seeds.first() + seeds.count());
+        return Seeds.from(1, 30).stream();
     }
 
     @ParameterizedTest(name = "-Dseed={0}")

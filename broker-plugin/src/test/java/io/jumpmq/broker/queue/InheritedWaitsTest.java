@@ -135,8 +135,7 @@ class InheritedWaitsTest {
     }
 
     static LongStream seeds() {
-        Seeds seeds = Seeds.from(1, 60);
-        return LongStream.range(seeds.first(), seeds.first() + seeds.count());
+        return Seeds.from(1, 60).stream();
     }
 
     /** The wait begins under any of five leaders, before or after that one's clock is corrected. */

@@ -22,8 +22,7 @@ class CostlyInputTest {
     @ParameterizedTest
     @EnumSource
     void theWorkIsNearLinear(CostlyInput.Kind kind) throws ReflectiveOperationException {
-        Seeds seeds = Seeds.from(1, 2);
-        for (long seed = seeds.first(); seed < seeds.first() + seeds.count(); seed++) {
+        for (long seed : Seeds.from(1, 2).stream().toArray()) {
             long few = count("steps", kind.name(), SMALL, seed);
             long many = count("steps", kind.name(), GROWTH * SMALL, seed);
 
