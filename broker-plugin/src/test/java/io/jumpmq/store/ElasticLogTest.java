@@ -187,7 +187,7 @@ class ElasticLogTest {
     @Test
     void anAssignmentTableWaitsForDiskSpaceWithoutDelayingMessages() throws IOException {
         put(0, 4, 40_000);
-        replica.disk.room(0); // The growing segment then takes the reserve, so there is no further file.
+        replica.disk.duringCalls(() -> replica.disk.room(0)); // Compaction then needs the prepared file.
         String large = "x".repeat(30_000);
         replica.call(log -> log.saveTable(large.getBytes(UTF_8)));
         List<Boolean> safe = replica.safe();
@@ -199,6 +199,7 @@ class ElasticLogTest {
                         .table())
                 .isNull();
 
+        replica.disk.duringCalls(() -> {});
         replica.disk.room(UNLIMITED);
         replica.settle();
         restart(1);

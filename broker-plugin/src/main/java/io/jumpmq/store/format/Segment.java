@@ -86,10 +86,10 @@ public final class Segment {
         end = offset;
     }
 
-    /** Truncates the file after the last record. */
-    public void truncate() throws IOException {
-        file.truncate(end);
-        capacity = end;
+    /** Truncates the file. The size must include the last record. */
+    public void truncate(long size) throws IOException {
+        file.truncate(size);
+        capacity = size;
     }
 
     /** A negative value subtracts. */

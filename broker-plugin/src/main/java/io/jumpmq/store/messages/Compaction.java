@@ -25,6 +25,10 @@ final class Compaction {
     /** On a full disk, compaction does not run for less than this fraction (1/n) of a segment. */
     private static final int MIN_GAIN_SHARE = 4;
 
+    /** On a full disk, compaction leaves its work to consumers that would do it within this time. */
+    private static final int MAX_WAIT_SECONDS = 30;
+
+    private final DrainRate drain = new DrainRate();
     private final SegmentTable segments;
     private final MessageIndex index;
     private final SegmentWriter writer;
@@ -70,10 +74,10 @@ final class Compaction {
      * @param missingBytes how much more free space would end the disk alarm; 0 without an alarm
      * @return an obsolete segment, which may be deleted once no read uses it; null if there is none
      */
-    @Nullable Segment run(long missingBytes) throws IOException {
+    @Nullable Segment run(long missingBytes, long nowNanos) throws IOException {
         Segment oldest = segments.oldest();
         hasProgressed = false;
-
+        drain.measure(oldest, nowNanos);
         if (oldest == writer.active()) {
             return null;
         }
@@ -85,7 +89,7 @@ final class Compaction {
             long before = oldest.liveBytes();
             carry(oldest);
             hasProgressed = oldest.liveBytes() < before;
-
+            drain.skip(oldest);
         } else if (segments.diskBytes() <= 2 * rewritten) {
             return null; // Copying the assignment tables and replica progress would free nothing.
         }
@@ -104,28 +108,29 @@ final class Compaction {
     }
 
     private boolean isWorthCopying(long liveBytes, long missingBytes) {
-        isEndingAlarm = missingBytes > 0 && mayEndAlarm(liveBytes, missingBytes);
+        isEndingAlarm = missingBytes > 0 && helpsDuringAlarm(liveBytes, missingBytes);
         return isEndingAlarm || segments.diskBytes() > 2 * liveBytes + 2 * segmentBytes;
     }
 
-    /** Space is freed in whole files, so deleted data that is up to a segment short of the missing space may end an alarm. */
-    private boolean mayEndAlarm(long liveBytes, long missingBytes) {
+    private boolean helpsDuringAlarm(long liveBytes, long missingBytes) {
         long deletedBytes = segments.all().stream().mapToLong(Segment::end).sum() - liveBytes;
-        long leastGain = Math.max(liveBytes / MAX_COPIES, segmentBytes / MIN_GAIN_SHARE);
-        if (isEndingAlarm) {
-            return deletedBytes >= leastGain; // The copies themselves take free space for a while.
+        if (deletedBytes < segmentBytes / MIN_GAIN_SHARE || consumersFreeAsMuchSoon(deletedBytes)) {
+            return false;
         }
-        return deletedBytes >= missingBytes - segmentBytes && deletedBytes - leftToConsumers(liveBytes) >= leastGain;
+        // Space is freed in whole files, so a segment less than the missing space may suffice. Once copies have begun,
+        // they take free space themselves for a while.
+        boolean mayEndAlarm = isEndingAlarm || deletedBytes >= missingBytes - segmentBytes;
+        return (mayEndAlarm && deletedBytes >= liveBytes / MAX_COPIES) || writer.isHoldingNotes();
     }
 
     /**
-     * The deleted bytes of the oldest segment, if more live ones follow it. Consumers usually take its other messages next.
-     * Copies of those would leave their gap at the end of the log, and only a copy of the whole log could free that.
+     * Whether consumers, at their measured rate, soon empty the oldest segment and then free as much as is deleted in the
+     * others. Copies of what they take next would leave a gap at the end of the log, which only a copy of the whole log frees.
      */
-    private long leftToConsumers(long liveBytes) {
+    private boolean consumersFreeAsMuchSoon(long deletedBytes) {
         Segment oldest = segments.oldest();
-        long deletedBytes = oldest.end() - oldest.liveBytes();
-        return liveBytes - oldest.liveBytes() > deletedBytes ? deletedBytes : 0;
+        long deletedElsewhere = deletedBytes - (oldest.end() - oldest.liveBytes());
+        return drain.bytesPerSecond() * MAX_WAIT_SECONDS >= oldest.liveBytes() + Math.max(0, deletedElsewhere);
     }
 
     /**
@@ -151,7 +156,8 @@ final class Compaction {
     /** Copies some of the oldest segment's live records to the end of the log. */
     private void carry(Segment oldest) throws IOException {
         Segment into = writer.active();
-        if (unreadable == into.number) {
+        // A copy that cannot be finished would free nothing, and take the space that the next start needs.
+        if (unreadable == into.number || !writer.hasSpaceForCopies(oldest.liveBytes())) {
             return;
         }
         SegmentScan scan = carrying;
@@ -162,8 +168,7 @@ final class Compaction {
         long begun = into.end();
         while (writer.active() == into && into.end() - begun < CARRY_BYTES && oldest.liveBytes() > 0) {
             if (!carryNext(oldest, scan)) {
-                // The disk is full or a read has failed, so resume from this record later. Compaction must not use up
-                // the last free space.
+                // The disk is full or a read has failed, so resume from this record later.
                 carrying = oldest.scan(scan.offset(), oldest.end());
                 break;
             }
@@ -180,12 +185,10 @@ final class Compaction {
             unreadable = writer.active().number;
             return false;
         }
-        return isWhole
-                ? writer.hasRoomForCopy(scan.size()) && carry(oldest, scan)
-                : quarantine(oldest, scan.offset(), gapEnd);
+        return isWhole ? carry(oldest, scan) : quarantine(oldest, scan.offset(), gapEnd);
     }
 
-    /** Copies a record if it is the current record of a live message. */
+    /** Copies a record if it is the current record of a live message. Returns false if there is no room for that. */
     private boolean carry(Segment from, SegmentScan scan) throws IOException {
         if (scan.type() != Records.MESSAGE && scan.type() != Records.DAMAGED) {
             return true;
@@ -200,10 +203,13 @@ final class Compaction {
             return true;
         }
         int size = scan.size();
+        if (!writer.makeRoomForCopy(size)) {
+            return false;
+        }
         int bodyBytes = known.bodyBytes(position);
         int deliveries = known.deliveryCount(position);
         int bucket = known.bucket(position);
-        ByteBuffer out = writer.beginCopy(size);
+        ByteBuffer out = writer.beginNote(size);
         int payloadAt = out.position();
         out.put(in.slice(at, scan.length()));
         if (scan.type() == Records.MESSAGE) {
@@ -262,11 +268,11 @@ final class Compaction {
         }
         int bucket = known.bucket(position);
         int size = Records.damagedSize(raw.length, bucket);
-        if (!writer.hasRoom(size)) {
+        if (!writer.makeRoomForCopy(size)) {
             return false;
         }
         DamagedMessage message = index.quarantine().get(queue, position);
-        Records.putDamaged(writer.beginMessage(size), message, body, bucket, raw);
+        Records.putDamaged(writer.beginNote(size), message, body, bucket, raw);
         long copiedTo = writer.endRecord();
         index.put(queue, position, writer.active(), copiedTo, size, body);
         SegmentSummary.damaged(writer.active().summary, message, copiedTo, size, body, bucket);

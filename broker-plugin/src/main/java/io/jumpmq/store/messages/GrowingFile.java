@@ -31,7 +31,7 @@ final class GrowingFile implements Disk.File {
         Disk.File relocate(Disk.File file, long bytes, IOException cause) throws IOException;
     }
 
-    private final long capacity;
+    private volatile long capacity;
     private final Relocation relocation;
 
     /** Replaced only while this object is locked, which a flush does too. */
@@ -140,9 +140,11 @@ final class GrowingFile implements Disk.File {
         flushed = end;
     }
 
+    /** Requires {@link #allocateRest} first. */
     @Override
-    public void truncate(long size) {
-        throw new UnsupportedOperationException("only recovery truncates a segment");
+    public void truncate(long size) throws IOException {
+        file.truncate(size);
+        capacity = size;
     }
 
     @Override

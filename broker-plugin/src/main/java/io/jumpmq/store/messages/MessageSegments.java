@@ -39,9 +39,12 @@ public final class MessageSegments {
 
     /** Provides the files for new segments. */
     public interface Supply {
+        /** More space than any disk has, to which sizes can still be added. */
+        long UNLIMITED = Long.MAX_VALUE / 2;
+
         /**
          * Returns the file for a new segment, with its header written. Any bytes may follow the header. Writes up to the file's
-         * size succeed on a full disk, but they may use up the prepared file.
+         * size succeed on a full disk.
          * @throws NotWrittenException if the disk is full
          */
         Disk.File take(long number, long size) throws IOException;
@@ -49,13 +52,18 @@ public final class MessageSegments {
         /** Whether a file of this size is already prepared, so that {@link #take} succeeds even on a full disk. */
         boolean isReady(long size);
 
-        /** How many further files of the usual size are prepared, or would fit on the disk. */
-        default long available() {
-            return Long.MAX_VALUE;
+        /** The space for further segments: what is allocated for them, and what is free. */
+        default long spareBytes() {
+            return UNLIMITED;
+        }
+
+        /** Whether there is space to prepare a file of this size, beside any that is prepared already. */
+        default boolean canPrepare(long size) {
+            return true;
         }
 
         /** Takes back the file of a discarded segment, to delete or reuse it. */
-        void giveBack(String name) throws IOException;
+        void giveBack(String name, long size) throws IOException;
     }
 
     /**
@@ -133,7 +141,8 @@ public final class MessageSegments {
      */
     public void begin(SegmentRecovery found, LongSupplier random) throws IOException {
         found.settle();
-        writer = new SegmentWriter(supply, segmentBytes, segments, found.secret(random));
+        writer = new SegmentWriter(
+                supply, segmentBytes, segments, new CompactionRoom(segments, index), found.secret(random));
         segments.begin(Manifest.open(disk));
         progress = new FlushProgress(Watermark.open(disk));
         writer.begin();
@@ -169,7 +178,7 @@ public final class MessageSegments {
         }
         int size = Records.messageSize(message, ShortString.MAX_BYTES);
         boolean hasRoom = writer.hasRoom(size);
-        isKeepingRoom = hasRoom && !writer.leavesRoomForCompaction(size, index.liveBytes());
+        isKeepingRoom = hasRoom && !(message.isState() ? writer.noteLeavesRoom(size) : writer.messageLeavesRoom(size));
         return hasRoom && !isKeepingRoom;
     }
 
@@ -358,12 +367,12 @@ public final class MessageSegments {
 
     /** Whether so little space is left for messages that publishers must stop, so that those in flight still fit. */
     public boolean isShortOfRoom() {
-        return !writer.leavesRoomForCompaction((int) (segmentBytes / IN_FLIGHT_SHARE), index.liveBytes());
+        return !writer.messageLeavesRoom((int) (segmentBytes / IN_FLIGHT_SHARE));
     }
 
     /** See {@link Compaction#run}. */
-    public @Nullable Segment compact(long missingBytes) throws IOException {
-        return compaction.run(missingBytes);
+    public @Nullable Segment compact(long missingBytes, long nowNanos) throws IOException {
+        return compaction.run(missingBytes, nowNanos);
     }
 
     /** Whether the last step of compaction has copied or removed something, so that the next should follow at once. */
@@ -395,7 +404,7 @@ public final class MessageSegments {
     public void discard(Segment segment) throws IOException {
         segment.file.close();
         disk.delete(SegmentSummary.name(segment.number));
-        supply.giveBack(segment.file.name());
+        supply.giveBack(segment.file.name(), segment.capacity());
     }
 
     /** Closes all files without writing. */

@@ -3,47 +3,47 @@ package io.jumpmq.store.messages;
 import io.jumpmq.store.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
- * An allocated file of a segment's size, into which a {@link GrowingFile} moves if another program fills the disk. A stop leaves
- * it, so that the next start has its space. One thread at a time may change it.
+ * Allocated files of a segment's size, one for each {@link GrowingFile}, which moves into it if another program fills the disk.
+ * A stop leaves them, so that the next start has their space. One thread at a time may use this.
  */
 final class Reserve {
-    static final String NAME = "reserve";
+    /** Only the current segment and the next one can be growing. */
+    static final List<String> NAMES = List.of("reserve", "reserve.2");
 
     private static final int COPY_BYTES = 256 << 10;
 
     private final Disk disk;
     private final long size;
-    private volatile boolean exists;
+    private int files;
 
     Reserve(Disk disk, long size) {
         this.disk = disk;
         this.size = size;
     }
 
-    /** Thread-safe. */
-    boolean exists() {
-        return exists;
+    int files() {
+        return files;
     }
 
-    /** Creates the file, unless it exists. */
-    void allocate() throws IOException {
-        if (!exists) {
-            disk.create(NAME, size, ByteBuffer.allocate(0)).close();
-            exists = true;
+    /** Creates files until there are this many. */
+    void allocate(int count) throws IOException {
+        for (; files < count; files++) {
+            disk.create(NAMES.get(files), size, ByteBuffer.allocate(0)).close();
         }
     }
 
-    /** Gives up the file, and returns its name. The caller must reuse or delete it. */
+    /** Gives up a file, and returns its name. The caller must reuse or delete it. */
     String release() {
-        exists = false;
-        return NAME;
+        return NAMES.get(--files);
     }
 
-    /** Copies the first bytes of a file into this one, which then atomically replaces it. That needs no free space. */
+    /** Copies the first bytes of a file into one of these, which then atomically replaces it. That needs no free space. */
     Disk.File replace(Disk.File file, long bytes) throws IOException {
-        try (Disk.File copy = disk.open(release())) {
+        String name = release();
+        try (Disk.File copy = disk.open(name)) {
             ByteBuffer part = ByteBuffer.allocate(COPY_BYTES);
             for (long at = 0; at < bytes; at += part.limit()) {
                 file.read(part.clear().limit((int) Math.min(COPY_BYTES, bytes - at)), at);
@@ -51,8 +51,8 @@ final class Reserve {
             }
             copy.flush();
         }
-        if (!disk.recycle(NAME, file.name())) {
-            throw new IOException("messages/" + NAME + " is missing or in use");
+        if (!disk.recycle(name, file.name())) {
+            throw new IOException("messages/" + name + " is missing or in use");
         }
         Disk.File moved = disk.create(file.name(), size, ByteBuffer.allocate(0));
         file.close();

@@ -38,13 +38,8 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     /** A prepared file. */
     private record Ready(long number, Disk.File file, long size) {}
 
-    /**
-     * The space for further segments. A preparation turns one kind of space into another, so the writing thread sees only
-     * the counts from before and after it. Any count in between would be too low, and raise the disk alarm.
-     *
-     * @param files the allocated file, if one is prepared, and those that fit into the free space
-     */
-    private record Space(long files, boolean hasReserve) {}
+    /** A file that is kept for reuse. */
+    private record Discarded(String name, long size) {}
 
     private final Disk disk;
     private final long segmentBytes;
@@ -56,8 +51,8 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private long lastTaken;
     private volatile long takenNanos;
 
-    /** The name of the most recently discarded segment file, which is reused for the next segment. Guarded by this. */
-    private @Nullable String discarded;
+    /** The most recently discarded segment file, which is reused for the next segment. Guarded by this. */
+    private @Nullable Discarded discarded;
 
     private final Reserve reserve;
 
@@ -68,7 +63,13 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private volatile boolean noRoom;
     private volatile boolean started;
     private volatile long usableBytes = Long.MAX_VALUE;
-    private volatile Space space = new Space(Long.MAX_VALUE, false);
+
+    /**
+     * The free space and the files outside the log. A preparation turns one kind of space into another, so the writing thread
+     * sees only the counts from before and after it. Any count in between would be too low, and raise the disk alarm.
+     */
+    private volatile long countedBytes = UNLIMITED;
+
     private long checkedNanos;
 
     /**
@@ -102,7 +103,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         taken = file;
         lastTaken = number;
         takenNanos = nanoTime.getAsLong();
-        countSpace();
+        measureAndCount();
         if (started) {
             prepareNext(segmentBytes);
         }
@@ -110,14 +111,15 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     }
 
     @Override
-    public synchronized void giveBack(String name) throws IOException {
+    public synchronized void giveBack(String name, long size) throws IOException {
         deleteDiscarded();
-        discarded = name;
+        discarded = new Discarded(name, size);
+        measureAndCount();
     }
 
     private synchronized void deleteDiscarded() throws IOException {
         if (discarded != null) {
-            disk.delete(discarded);
+            disk.delete(discarded.name);
             discarded = null;
         }
     }
@@ -130,27 +132,40 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     public boolean isReady(long size) {
         Ready next = ready;
         boolean fits = next != null && next.size >= size;
-        if (!fits && !preparing) {
+        if (preparing) {
+            return fits;
+        } else if (fits) {
+            measureAndCount(); // If another program has just filled the disk, compaction needs this file.
+        } else {
             prepareNext(size);
         }
         return fits;
     }
 
     @Override
-    public long available() {
-        Space counted = space;
-        return counted.files + (counted.hasReserve && !isGrowing(taken) ? 1 : 0);
+    public long spareBytes() {
+        return countedBytes - (isGrowing(taken) ? segmentBytes : 0);
     }
 
-    private synchronized void countSpace() {
+    @Override
+    public boolean canPrepare(long size) {
         Ready next = ready;
-        int allocated = next == null || isGrowing(next.file) ? 0 : 1;
-        space = new Space(allocated + usableBytes / segmentBytes, reserve.exists());
+        return (next != null && next.size >= size) || spareBytes() - (next == null ? 0 : next.size) >= size;
     }
 
-    private void measureAndCount() {
+    private synchronized void measureAndCount() {
         measure();
-        countSpace();
+        Ready next = ready;
+        countedBytes = Math.min(usableBytes, UNLIMITED)
+                + reserve.files() * segmentBytes
+                + (next == null || isGrowing(next.file) ? 0 : next.size)
+                + (discarded == null ? 0 : discarded.size);
+    }
+
+    /** How many files rely on the reserve. */
+    private int growingFiles() {
+        Ready next = ready;
+        return (isGrowing(taken) ? 1 : 0) + (next != null && isGrowing(next.file) ? 1 : 0);
     }
 
     private static boolean isGrowing(Disk.@Nullable File file) {
@@ -176,7 +191,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
                     LOG.warn("Cannot create the next message segment; publishers are blocked: {}", e.getMessage());
                 }
                 noRoom = true;
-                countSpace();
+                measureAndCount();
             } finally {
                 preparing = false;
             }
@@ -189,9 +204,8 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             long number = lastTaken + 1;
             // A smaller prepared file stays available until this one replaces it.
             Disk.File file = shouldGrow(size) ? createGrowing(number) : create(number, size);
-            measure();
             ready = new Ready(number, file, size);
-            countSpace();
+            measureAndCount();
             if (before != null) {
                 before.file.close();
             }
@@ -207,7 +221,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     }
 
     private Disk.File createGrowing(long number) throws IOException {
-        reserve.allocate();
+        reserve.allocate(growingFiles() + 1);
         Disk.File empty = disk.create(Segment.name(number), Segment.HEAD_BYTES, Segment.head(number));
         return new GrowingFile(empty, segmentBytes, this::relocate);
     }
@@ -215,26 +229,19 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private synchronized Disk.File relocate(Disk.File file, long bytes, IOException cause) throws IOException {
         LOG.warn("Cannot extend a message segment, so it moves into reserved space: {}", cause.getMessage());
         Disk.File moved = reserve.replace(file, bytes);
-        Ready next = ready;
-        if (next != null && isGrowing(next.file)) { // It relied on the same reserve.
-            ready = null;
-            next.file.close();
-            disk.delete(next.file.name());
-        }
-        countSpace();
-        prepareNext(segmentBytes);
+        measureAndCount();
         return moved;
     }
 
     /** Creates a fully allocated file. */
     private Disk.File create(long number, long size) throws IOException {
         String name = Segment.name(number);
-        if (discarded == null && size == segmentBytes && reserve.exists() && !isGrowing(taken)) {
-            discarded = reserve.release(); // Space is short, and no file needs the reserve any more.
+        if (discarded == null && reserve.files() > growingFiles()) {
+            discarded = new Discarded(reserve.release(), segmentBytes);
         }
-        String old = discarded;
-        if (old != null && disk.usableBytes() + sizeOf(old) >= size) {
-            boolean isKept = disk.recycle(old, name);
+        Discarded old = discarded;
+        if (old != null && disk.usableBytes() + old.size >= size) {
+            boolean isKept = disk.recycle(old.name, name);
             discarded = null;
             if (isKept) {
                 return disk.create(name, size, Segment.head(number));
@@ -247,12 +254,6 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             throw new NotWrittenException("messages/" + name, needed, usable);
         }
         return disk.create(name, size, Segment.head(number));
-    }
-
-    private long sizeOf(String name) throws IOException {
-        try (Disk.File file = disk.open(name)) {
-            return file.size();
-        }
     }
 
     /** Runs other file operations on the thread that prepares the files. */

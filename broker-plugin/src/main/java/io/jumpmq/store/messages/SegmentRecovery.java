@@ -85,10 +85,7 @@ public final class SegmentRecovery {
     }
 
     private void read() throws IOException {
-
-        if (names.contains(Reserve.NAME)) {
-            unused.add(Reserve.NAME);
-        }
+        Reserve.NAMES.stream().filter(names::contains).forEach(unused::add);
         List<Long> numbers = names.stream()
                 .map(Segment::number)
                 .filter(number -> number > 0)
@@ -326,7 +323,8 @@ public final class SegmentRecovery {
         unused.clear();
         disk.deleteUnfinished();
         if (!found.isEmpty()) {
-            found.get(found.size() - 1).truncate();
+            Segment last = found.get(found.size() - 1);
+            last.truncate(last.end());
         }
     }
 

@@ -6,6 +6,7 @@ import io.jumpmq.store.format.Segment;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.LongSummaryStatistics;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +17,7 @@ public final class SegmentTable {
     private final long segmentBytes;
     private @Nullable DualSlotFile manifest;
     private long diskBytes;
-    private long fragmentBytes;
+    private long largestBytes;
 
     SegmentTable(long segmentBytes) {
         this.segmentBytes = segmentBytes;
@@ -30,26 +31,34 @@ public final class SegmentTable {
     /** Starts recording changes in the manifest. */
     void begin(DualSlotFile openManifest) {
         manifest = openManifest;
-        segments.values().forEach(segment -> count(segment, 1));
     }
 
     /** Adds a new segment as the newest. */
     void add(Segment segment) throws IOException {
-        count(segment, 1);
         segments.put(segment.number, segment);
+        measure();
         note();
     }
 
     /** Removes the oldest segment from the log. */
     void remove(Segment oldest) throws IOException {
         segments.remove(oldest.number);
-        count(oldest, -1);
+        sealed.remove(oldest);
+        measure();
         note();
     }
 
-    private void count(Segment segment, int sign) {
-        diskBytes += sign * segment.capacity();
-        fragmentBytes += sign * (segment.capacity() % segmentBytes);
+    /** Frees some of a segment's unused end. */
+    void truncate(Segment segment, long size) throws IOException {
+        segment.truncate(size);
+        measure();
+    }
+
+    private void measure() {
+        LongSummaryStatistics sizes =
+                segments.values().stream().mapToLong(Segment::capacity).summaryStatistics();
+        diskBytes = sizes.getSum();
+        largestBytes = Math.max(segmentBytes, sizes.getMax());
     }
 
     private void note() throws IOException {
@@ -96,9 +105,9 @@ public final class SegmentTable {
         return diskBytes;
     }
 
-    /** The sum of what each file has beyond a whole number of segments. */
-    long fragmentBytes() {
-        return fragmentBytes;
+    /** The size of the largest file, but at least the usual size. */
+    long largestBytes() {
+        return largestBytes;
     }
 
     void close() throws IOException {

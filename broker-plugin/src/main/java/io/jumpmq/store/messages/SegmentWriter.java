@@ -1,6 +1,7 @@
 package io.jumpmq.store.messages;
 
 import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.FlushFailedException;
 import io.jumpmq.store.disk.NotWrittenException;
 import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
@@ -27,6 +28,9 @@ final class SegmentWriter {
      */
     private static final int RANGE_SHARE = 4;
 
+    /** The fraction (1/n) of a segment's size that the catalog and the node's other files may still take from the free space. */
+    private static final int OTHER_FILES_SHARE = 16;
+
     private static final int MIN_FIRST_BYTES = 512 << 10;
     private static final int BUFFER = 256 << 10;
 
@@ -36,6 +40,7 @@ final class SegmentWriter {
     private final long segmentBytes;
     private final int reserved;
     private final SegmentTable segments;
+    private final CompactionRoom room;
     private final long secret;
     private final Records records = new Records();
 
@@ -54,12 +59,14 @@ final class SegmentWriter {
     private boolean stopped;
 
     /** Takes a file for the next segment. The caller must then call {@link #begin}. */
-    SegmentWriter(Supply supply, long segmentBytes, SegmentTable segments, long secret) throws IOException {
+    SegmentWriter(Supply supply, long segmentBytes, SegmentTable segments, CompactionRoom room, long secret)
+            throws IOException {
         this.secret = secret;
         this.supply = supply;
         this.segmentBytes = segmentBytes;
         this.reserved = (int) Math.min(MAX_RESERVE, segmentBytes / RESERVED_SHARE);
         this.segments = segments;
+        this.room = room;
         this.buffer = ByteBuffer.allocateDirect((int) Math.min(BUFFER, segmentBytes));
         Segment last = segments.newest();
         long number = last == null ? 1 : last.number + 1;
@@ -72,7 +79,7 @@ final class SegmentWriter {
             try {
                 return supply.take(number, size);
             } catch (NotWrittenException e) {
-                if (size / 2 < MIN_FIRST_BYTES) {
+                if (size / 2 < Math.min(MIN_FIRST_BYTES, 2L * reserved)) {
                     throw e;
                 }
             }
@@ -116,34 +123,70 @@ final class SegmentWriter {
     }
 
     /**
-     * Whether the oldest segment's live records could still be copied after a message of this size. Its file is then free for
-     * the next segment's records, so compaction can always continue. But a file of another size, as a restart leaves it, frees
-     * a fragment that is useless until further fragments make a whole file. So those need up to one more segment of room.
-     *
-     * @param liveBytes the live bytes of all segments
+     * Whether a message of this size leaves the {@link CompactionRoom}. Only whole files count, because they are allocated
+     * in advance, where another program cannot take them. Other records use some of the room meanwhile.
      */
-    boolean leavesRoomForCompaction(int size, long liveBytes) {
-        boolean fits = fits(size + reserved);
-        Segment oldest = segments.oldest();
-        long fragmentBytes = Math.min(segments.fragmentBytes(), segmentBytes);
-        long spareFiles = Math.max(0, supply.available() - (fits ? 0 : 1));
-        if (spareFiles > (fragmentBytes == 0 ? 0 : 1) || (fits && oldest == active)) {
+    boolean messageLeavesRoom(int size) {
+        return leavesRoom(size + reserved, segmentBytes);
+    }
+
+    /** Whether a record that consumers need leaves the {@link CompactionRoom}. Most free space counts too. */
+    boolean noteLeavesRoom(int size) {
+        return leavesRoom(size, segmentBytes / OTHER_FILES_SHARE);
+    }
+
+    /** Whether even deletions have to wait, or soon will, because compaction needs the remaining space. */
+    boolean isHoldingNotes() {
+        return !noteLeavesRoom(reserved / RANGE_SHARE);
+    }
+
+    /** @param ignoredBytes how much of the space beyond whole files does not count */
+    private boolean leavesRoom(int size, long ignoredBytes) {
+        boolean fits = fits(size);
+        long inFile = fits ? unusedBytes() : fileBytes(size);
+        long outside = supply.spareBytes() - (fits ? 0 : inFile);
+        long counted = outside - Math.min(ignoredBytes, Math.floorMod(outside, segmentBytes));
+        return (fits && segments.count() == 1) || room.isLeftBy(counted + inFile - size - reserved);
+    }
+
+    /** Whether the space suffices for copies of this many bytes. */
+    boolean hasSpaceForCopies(long bytes) {
+        return unusedBytes() + supply.spareBytes() >= bytes + reserved / RANGE_SHARE;
+    }
+
+    /** Prepares for compaction to {@linkplain #beginNote begin} a record, and returns false if there is no room yet. */
+    boolean makeRoomForCopy(int size) throws IOException {
+        if (fits(size + reserved)) {
+            return true;
+        } else if (isNextFileReady(size + reserved)) {
+            roll(size + reserved);
             return true;
         }
-        long room = fits ? active.capacity() - active.end() : fileBytes(size + reserved) - 2L * Segment.HEAD_BYTES;
-        long needed = fragmentBytes == 0 ? oldest.liveBytes() : Math.min(liveBytes, segmentBytes + fragmentBytes);
-        // Other records take some of the room meanwhile.
-        return spareFiles * segmentBytes + room - size - 2L * reserved >= needed;
+        return !supply.canPrepare(fileBytes(size + reserved))
+                && (fits(size + reserved / RANGE_SHARE) || rollIntoLastSpace(size));
     }
 
-    /** As {@link #hasRoom}, for compaction. If there can be no further file, it may use half of the reserve to free one. */
-    boolean hasRoomForCopy(int size) throws IOException {
-        return hasRoom(size) || (supply.available() == 0 && fits(size + reserved / 2));
-    }
-
-    /** As {@link #beginMessage(int)}, after {@link #hasRoomForCopy}. */
-    ByteBuffer beginCopy(int size) throws IOException {
-        return hasRoom(size) ? beginMessage(size) : beginNote(size);
+    /**
+     * Begins a segment that is just large enough for the oldest one's live records. So compaction can also use space that
+     * makes no whole file, as a restart leaves it.
+     */
+    private boolean rollIntoLastSpace(int size) throws IOException {
+        long bytes = Math.max(size, segments.oldest().liveBytes()) + 2L * Segment.HEAD_BYTES + reserved / 2;
+        long kept = Math.min(unusedBytes(), reserved / RANGE_SHARE);
+        if (supply.spareBytes() + unusedBytes() - kept < bytes) {
+            return false;
+        }
+        segments.truncate(active, active.end() + kept);
+        Disk.File file;
+        try {
+            file = supply.take(active.number + 1, bytes);
+        } catch (FlushFailedException e) {
+            throw e;
+        } catch (IOException e) {
+            return false; // The supply has logged that it cannot create files, and compaction tries again.
+        }
+        roll(file);
+        return true;
     }
 
     /**
@@ -151,20 +194,16 @@ final class SegmentWriter {
      * segment, or a file that is prepared for the next one.
      */
     boolean hasRoomForNote(int size) throws IOException {
-        return fits(size + reserved / RANGE_SHARE) || hasNextFile(size);
+        return stopped || ((fits(size + reserved / RANGE_SHARE) || isNextFileReady(size)) && noteLeavesRoom(size));
     }
 
     /** As {@link #hasRoomForNote}, for the deletion of a range, which may use the last of the reserve. */
     boolean hasRoomForRange(int size) throws IOException {
-        return fits(size) || hasNextFile(size);
-    }
-
-    private boolean hasNextFile(int size) throws IOException {
-        return stopped || isNextFileReady(size);
+        return fits(size) || stopped || isNextFileReady(size);
     }
 
     private boolean isNextFileReady(int size) throws IOException {
-        completeFile(); // On a full disk, this may use up the prepared file.
+        completeFile(); // Its reserve can then become the next file.
         return supply.isReady(fileBytes(size));
     }
 
@@ -177,7 +216,11 @@ final class SegmentWriter {
 
     /** Whether this many bytes fit into the active segment. */
     boolean fits(int size) {
-        return active.end() + size <= active.capacity();
+        return size <= unusedBytes();
+    }
+
+    private long unusedBytes() {
+        return active.capacity() - active.end();
     }
 
     /** The size of a new segment file that can hold this many bytes. */
@@ -201,7 +244,7 @@ final class SegmentWriter {
         return beginRecord(size + reserved, size - bodyBytes);
     }
 
-    /** As {@link #beginMessage}, for a record other than a message. */
+    /** As {@link #beginMessage}, for a record that may use the segment's reserved space. */
     ByteBuffer beginNote(int size) throws IOException {
         return beginRecord(size, size);
     }
@@ -256,18 +299,23 @@ final class SegmentWriter {
         buffer.put(bytes, from, length - from);
     }
 
+    private void roll(int needed) throws IOException {
+        completeFile();
+        roll(supply.take(active.number + 1, fileBytes(needed)));
+    }
+
     /**
      * Switches to a new segment. The old one is flushed first, because recovery accepts a partly written record only in
      * the last segment.
      */
-    private void roll(int needed) throws IOException {
-        long number = active.number + 1;
-        completeFile();
-        Disk.File file = supply.take(number, fileBytes(needed));
+    private void roll(Disk.File file) throws IOException {
         active.file.flush();
         Segment before = active;
+        if (!room.isLeftBy(file.size() + supply.spareBytes() - reserved)) {
+            segments.truncate(before, before.end()); // Otherwise each copied segment would lose a little of the room.
+        }
         segments.addSealed(before);
-        active = new Segment(number, file, secret);
+        active = new Segment(before.number + 1, file, secret);
         segments.add(active);
         begin(before);
     }

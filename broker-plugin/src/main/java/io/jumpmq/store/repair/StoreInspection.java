@@ -424,7 +424,7 @@ public final class StoreInspection implements AutoCloseable {
         }
 
         @Override
-        public void giveBack(String name) throws IOException {
+        public void giveBack(String name, long size) throws IOException {
             throw new IOException("an inspection is read-only");
         }
     }

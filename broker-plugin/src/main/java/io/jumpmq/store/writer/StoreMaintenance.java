@@ -75,13 +75,10 @@ final class StoreMaintenance {
         SegmentFiles files = context.files();
         long now = context.nanoTime().getAsLong();
         scan.run(now); // Scan before compacting: the scan cannot read copies that are not written yet.
-        Segment sealed = segments.segments().nextSealed();
-        while (sealed != null) {
-            Segment segment = sealed;
-            files.chores().run(() -> segments.writeSummary(segment));
-            sealed = segments.segments().nextSealed();
+        if (!isShortOfRoom) { // A summary only speeds up a start, so it must not take the space that compaction needs.
+            writeSummaries(segments);
         }
-        Segment useless = segments.compact(isLowOnDisk() ? Math.max(1, files.missingBytes(diskLimitBytes)) : 0);
+        Segment useless = segments.compact(isLowOnDisk() ? Math.max(1, files.missingBytes(diskLimitBytes)) : 0, now);
         if (useless != null) {
             // The segment is deleted only after the pending reads, and after its summary is written.
             context.reading().afterAll(() -> files.chores().runInOrder(() -> segments.discard(useless)));
@@ -90,6 +87,15 @@ final class StoreMaintenance {
         check(now);
         files.check(CHECK_MILLIS, isLowOnDisk());
         noteAlarm();
+    }
+
+    private void writeSummaries(MessageSegments segments) {
+        Segment sealed = segments.segments().nextSealed();
+        while (sealed != null) {
+            Segment segment = sealed;
+            context.files().chores().run(() -> segments.writeSummary(segment));
+            sealed = segments.segments().nextSealed();
+        }
     }
 
     private void tellOfDamage() {

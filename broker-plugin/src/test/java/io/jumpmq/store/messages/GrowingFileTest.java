@@ -24,7 +24,7 @@ class GrowingFileTest {
     private GrowingFile file = growing(disk.create("log", 4, US_ASCII.encode("head")));
 
     GrowingFileTest() throws IOException {
-        reserve.allocate();
+        reserve.allocate(1);
         disk.room(0);
     }
 
@@ -76,7 +76,7 @@ class GrowingFileTest {
 
         assertThat(file.isGrowing()).isFalse();
         assertThat(disk.content("log")).asString(US_ASCII).hasSize(SIZE).startsWith("head");
-        assertThat(reserve.exists()).isEqualTo(room > 0);
+        assertThat(reserve.files()).isEqualTo(room > 0 ? 1 : 0);
     }
 
     @Test
@@ -84,7 +84,7 @@ class GrowingFileTest {
         disk.plan(Call.FLUSH, 0, Fault.ERROR, false);
 
         assertThatThrownBy(this::append).isInstanceOf(IOException.class);
-        assertThat(reserve.exists()).isTrue();
+        assertThat(reserve.files()).isOne();
     }
 
     @Test

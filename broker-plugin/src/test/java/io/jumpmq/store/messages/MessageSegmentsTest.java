@@ -147,7 +147,7 @@ public class MessageSegmentsTest {
                     }
                 }
                 case 7 -> {
-                    Segment useless = log.compact(0);
+                    Segment useless = log.compact(0, 0);
                     if (useless != null) {
                         log.discard(useless);
                     }
@@ -187,7 +187,7 @@ public class MessageSegmentsTest {
             }
 
             @Override
-            public void giveBack(String name) throws IOException {
+            public void giveBack(String name, long size) throws IOException {
                 disk.delete(name);
             }
         };
@@ -215,7 +215,7 @@ public class MessageSegmentsTest {
             }
 
             @Override
-            public void giveBack(String name) throws IOException {
+            public void giveBack(String name, long size) throws IOException {
                 disk.delete(name);
             }
         };
@@ -455,7 +455,7 @@ public class MessageSegmentsTest {
                 Commit commit = Objects.requireNonNull(log.write());
                 commit.flush();
                 log.flushed(commit);
-                Segment useless = log.compact(0);
+                Segment useless = log.compact(0, 0);
                 if (useless != null) {
                     log.discard(useless);
                 }
@@ -506,9 +506,9 @@ public class MessageSegmentsTest {
 
         log.append(1, new Stored(0, message("noted"), Long.MAX_VALUE, 0, null));
 
-        assertThat(log.compact(0)).isNull();
+        assertThat(log.compact(0, 0)).isNull();
         flushAll(log);
-        assertThat(log.compact(0)).isNotNull();
+        assertThat(log.compact(0, 0)).isNotNull();
     }
 
     @Test
@@ -650,7 +650,7 @@ public class MessageSegmentsTest {
             }
 
             @Override
-            public void giveBack(String name) throws IOException {
+            public void giveBack(String name, long size) throws IOException {
                 disk.delete(name);
             }
         };
@@ -699,7 +699,7 @@ public class MessageSegmentsTest {
 
     private static void compact(MessageSegments log) throws IOException {
         for (int i = 0; i < 100; i++) {
-            Segment useless = log.compact(0);
+            Segment useless = log.compact(0, 0);
             if (useless != null) {
                 log.discard(useless);
             }

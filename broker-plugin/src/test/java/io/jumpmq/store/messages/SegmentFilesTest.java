@@ -51,7 +51,7 @@ class SegmentFilesTest {
                     @Override
                     public void close() throws IOException {
                         super.close();
-                        if (!name.equals(Reserve.NAME)) {
+                        if (!Reserve.NAMES.contains(name)) {
                             closed.add(name);
                         }
                     }
@@ -167,7 +167,7 @@ class SegmentFilesTest {
 
     @Test
     void aDiscardedFileIsKeptForReuseForTenSecondsAfterTheLastFileWasTaken() throws IOException {
-        files.giveBack(Segment.name(1));
+        files.giveBack(Segment.name(1), SIZE);
         checkAfter(Duration.ofSeconds(10));
         assertThat(disk.list()).containsExactly(Segment.name(1));
 
@@ -178,7 +178,7 @@ class SegmentFilesTest {
     @Test
     void aDiscardedFileMakesSpaceForTheNextOne() throws IOException {
         disk.room(0);
-        files.giveBack(Segment.name(1));
+        files.giveBack(Segment.name(1), SIZE);
         start();
 
         assertThat(disk.list()).containsExactly(Segment.name(2));
@@ -275,14 +275,37 @@ class SegmentFilesTest {
         start();
         disk.room(0);
         checkAfter(Duration.ZERO);
-        assertThat(files.available()).as("the reserve, for the next file").isEqualTo(1);
+        assertThat(files.spareBytes() / SIZE)
+                .as("the reserve, for the next file")
+                .isEqualTo(1);
 
         Disk.File growing = files.take(2, SIZE);
-        assertThat(files.available()).as("while a file grows").isZero();
+        assertThat(files.spareBytes() / SIZE).as("while a file grows").isZero();
 
         disk.room(SIZE - Segment.HEAD_BYTES);
         growing.write(ByteBuffer.allocate(SIZE - Segment.HEAD_BYTES), Segment.HEAD_BYTES);
-        assertThat(files.available()).as("once that is full").isEqualTo(1);
+        assertThat(files.spareBytes() / SIZE).as("once that is full").isEqualTo(1);
+    }
+
+    @Test
+    void aDiscardedFileCountsAsSpareSpace() throws IOException {
+        disk.room(100);
+        files.giveBack(Segment.name(1), SIZE);
+
+        assertThat(files.spareBytes()).isEqualTo(SIZE + 100);
+    }
+
+    @Test
+    void aLargerFileCannotBePreparedInTheSpaceOfThePreparedOne() {
+        disk.room(3 * SIZE);
+        start();
+        assertThat(files.canPrepare(2 * SIZE)).isTrue();
+        assertThat(files.canPrepare(2 * SIZE + 1)).isFalse();
+
+        disk.room(0);
+        assertThat(files.isReady(SIZE)).isTrue();
+        assertThat(files.canPrepare(SIZE)).isTrue();
+        assertThat(files.canPrepare(SIZE + 1)).isFalse();
     }
 
     @Test
@@ -301,23 +324,23 @@ class SegmentFilesTest {
         disk.room(3 * SIZE);
 
         assertAvailableThroughoutPreparation(4);
-        assertThat(disk.list()).doesNotContain(Reserve.NAME);
+        assertThat(disk.list()).doesNotContainAnyElementsOf(Reserve.NAMES);
     }
 
     private void assertAvailableThroughoutPreparation(long expected) {
-        List<Long> counts = new ArrayList<>(List.of(files.available()));
+        List<Long> counts = new ArrayList<>(List.of(files.spareBytes() / SIZE));
         afterCreation = () -> {
             files.measure();
-            counts.add(files.available());
+            counts.add(files.spareBytes() / SIZE);
         };
         chores.runAll();
-        counts.add(files.available());
+        counts.add(files.spareBytes() / SIZE);
 
         assertThat(counts).as("before, during and after").containsExactly(expected, expected, expected);
     }
 
     @Test
-    void aFileThatMovesIntoTheReserveKeepsItsBytesAndReplacesThePreparedOne() throws IOException {
+    void aFileThatMovesIntoTheReserveKeepsItsBytesAndLeavesTheNextOneItsOwnReserve() throws IOException {
         start();
         Disk.File growing = files.take(2, SIZE);
         chores.runAll();
@@ -328,11 +351,12 @@ class SegmentFilesTest {
 
         assertThat(disk.flushed().content(Segment.name(2))).endsWith(1);
         assertThat(disk.content(Segment.name(2))).hasSize(SIZE).containsSequence(1, 2, 0);
-        assertThat(closed).containsExactlyInAnyOrder(Segment.name(2), Segment.name(3));
-        assertThat(disk.list()).containsExactly(Segment.name(1), Segment.name(2));
-        chores.runAll();
-        assertThat(files.isLowOnDisk(0)).as("the alarm").isTrue();
+        assertThat(closed).containsExactly(Segment.name(2));
         assertThat(((GrowingFile) growing).isGrowing()).isFalse();
+        assertThat(files.spareBytes()).isEqualTo(SIZE + disk.usableBytes());
+
+        files.take(3, SIZE).write(ByteBuffer.allocate(SIZE - Segment.HEAD_BYTES), Segment.HEAD_BYTES);
+        assertThat(disk.list()).containsExactly(Segment.name(1), Segment.name(2), Segment.name(3));
     }
 
     @Test
@@ -341,7 +365,7 @@ class SegmentFilesTest {
         Disk.File growing = files.take(2, SIZE);
         disk.room(0);
 
-        try (Disk.File reserve = disk.open(Reserve.NAME)) {
+        try (Disk.File reserve = disk.open(Reserve.NAMES.get(0))) {
             assertThatThrownBy(() -> growing.write(ByteBuffer.allocate(1), Segment.HEAD_BYTES))
                     .hasMessage("messages/" + reserve.name() + " is missing or in use");
         }
@@ -388,7 +412,7 @@ class SegmentFilesTest {
 
     @Test
     void aFileThatWasGivenBackIsReusedOnlyOnce() throws IOException {
-        files.giveBack(Segment.name(1));
+        files.giveBack(Segment.name(1), SIZE);
 
         files.take(2, SIZE);
         files.take(3, SIZE);

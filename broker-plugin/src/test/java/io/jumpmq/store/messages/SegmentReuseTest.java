@@ -43,7 +43,7 @@ class SegmentReuseTest {
         try (Disk.File first = files.take(1, content.length)) {
             first.write(ByteBuffer.wrap(content), 0);
         }
-        files.giveBack(FIRST);
+        files.giveBack(FIRST, content.length);
     }
 
     @AfterEach
@@ -116,7 +116,7 @@ class SegmentReuseTest {
     @Test
     void onlyTheNewestDiscardedFileIsKeptAndAStopDeletesIt() throws IOException {
         disk.create(Segment.name(2), SIZE, Segment.head(2)).close();
-        files.giveBack(Segment.name(2));
+        files.giveBack(Segment.name(2), SIZE);
         assertThat(disk.list()).containsExactly(Segment.name(2));
 
         files.close();

@@ -36,7 +36,7 @@ public final class SuppliedLog {
             commit.flush();
             log.flushed(commit);
         }
-        Segment obsolete = log.compact(0);
+        Segment obsolete = log.compact(0, 0);
         if (obsolete != null) {
             log.discard(obsolete);
         }

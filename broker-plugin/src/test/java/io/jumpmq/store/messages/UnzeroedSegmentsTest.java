@@ -247,7 +247,7 @@ class UnzeroedSegmentsTest {
             story.confirm();
         }
 
-        assertThat(story.disk.list()).doesNotContain(Reserve.NAME);
+        assertThat(story.disk.list()).doesNotContainAnyElementsOf(Reserve.NAMES);
         assertThat(story.disk.usableBytes()).isLessThan(SEGMENT);
         story.assertConfirmedAreOn(story.disk.flushed(), "on a full disk");
     }
@@ -283,7 +283,7 @@ class UnzeroedSegmentsTest {
                 }
             }
             story.confirm();
-            assertThat(story.supplied.files.isLowOnDisk(0))
+            assertThat(story.supplied.files.isLowOnDisk(0) || story.log.isShortOfRoom())
                     .as("the alarm, seed %d", seed)
                     .isTrue();
             assertThat(read(story.log).keySet()).as("seed %d", seed).isEqualTo(story.bodies.keySet());
@@ -311,7 +311,9 @@ class UnzeroedSegmentsTest {
             try {
                 story.publish(100_000);
                 story.confirm();
-                assertThat(story.disk.list()).doesNotContain(Reserve.NAME);
+                assertThat(story.disk.list())
+                        .filteredOn(Reserve.NAMES::contains)
+                        .hasSize(1);
                 hasFailed = false;
             } catch (IOException e) {
                 assertThat(e).hasMessageContaining("simulated");

@@ -128,7 +128,7 @@ class StoreDamageTest {
             }
             if (random.nextInt(8) == 0) {
                 flush();
-                Segment useless = log.compact(0);
+                Segment useless = log.compact(0, 0);
                 if (useless != null) {
                     log.discard(useless);
                 }
@@ -212,7 +212,7 @@ class StoreDamageTest {
                 log.append(1, new Stored(20_000L + i, message("y".repeat(2000)), Long.MAX_VALUE, 0, null));
                 log.delete(1, 20_000L + i);
                 Life.flush(log);
-                Segment useless = log.compact(0);
+                Segment useless = log.compact(0, 0);
                 if (useless != null) {
                     log.discard(useless);
                 }

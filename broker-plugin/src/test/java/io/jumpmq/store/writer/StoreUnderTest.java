@@ -34,6 +34,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -127,9 +128,11 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
         calls.clear();
     }
 
-    /** Kills a store that has the default settings, and opens its messages again. */
-    StoreUnderTest restart() throws IOException {
-        return new StoreUnderTest(disk.kill(), Duration.ZERO, SEGMENT, Parking.REAL);
+    /** Cuts the power of a store that has the default settings, and opens its messages with the same free space. */
+    StoreUnderTest restart(SplittableRandom random) throws IOException {
+        SimulatedDisk after = disk.crash(random);
+        after.room(disk.usableBytes());
+        return new StoreUnderTest(after, Duration.ZERO, SEGMENT, Parking.REAL);
     }
 
     private Disk observe(Disk observed) {
@@ -282,12 +285,28 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
     /** Runs all threads for a fifth of a second, which is longer than the writer delays any record. */
     void settle() throws IOException {
         for (int i = 0; i < 20; i++) {
-            write();
-            reads.runAll();
-            flush();
-            chores.runAll();
-            advance(Duration.ofMillis(10));
+            step();
         }
+    }
+
+    /** Runs each thread once. */
+    void step() throws IOException {
+        write();
+        reads.runAll();
+        flush();
+        chores.runAll();
+        advance(Duration.ofMillis(10));
+    }
+
+    void runSeconds(int seconds) throws IOException {
+        for (int i = 0; i < seconds; i++) {
+            advance(Duration.ofMillis(800));
+            settle();
+        }
+    }
+
+    boolean isAlarmOn() {
+        return messages.figures().lowOnDisk();
     }
 
     /** The bytes that count towards the limit above which publishers are blocked. */
