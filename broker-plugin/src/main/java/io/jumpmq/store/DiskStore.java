@@ -241,7 +241,12 @@ public final class DiskStore {
 
     /** Opens the Raft log. Call this at most once, after {@link #start}. */
     public DiskRaftStore.Opened openRaftStore(RaftStoreSerializer serializer) throws IOException {
-        return raft.open(incarnation.node(), serializer, context.journal().step());
+        DiskRaftStore.Opened opened =
+                raft.open(incarnation.node(), serializer, context.journal().step());
+        if (!found.consensus().isNew()) {
+            context.files().start();
+        }
+        return opened;
     }
 
     /** Writes a snapshot of this catalog, deletes the messages of deleted queues, and starts the store's threads. */
@@ -266,7 +271,9 @@ public final class DiskStore {
             begun.flush();
             segments.flushed(begun);
         }
-        context.files().start();
+        if (found.consensus().isNew()) { // Otherwise the Raft log gets its space first, because a start depends on it.
+            context.files().start();
+        }
     }
 
     private void failed(Throwable cause) {
