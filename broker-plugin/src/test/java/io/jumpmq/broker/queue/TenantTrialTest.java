@@ -91,6 +91,18 @@ class TenantTrialTest {
     }
 
     @Test
+    void anIdleConsumerTakesTheTrialThatWaitsForABusyOne() {
+        awaitBusyConsumer();
+        test.consume("idle", 0);
+        test.publish(ScriptedQueue.names("a/more", 20));
+        test.heldBy("idle").forEach(test::ack);
+
+        test.pass(2_000);
+
+        assertThat(test.heldBy("idle")).singleElement().asString().startsWith("a/");
+    }
+
+    @Test
     void itIsServedAsUsualIfTheConsumerSettlesNothingForFiveSeconds() {
         awaitBusyConsumer();
 

@@ -96,10 +96,12 @@ public final class Suspects {
         boolean isTried = ofTenant > 0 || trial.isOf(suspect) || (suspect != null && needsTrial(suspect, nowMillis));
         if (!isTried || consumer.noAck()) {
             return Admission.DELIVER;
-        } else if (!trial.isOf(suspect) && !trial.isFree(nowMillis)) {
-            return Admission.SET_ASIDE;
         }
         boolean isIdle = consumer.unacknowledged() == 0;
+        boolean isAwaited = trial.isOf(suspect) || (isIdle && trial.isDrainingFor(tenants.tenantOf(entry)));
+        if (!isAwaited && !trial.isFree(nowMillis)) {
+            return Admission.SET_ASIDE;
+        }
         long limitMillis = Suspect.limitMillis(Math.max(suspect == null ? 0 : suspect.departures, ofTenant));
         if (suspect == null || (ofTenant > 0 && !isIdle)) {
             suspect = new Suspect(); // A tenant's trial is for whichever message comes first once the consumer is idle.

@@ -78,6 +78,14 @@ final class Trial {
         return state == State.IDLE || (state == State.READY && tenant != null && tenant.restraint(nowMillis) != null);
     }
 
+    /** Whether this tenant's trial waits for an idle consumer. Any consumer will do. */
+    boolean isDrainingFor(@Nullable Tenant tenant) {
+        return state == State.DRAINING
+                && subject != null
+                && subject.isForTenant
+                && Objects.equals(tenant, subject.tenant);
+    }
+
     long timeoutAtMillis() {
         return timeoutAtMillis;
     }
@@ -140,10 +148,7 @@ final class Trial {
 
     /** A tenant is no longer suspected, so no consumer needs to become idle for it. */
     void acquitted(@Nullable Tenant tenant) {
-        if (state == State.DRAINING
-                && subject != null
-                && subject.isForTenant
-                && Objects.equals(tenant, subject.tenant)) {
+        if (isDrainingFor(tenant)) {
             end();
         }
     }
