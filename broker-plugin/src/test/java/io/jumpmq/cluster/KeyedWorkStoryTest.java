@@ -88,6 +88,7 @@ class KeyedWorkStoryTest {
             "deployments",
             "crashes",
             "hung loops",
+            "full disks",
             "nodes dead for good",
             "OUTAGE beside a dead node",
             "HANG beside a dead node",

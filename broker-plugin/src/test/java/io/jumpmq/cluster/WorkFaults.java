@@ -63,11 +63,14 @@ final class WorkFaults {
         }
     }
 
-    /** With half of these stalls, the node's clock is set too. */
+    /** With half of these stalls, the node's clock is set too. With a third, another program fills the disk. */
     private void stallDisk(ClusteredNode node, int millis) {
         node.broker().stallDisk(millis);
         if (millis % 2 == 0) {
             nodes.missetClock(node, 1_000 + 10L * millis);
+        }
+        if (millis % 3 == 0) {
+            cluster.faults.fillDisk(node);
         }
     }
 

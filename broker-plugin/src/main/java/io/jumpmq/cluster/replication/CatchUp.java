@@ -124,6 +124,11 @@ final class CatchUp {
         return follower.isAwaited() || leadership.needsFollowers();
     }
 
+    /** Whether the queue cannot do without this follower, which lacks no more than may be in flight when an alarm begins. */
+    boolean continuesDuringAlarm(TransferLimits limits) {
+        return bytesLeft <= limits.laneBytes() && (follower.isAwaited() || leadership.needsFullFollowers());
+    }
+
     long bytesLeft() {
         return Math.max(0, bytesLeft);
     }

@@ -32,12 +32,23 @@ final class CatchUpQueue {
 
     /** Queues a replica's next read. It goes first if confirms wait for that replica. */
     void add(CatchUp catchUp) {
-        if (catchUp.isUrgent()) {
+        if (catchUp.isUrgent() && !waitsForDisk(catchUp)) {
             waiting.addFirst(catchUp);
         } else {
             waiting.addLast(catchUp);
         }
         shared.loop.send(shared.loop, CatchUpQueue::advance, this);
+    }
+
+    /** Lets a waiting catch-up pass those that wait for the follower's disk, unless it has to wait too. */
+    void review(CatchUp catchUp) {
+        if (!waitsForDisk(catchUp) && waiting.remove(catchUp)) {
+            add(catchUp);
+        }
+    }
+
+    private boolean waitsForDisk(CatchUp catchUp) {
+        return lane.isFull() && !catchUp.continuesDuringAlarm(shared.limits);
     }
 
     void flushed(long offset) {
@@ -50,7 +61,7 @@ final class CatchUpQueue {
     void advance() {
         while (!waiting.isEmpty() && reads < MAX_READS && inFlightBytes < shared.limits.catchUpBytes()) {
             CatchUp next = waiting.element();
-            if (!next.isOver() && (!lane.hasRoom() || (!next.isUrgent() && mustPause()))) {
+            if (!next.isOver() && (waitsForDisk(next) || !lane.isBelowLimit() || (!next.isUrgent() && mustPause()))) {
                 return;
             }
             waiting.remove();

@@ -208,6 +208,14 @@ final class FollowerSession {
         return catchUp == which;
     }
 
+    /** Continues a catch-up that the follower's disk alarm has stopped, if the queue needs it now. */
+    void reviewCatchUp() {
+        CatchUp current = catchUp;
+        if (current != null && lane.isFull()) {
+            lane.catchUp().review(current);
+        }
+    }
+
     void caughtUp() {
         catchUp = null;
         state = ReplicationStatus.State.FOLLOWING;

@@ -92,6 +92,7 @@ final class InSyncPolicy {
 
     void review(ReplicaSet set) {
         int healthy = healthy(set);
+        boolean needsFullFollowers = needsFullFollowers(set);
         long majorityMark = majorityMark(set);
         if (!set.candidates().isEmpty() && 1 + count(set, FollowerSession::isFollowing) >= set.minimum()) {
             leadership
@@ -99,10 +100,17 @@ final class InSyncPolicy {
                     .propose(set, Kind.REMOVE_IN_SYNC, set.candidates().get(0).node());
         }
         for (FollowerSession follower : leadership.sessions()) {
-            boolean fails = follower.trail(majorityMark) >= SLOW_MILLIS || isGone(follower);
+            follower.reviewCatchUp();
+            boolean isDown = follower.lane().isDown();
+            boolean isUnusable = needsFullFollowers ? isDown : isGone(follower);
+            boolean fails = follower.trail(majorityMark) >= SLOW_MILLIS || isUnusable;
+            boolean isDispensable = healthy >= set.minimum() || (isDown && !needsFullFollowers);
             if (!set.inSync().contains(follower.node())) {
                 reviewOutOfSync(set, follower, follower.isFollowing() && !fails, healthy < set.minimum());
-            } else if (fails && !isHealthy(follower) && healthy >= set.minimum()) {
+                if (follower.isFollowing() && !isUnusable) {
+                    leadership.reviewSoon();
+                }
+            } else if (fails && !isHealthy(follower) && isDispensable) {
                 // Remove the follower, since enough replicas stay in sync without it (rule 5). Confirms keep waiting
                 // for it until the catalog has removed it (rule 4).
                 removedAsSlow = isGone(follower) || !follower.isFollowing() ? removedAsSlow : follower.node();
@@ -134,9 +142,6 @@ final class InSyncPolicy {
                             Long.MAX_VALUE,
                             () -> proposed.remove(follower.node()));
         }
-        if (follower.isFollowing() && !isGone(follower)) {
-            leadership.reviewSoon();
-        }
     }
 
     private boolean isOnProbation(FollowerSession follower, boolean keepsUp) {
@@ -158,6 +163,14 @@ final class InSyncPolicy {
     /** How many replicas in sync, including the leader, are connected, have disk space and keep up. */
     int healthy(ReplicaSet set) {
         return 1 + count(set, this::isHealthy);
+    }
+
+    /**
+     * Whether too few replicas in sync answer, so that one with a disk alarm must join them. It cannot take publishes, but
+     * consumers need a majority too, and only they can end the alarm.
+     */
+    boolean needsFullFollowers(ReplicaSet set) {
+        return 1 + count(set, follower -> !follower.lane().isDown() && !isOverdue(follower)) < set.minimum();
     }
 
     private boolean isHealthy(FollowerSession follower) {

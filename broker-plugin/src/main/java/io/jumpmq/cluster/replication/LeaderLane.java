@@ -140,7 +140,12 @@ final class LeaderLane implements LaneHandler {
      * whose confirms wait for this follower are sent.
      */
     boolean hasRoom() {
-        return !isFull && sent - flushed < shared.limits.laneBytes();
+        return !isFull && isBelowLimit();
+    }
+
+    /** Whether the lane is below its limit of unflushed bytes. */
+    boolean isBelowLimit() {
+        return sent - flushed < shared.limits.laneBytes();
     }
 
     boolean isBacklogged() {

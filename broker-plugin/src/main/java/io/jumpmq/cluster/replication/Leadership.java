@@ -235,6 +235,11 @@ final class Leadership {
         return set != null && parts().inSync.healthy(set) < set.minimum();
     }
 
+    /** See {@link InSyncPolicy#needsFullFollowers}. */
+    boolean needsFullFollowers() {
+        return set != null && parts().inSync.needsFullFollowers(set);
+    }
+
     /** The disk alarm of a follower that confirms wait for, or empty. Any thread may call it. */
     String alarm() {
         return alarm;

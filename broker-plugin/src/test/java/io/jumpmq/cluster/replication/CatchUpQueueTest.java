@@ -86,4 +86,15 @@ class CatchUpQueueTest extends ThreeReplicas {
         // The four reads have used up the rate, so the fifth waits.
         assertThat(followers).map(follower -> follower.flushed().size()).containsExactly(1, 1, 1, 1, 0);
     }
+
+    @Test
+    void duringADiskAlarmASmallCatchUpThatAQueueNeedsPassesTheOthers() {
+        raiseDiskAlarms(b);
+        addQueue("not needed");
+        addQueue("small", 2, "1", "2", "3", "4", "5");
+        addQueue("large", 2, "x".repeat(LIMITS.laneBytes() + 1));
+        pass(1_000);
+
+        assertThat(followers).extracting(follower -> follower.flushed().size()).containsExactly(0, 5, 0);
+    }
 }

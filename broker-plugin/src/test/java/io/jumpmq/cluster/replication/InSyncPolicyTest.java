@@ -7,6 +7,8 @@ import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.queue.stored.Progress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** When a leader asks the catalog to remove a follower from the in-sync set, and when to add it again. */
 class InSyncPolicyTest extends ThreeReplicas {
@@ -193,6 +195,35 @@ class InSyncPolicyTest extends ThreeReplicas {
 
         b.disks.fillMessageDisk(false);
         millisUntil(grant::isDone);
+    }
+
+    @Test
+    void aFollowerThatIsDownIsRemovedAlthoughTheOtherOneHasADiskAlarm() {
+        raiseDiskAlarms(b, c);
+        adopt(next().withInSync(a, b, c), a, b, c);
+        assertThat(a.decided().inSync()).hasSize(3);
+
+        links.leave(3);
+        millisUntil(() -> !isInSync(c));
+        assertThat(isInSync(b)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "16384, true", "16385, false"})
+    void aFollowerWithADiskAlarmRejoinsIfTheMajorityNeedsItAndItLacksLittle(int lackingBytes, boolean rejoins) {
+        raiseDiskAlarms(c);
+        adopt(a.decided(), a, b, c);
+        if (lackingBytes > 0) {
+            a.publish("x".repeat(lackingBytes));
+        }
+        pass(1_000);
+        assertThat(isInSync(c)).isFalse();
+        assertThat(c.flushed()).isEmpty();
+
+        links.leave(2);
+        pass(1_000);
+
+        assertThat(isInSync(c)).isEqualTo(rejoins);
     }
 
     @Test

@@ -132,6 +132,15 @@ abstract class ThreeReplicas {
         });
     }
 
+    /** Unlike {@link #fillDisks}, this leaves space for records. */
+    void raiseDiskAlarms(ReplicaUnderTest... replicas) {
+        for (ReplicaUnderTest one : replicas) {
+            one.store.messages().limitDisk(Long.MAX_VALUE);
+            millisUntil(one.shared::isDiskFull);
+        }
+        pass(100);
+    }
+
     /** Lets time pass in steps of 100 ms until the condition holds, and returns how much has passed. */
     long millisUntil(BooleanSupplier condition) {
         long millis = 0;
