@@ -9,12 +9,14 @@ import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.Seeds;
 import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Segment;
+import io.jumpmq.store.messages.SegmentSummary;
 import io.jumpmq.store.writer.StoreUnderTest.Log;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,6 +27,7 @@ class FloodedDiskTest {
     private static final int MESSAGE = 1_500;
 
     @Test
+    @Tag("slow")
     void aPurgeUnblocksPublishersHoweverTheDiskHasBecomeFull() {
         Seeds.from(1, 300)
                 .run(
@@ -133,6 +136,21 @@ class FloodedDiskTest {
         store.disk.room(store.disk.usableBytes() + SEGMENT / 2);
         store.runSeconds(10);
         assertThat(store.isAlarmOn()).isFalse();
+    }
+
+    @Test
+    void aSummaryWaitsWhileCompactionNeedsTheSpace() throws IOException {
+        StoreUnderTest before = new StoreUnderTest();
+        before.disk.room(3 * SEGMENT + SEGMENT / 4);
+        flood(before, before.open(1), 0, 1);
+        String summary = SegmentSummary.name(newestSegment(before));
+        StoreUnderTest store = before.restart(new SplittableRandom(1));
+        store.runSeconds(2);
+        assertThat(store.disk.list()).doesNotContain(summary);
+
+        store.disk.room(StoreUnderTest.PLENTY);
+        store.runSeconds(2);
+        assertThat(store.disk.list()).contains(summary);
     }
 
     /** An elastic queue must store a record before it delivers with assignment headers. */
