@@ -24,7 +24,8 @@ record Promise(Set<Outcome> outcomes, Set<String> lost, long tail, boolean catal
         SET_ASIDE
     }
 
-    private static final Set<String> DISPENSABLE = Set.of("lock", "secret", "reserve", "reserve.2");
+    private static final Set<String> DISPENSABLE =
+            Set.of("lock", "secret", "reserve", "reserve.2", "reserve.compaction");
     private static final String SUMMARY = ".log.sum";
     private static final String SEGMENT = ".log";
 

@@ -14,6 +14,7 @@ import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -201,6 +202,7 @@ class ElasticLogTest {
 
         replica.disk.duringCalls(() -> {});
         replica.disk.room(UNLIMITED);
+        replica.store.pass(Duration.ofSeconds(2)); // The store measures the free space once a second.
         replica.settle();
         restart(1);
         assertThat(table()).isEqualTo(large);

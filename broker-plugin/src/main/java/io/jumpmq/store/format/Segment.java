@@ -72,6 +72,11 @@ public final class Segment {
         return end;
     }
 
+    /** The space behind the last record. */
+    public long unusedBytes() {
+        return capacity - end;
+    }
+
     /** The size of the records whose messages are still in a queue. */
     public long liveBytes() {
         return liveBytes;

@@ -77,7 +77,7 @@ public final class AssignmentTables {
             long queue = queues.next();
             byte[] table = Objects.requireNonNull(tables.get(queue));
             int size = recordSize(table);
-            if (!writer.hasRoom(size) || !writer.noteLeavesRoom(size)) {
+            if (!writer.hasRoomForTable(size)) {
                 return;
             }
             writer.beginMessage(size).put(Records.TABLE).putLong(queue).put(table);

@@ -19,8 +19,14 @@ import org.jspecify.annotations.Nullable;
 final class Compaction {
     private static final int CARRY_BYTES = 1 << 20;
 
-    /** On a full disk, compaction may copy this many live bytes for each byte that it frees. */
+    /** On a full disk, compaction prefers to wait until it copies at most this many live bytes for each byte that it frees. */
     private static final int MAX_COPIES = 16;
+
+    /** It stops waiting for that once as much is deleted as consumers would delete in this time. */
+    private static final int MAX_GATHER_SECONDS = 600;
+
+    /** A segment's header, or the records that one step of copying adds, take less than this. No copy frees them. */
+    private static final int OVERHEAD_BYTES = 128;
 
     /** On a full disk, compaction does not run for less than this fraction (1/n) of a segment. */
     private static final int MIN_GAIN_SHARE = 4;
@@ -28,10 +34,15 @@ final class Compaction {
     /** On a full disk, compaction leaves its work to consumers that would do it within this time. */
     private static final int MAX_WAIT_SECONDS = 30;
 
-    private final DrainRate drain = new DrainRate();
+    private final DrainRate oldestDrain = new DrainRate(2);
+
+    /** Its window is long, so that a consumer counts while it works on a job. */
+    private final DrainRate logDrain = new DrainRate(15);
+
     private final SegmentTable segments;
     private final MessageIndex index;
     private final SegmentWriter writer;
+    private final CompactionRoom room;
     private final FlushProgress progress;
     private final long segmentBytes;
 
@@ -60,11 +71,13 @@ final class Compaction {
             SegmentTable segments,
             MessageIndex index,
             SegmentWriter writer,
+            CompactionRoom room,
             FlushProgress progress,
             long segmentBytes) {
         this.segments = segments;
         this.index = index;
         this.writer = writer;
+        this.room = room;
         this.progress = progress;
         this.segmentBytes = segmentBytes;
     }
@@ -77,7 +90,8 @@ final class Compaction {
     @Nullable Segment run(long missingBytes, long nowNanos) throws IOException {
         Segment oldest = segments.oldest();
         hasProgressed = false;
-        drain.measure(oldest, nowNanos);
+        oldestDrain.measure(oldest.liveBytes(), nowNanos);
+        logDrain.measure(index.liveBytes(), nowNanos);
         if (oldest == writer.active()) {
             return null;
         }
@@ -89,7 +103,7 @@ final class Compaction {
             long before = oldest.liveBytes();
             carry(oldest);
             hasProgressed = oldest.liveBytes() < before;
-            drain.skip(oldest);
+            oldestDrain.skip(oldest.liveBytes());
         } else if (segments.diskBytes() <= 2 * rewritten) {
             return null; // Copying the assignment tables and replica progress would free nothing.
         }
@@ -100,6 +114,11 @@ final class Compaction {
         segments.remove(oldest);
         hasProgressed = true;
         return oldest;
+    }
+
+    /** Notes that a purge or the deletion of a queue has lowered the live bytes. Unlike consumers, it will not continue. */
+    void purged() {
+        logDrain.skip(index.liveBytes());
     }
 
     /** Whether the last {@link #run} has copied records, or has removed a segment. */
@@ -113,14 +132,20 @@ final class Compaction {
     }
 
     private boolean helpsDuringAlarm(long liveBytes, long missingBytes) {
-        long deletedBytes = segments.all().stream().mapToLong(Segment::end).sum() - liveBytes;
+        long overheadBytes = segments.count() * (2 + segmentBytes / CARRY_BYTES) * OVERHEAD_BYTES;
+        long deletedBytes = segments.all().stream().mapToLong(Segment::end).sum() - liveBytes - overheadBytes;
         if (deletedBytes < segmentBytes / MIN_GAIN_SHARE || consumersFreeAsMuchSoon(deletedBytes)) {
             return false;
         }
         // Space is freed in whole files, so a segment less than the missing space may suffice. Once copies have begun,
         // they take free space themselves for a while.
         boolean mayEndAlarm = isEndingAlarm || deletedBytes >= missingBytes - segmentBytes;
-        return (mayEndAlarm && deletedBytes >= liveBytes / MAX_COPIES) || writer.isHoldingNotes();
+        return (mayEndAlarm && isEnoughDeleted(deletedBytes, liveBytes)) || room.isHoldingNotes(writer.active());
+    }
+
+    /** While consumers delete more, waiting lets one pass of copies free more. Without them, it would only block publishers. */
+    private boolean isEnoughDeleted(long deletedBytes, long liveBytes) {
+        return deletedBytes >= Math.min(liveBytes / MAX_COPIES, logDrain.bytesPerSecond() * MAX_GATHER_SECONDS);
     }
 
     /**
@@ -130,7 +155,7 @@ final class Compaction {
     private boolean consumersFreeAsMuchSoon(long deletedBytes) {
         Segment oldest = segments.oldest();
         long deletedElsewhere = deletedBytes - (oldest.end() - oldest.liveBytes());
-        return drain.bytesPerSecond() * MAX_WAIT_SECONDS >= oldest.liveBytes() + Math.max(0, deletedElsewhere);
+        return oldestDrain.bytesPerSecond() * MAX_WAIT_SECONDS >= oldest.liveBytes() + Math.max(0, deletedElsewhere);
     }
 
     /**
@@ -157,7 +182,7 @@ final class Compaction {
     private void carry(Segment oldest) throws IOException {
         Segment into = writer.active();
         // A copy that cannot be finished would free nothing, and take the space that the next start needs.
-        if (unreadable == into.number || !writer.hasSpaceForCopies(oldest.liveBytes())) {
+        if (unreadable == into.number || !room.takesCopies(into, oldest.liveBytes())) {
             return;
         }
         SegmentScan scan = carrying;
@@ -203,7 +228,7 @@ final class Compaction {
             return true;
         }
         int size = scan.size();
-        if (!writer.makeRoomForCopy(size)) {
+        if (!writer.makeRoomForCopy(size, isEndingAlarm)) {
             return false;
         }
         int bodyBytes = known.bodyBytes(position);
@@ -268,7 +293,7 @@ final class Compaction {
         }
         int bucket = known.bucket(position);
         int size = Records.damagedSize(raw.length, bucket);
-        if (!writer.makeRoomForCopy(size)) {
+        if (!writer.makeRoomForCopy(size, isEndingAlarm)) {
             return false;
         }
         DamagedMessage message = index.quarantine().get(queue, position);

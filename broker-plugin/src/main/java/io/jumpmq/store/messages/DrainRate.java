@@ -1,13 +1,10 @@
 package io.jumpmq.store.messages;
 
-import io.jumpmq.store.format.Segment;
 import java.util.concurrent.TimeUnit;
 
-/** Measures how fast the messages of the oldest segment are being deleted. */
+/** Measures how fast the messages of a segment, or of the whole log, are being deleted. */
 final class DrainRate {
-    private static final long WINDOW_SECONDS = 2;
-
-    private long segment;
+    private final int windowSeconds;
     private long liveBytes;
     private long window;
 
@@ -16,27 +13,28 @@ final class DrainRate {
 
     private long previous;
 
-    /** Counts what the segment has lost since the last call. */
-    void measure(Segment oldest, long nowNanos) {
-        long now = Math.floorDiv(nowNanos, TimeUnit.SECONDS.toNanos(WINDOW_SECONDS));
+    DrainRate(int windowSeconds) {
+        this.windowSeconds = windowSeconds;
+    }
+
+    /** Counts by how much the live bytes have fallen since the last call. */
+    void measure(long liveBytesNow, long nowNanos) {
+        long now = Math.floorDiv(nowNanos, TimeUnit.SECONDS.toNanos(windowSeconds));
         if (now != window) {
             previous = now == window + 1 ? current : 0;
             current = 0;
             window = now;
         }
-        if (oldest.number == segment) {
-            current += Math.max(0, liveBytes - oldest.liveBytes());
-        }
-        skip(oldest);
+        current += Math.max(0, liveBytes - liveBytesNow);
+        skip(liveBytesNow);
     }
 
-    /** Does not count what the segment has lost since the last call, because compaction has copied it. */
-    void skip(Segment oldest) {
-        segment = oldest.number;
-        liveBytes = oldest.liveBytes();
+    /** Does not count the fall since the last call, because no consumer has caused it. */
+    void skip(long liveBytesNow) {
+        liveBytes = liveBytesNow;
     }
 
     long bytesPerSecond() {
-        return Math.max(current, previous) / WINDOW_SECONDS;
+        return Math.max(current, previous) / windowSeconds;
     }
 }

@@ -97,10 +97,11 @@ public final class MessageSegments {
 
     private final Disk disk;
     private final Supply supply;
-    private final long segmentBytes;
+    private final SegmentSizes sizes;
     private final SegmentTable segments;
     private final MessageIndex index;
     private final PendingNotes notes;
+    private final CompactionRoom room;
 
     private SegmentWriter writer;
     private FlushProgress progress;
@@ -116,10 +117,11 @@ public final class MessageSegments {
     MessageSegments(Disk disk, Supply supply, long segmentBytes) {
         this.disk = disk;
         this.supply = supply;
-        this.segmentBytes = segmentBytes;
+        this.sizes = new SegmentSizes(segmentBytes);
         this.segments = new SegmentTable(segmentBytes);
         this.index = new MessageIndex(segments);
         this.notes = new PendingNotes(index);
+        this.room = new CompactionRoom(segments, index, supply, sizes);
     }
 
     /**
@@ -141,12 +143,11 @@ public final class MessageSegments {
      */
     public void begin(SegmentRecovery found, LongSupplier random) throws IOException {
         found.settle();
-        writer = new SegmentWriter(
-                supply, segmentBytes, segments, new CompactionRoom(segments, index), found.secret(random));
+        writer = new SegmentWriter(supply, sizes, segments, room, found.secret(random));
         segments.begin(Manifest.open(disk));
         progress = new FlushProgress(Watermark.open(disk));
         writer.begin();
-        compaction = new Compaction(segments, index, writer, progress, segmentBytes);
+        compaction = new Compaction(segments, index, writer, room, progress, sizes.usualBytes());
     }
 
     public MessageIndex index() {
@@ -178,7 +179,9 @@ public final class MessageSegments {
         }
         int size = Records.messageSize(message, ShortString.MAX_BYTES);
         boolean hasRoom = writer.hasRoom(size);
-        isKeepingRoom = hasRoom && !(message.isState() ? writer.noteLeavesRoom(size) : writer.messageLeavesRoom(size));
+        Segment active = writer.active();
+        isKeepingRoom =
+                hasRoom && !(message.isState() ? room.isLeftByNote(active, size) : room.isLeftByMessage(active, size));
         return hasRoom && !isKeepingRoom;
     }
 
@@ -240,6 +243,7 @@ public final class MessageSegments {
     public void deleteRange(long queue, long first, long last) {
         if (index.removeRange(queue, first, last)) {
             notes.addRange(queue, first, last);
+            compaction.purged();
         }
     }
 
@@ -247,6 +251,7 @@ public final class MessageSegments {
     public void deleteQueue(long queue) {
         index.removeQueue(queue);
         notes.add(queue);
+        compaction.purged();
     }
 
     /** Whether the deletion of a queue waits for the next {@link #write}, or for disk space. */
@@ -367,7 +372,12 @@ public final class MessageSegments {
 
     /** Whether so little space is left for messages that publishers must stop, so that those in flight still fit. */
     public boolean isShortOfRoom() {
-        return !writer.messageLeavesRoom((int) (segmentBytes / IN_FLIGHT_SHARE));
+        return !room.isLeftByMessage(writer.active(), (int) (sizes.usualBytes() / IN_FLIGHT_SHARE));
+    }
+
+    /** How much space compaction needs outside the log's files. */
+    public long compactionRoomBytes() {
+        return room.bytesOutside(writer.active());
     }
 
     /** See {@link Compaction#run}. */

@@ -55,6 +55,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private @Nullable Discarded discarded;
 
     private final Reserve reserve;
+    private final CompactionReserve compactionReserve;
 
     /** The file that was taken last. */
     private volatile Disk.@Nullable File taken;
@@ -72,6 +73,9 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     private long checkedNanos;
 
+    /** The prepared file for which the writing thread has last measured the free space. */
+    private @Nullable Ready measuredFor;
+
     /**
      * Creates the supply of segment files.
      *
@@ -84,6 +88,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         this.disk = disk;
         this.segmentBytes = segmentBytes;
         this.reserve = new Reserve(disk, segmentBytes);
+        this.compactionReserve = new CompactionReserve(disk, new SegmentSizes(segmentBytes).otherFilesBytes());
         this.thread = thread;
         this.chores = new Chores(thread, failure);
         this.failure = failure;
@@ -103,7 +108,10 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         taken = file;
         lastTaken = number;
         takenNanos = nanoTime.getAsLong();
-        measureAndCount();
+        if (next == null) {
+            measure();
+        }
+        count();
         if (started) {
             prepareNext(segmentBytes);
         }
@@ -131,15 +139,17 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     @Override
     public boolean isReady(long size) {
         Ready next = ready;
-        boolean fits = next != null && next.size >= size;
-        if (preparing) {
-            return fits;
-        } else if (fits) {
-            measureAndCount(); // If another program has just filled the disk, compaction needs this file.
-        } else {
-            prepareNext(size);
+        if (next == null || next.size < size) {
+            if (!preparing) {
+                prepareNext(size);
+            }
+            return false;
         }
-        return fits;
+        if (!preparing && !next.equals(measuredFor)) {
+            measuredFor = next;
+            measureAndCount(); // If another program has just filled the disk, compaction needs this file.
+        }
+        return true;
     }
 
     @Override
@@ -155,9 +165,17 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     private synchronized void measureAndCount() {
         measure();
+        count();
+    }
+
+    private void count() {
+        countedBytes = Math.min(usableBytes, UNLIMITED) + compactionReserve.bytes() + spareFileBytes();
+    }
+
+    /** The size of the allocated files that can become segments, or take a growing one. */
+    private long spareFileBytes() {
         Ready next = ready;
-        countedBytes = Math.min(usableBytes, UNLIMITED)
-                + reserve.files() * segmentBytes
+        return reserve.files() * segmentBytes
                 + (next == null || isGrowing(next.file) ? 0 : next.size)
                 + (discarded == null ? 0 : discarded.size);
     }
@@ -240,6 +258,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             discarded = new Discarded(reserve.release(), segmentBytes);
         }
         Discarded old = discarded;
+        compactionReserve.makeSpaceFor(size - (old == null ? 0 : old.size));
         if (old != null && disk.usableBytes() + old.size >= size) {
             boolean isKept = disk.recycle(old.name, name);
             discarded = null;
@@ -285,9 +304,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     /**
      * At most once per interval, starts background work: retries failed ordered chores and a failed preparation of the
-     * next file, deletes a discarded file that is not worth keeping, and measures the free space.
+     * next file, deletes a discarded file that is not worth keeping, allocates compaction's room, and measures the free space.
+     *
+     * @param roomBytes how much space compaction needs outside the log's files
      */
-    public void check(long everyMillis, boolean needsRoom) {
+    public void check(long everyMillis, boolean needsRoom, long roomBytes) {
         long now = nanoTime.getAsLong();
         if (checkedNanos == 0 || now - checkedNanos > TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
             checkedNanos = now;
@@ -295,10 +316,20 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             if (now - takenNanos > (needsRoom ? ALARM_REUSE_NANOS : REUSE_NANOS)) {
                 chores.run(this::deleteDiscarded);
             }
-            thread.execute(this::measureAndCount);
+            chores.run(() -> allocateRoom(roomBytes));
             if (noRoom && !preparing) {
                 prepareNext(segmentBytes); // Publishers are blocked, so no write will trigger a retry.
             }
+        }
+    }
+
+    private synchronized void allocateRoom(long roomBytes) throws IOException {
+        try {
+            if (ready != null || noRoom) { // Otherwise the next file is about to be prepared, and usually suffices.
+                compactionReserve.resize(roomBytes - spareFileBytes() + (isGrowing(taken) ? segmentBytes : 0));
+            }
+        } finally {
+            measureAndCount();
         }
     }
 

@@ -85,7 +85,9 @@ public final class SegmentRecovery {
     }
 
     private void read() throws IOException {
-        Reserve.NAMES.stream().filter(names::contains).forEach(unused::add);
+        names.stream()
+                .filter(name -> Reserve.NAMES.contains(name) || name.equals(CompactionReserve.NAME))
+                .forEach(unused::add);
         List<Long> numbers = names.stream()
                 .map(Segment::number)
                 .filter(number -> number > 0)

@@ -6,7 +6,6 @@ import io.jumpmq.store.format.Segment;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Collection;
-import java.util.LongSummaryStatistics;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +13,10 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentTable {
     private final TreeMap<Long, Segment> segments = new TreeMap<>();
     private final ArrayDeque<Segment> sealed = new ArrayDeque<>();
+
+    /** The number of files of each size above the usual one. */
+    private final TreeMap<Long, Integer> largeFiles = new TreeMap<>();
+
     private final long segmentBytes;
     private @Nullable DualSlotFile manifest;
     private long diskBytes;
@@ -21,6 +24,7 @@ public final class SegmentTable {
 
     SegmentTable(long segmentBytes) {
         this.segmentBytes = segmentBytes;
+        this.largestBytes = segmentBytes;
     }
 
     /** Adds a segment that recovery has found. */
@@ -28,15 +32,16 @@ public final class SegmentTable {
         segments.put(segment.number, segment);
     }
 
-    /** Starts recording changes in the manifest. */
+    /** Starts recording changes in the manifest. Recovery must have finished truncating the files. */
     void begin(DualSlotFile openManifest) {
         manifest = openManifest;
+        segments.values().forEach(segment -> count(segment, 1));
     }
 
     /** Adds a new segment as the newest. */
     void add(Segment segment) throws IOException {
         segments.put(segment.number, segment);
-        measure();
+        count(segment, 1);
         note();
     }
 
@@ -44,21 +49,25 @@ public final class SegmentTable {
     void remove(Segment oldest) throws IOException {
         segments.remove(oldest.number);
         sealed.remove(oldest);
-        measure();
+        count(oldest, -1);
         note();
     }
 
     /** Frees some of a segment's unused end. */
     void truncate(Segment segment, long size) throws IOException {
+        count(segment, -1);
         segment.truncate(size);
-        measure();
+        count(segment, 1);
     }
 
-    private void measure() {
-        LongSummaryStatistics sizes =
-                segments.values().stream().mapToLong(Segment::capacity).summaryStatistics();
-        diskBytes = sizes.getSum();
-        largestBytes = Math.max(segmentBytes, sizes.getMax());
+    /** Adds a file to the sizes (1), or takes it out of them (-1). */
+    private void count(Segment segment, int change) {
+        long size = segment.capacity();
+        diskBytes += change * size;
+        if (size > segmentBytes) {
+            largeFiles.merge(size, change, (files, more) -> files + more == 0 ? null : files + more);
+            largestBytes = largeFiles.isEmpty() ? segmentBytes : largeFiles.lastKey();
+        }
     }
 
     private void note() throws IOException {

@@ -13,31 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Appends records to the newest segment, and starts a new segment when that is full. */
 final class SegmentWriter {
-    /**
-     * The most space in a segment that is reserved for records other than messages, so that deletions fit when messages
-     * do not.
-     */
-    private static final int MAX_RESERVE = 1 << 20;
-
-    private static final int RESERVED_SHARE = 16;
-
-    /**
-     * The fraction (1/n) of a segment's reserved space that only range deletions, as of a purge, may use. Such a
-     * deletion must be written before the segments that it empties are deleted, or a crash could bring back some of its
-     * messages without the others.
-     */
-    private static final int RANGE_SHARE = 4;
-
-    /** The fraction (1/n) of a segment's size that the catalog and the node's other files may still take from the free space. */
-    private static final int OTHER_FILES_SHARE = 16;
-
     private static final int MIN_FIRST_BYTES = 512 << 10;
     private static final int BUFFER = 256 << 10;
 
     private static final byte[] PADDING = new byte[Records.ALIGNMENT];
 
     private final Supply supply;
-    private final long segmentBytes;
+    private final SegmentSizes sizes;
     private final int reserved;
     private final SegmentTable segments;
     private final CompactionRoom room;
@@ -59,15 +41,15 @@ final class SegmentWriter {
     private boolean stopped;
 
     /** Takes a file for the next segment. The caller must then call {@link #begin}. */
-    SegmentWriter(Supply supply, long segmentBytes, SegmentTable segments, CompactionRoom room, long secret)
+    SegmentWriter(Supply supply, SegmentSizes sizes, SegmentTable segments, CompactionRoom room, long secret)
             throws IOException {
         this.secret = secret;
         this.supply = supply;
-        this.segmentBytes = segmentBytes;
-        this.reserved = (int) Math.min(MAX_RESERVE, segmentBytes / RESERVED_SHARE);
+        this.sizes = sizes;
+        this.reserved = sizes.reserved();
         this.segments = segments;
         this.room = room;
-        this.buffer = ByteBuffer.allocateDirect((int) Math.min(BUFFER, segmentBytes));
+        this.buffer = ByteBuffer.allocateDirect((int) Math.min(BUFFER, sizes.usualBytes()));
         Segment last = segments.newest();
         long number = last == null ? 1 : last.number + 1;
         this.active = new Segment(number, firstFile(number), secret);
@@ -75,7 +57,7 @@ final class SegmentWriter {
 
     /** On a full disk the first segment is smaller, so that the node starts and its queues can be drained. */
     private Disk.File firstFile(long number) throws IOException {
-        for (long size = segmentBytes; ; size /= 2) {
+        for (long size = sizes.usualBytes(); ; size /= 2) {
             try {
                 return supply.take(number, size);
             } catch (NotWrittenException e) {
@@ -123,47 +105,22 @@ final class SegmentWriter {
     }
 
     /**
-     * Whether a message of this size leaves the {@link CompactionRoom}. Only whole files count, because they are allocated
-     * in advance, where another program cannot take them. Other records use some of the room meanwhile.
+     * Prepares for compaction to {@linkplain #beginNote begin} a record, and returns false if there is no room yet.
+     *
+     * @param savesSpace whether a full segment gives up its unused end, so that copies never take more space than the originals
      */
-    boolean messageLeavesRoom(int size) {
-        return leavesRoom(size + reserved, segmentBytes);
-    }
-
-    /** Whether a record that consumers need leaves the {@link CompactionRoom}. Most free space counts too. */
-    boolean noteLeavesRoom(int size) {
-        return leavesRoom(size, segmentBytes / OTHER_FILES_SHARE);
-    }
-
-    /** Whether even deletions have to wait, or soon will, because compaction needs the remaining space. */
-    boolean isHoldingNotes() {
-        return !noteLeavesRoom(reserved / RANGE_SHARE);
-    }
-
-    /** @param ignoredBytes how much of the space beyond whole files does not count */
-    private boolean leavesRoom(int size, long ignoredBytes) {
-        boolean fits = fits(size);
-        long inFile = fits ? unusedBytes() : fileBytes(size);
-        long outside = supply.spareBytes() - (fits ? 0 : inFile);
-        long counted = outside - Math.min(ignoredBytes, Math.floorMod(outside, segmentBytes));
-        return (fits && segments.count() == 1) || room.isLeftBy(counted + inFile - size - reserved);
-    }
-
-    /** Whether the space suffices for copies of this many bytes. */
-    boolean hasSpaceForCopies(long bytes) {
-        return unusedBytes() + supply.spareBytes() >= bytes + reserved / RANGE_SHARE;
-    }
-
-    /** Prepares for compaction to {@linkplain #beginNote begin} a record, and returns false if there is no room yet. */
-    boolean makeRoomForCopy(int size) throws IOException {
+    boolean makeRoomForCopy(int size, boolean savesSpace) throws IOException {
         if (fits(size + reserved)) {
             return true;
         } else if (isNextFileReady(size + reserved)) {
+            if (savesSpace) {
+                segments.truncate(active, active.end());
+            }
             roll(size + reserved);
             return true;
         }
-        return !supply.canPrepare(fileBytes(size + reserved))
-                && (fits(size + reserved / RANGE_SHARE) || rollIntoLastSpace(size));
+        return !supply.canPrepare(sizes.fileBytes(size + reserved))
+                && (fits(size + sizes.reservedForRanges()) || rollIntoLastSpace(size));
     }
 
     /**
@@ -172,8 +129,8 @@ final class SegmentWriter {
      */
     private boolean rollIntoLastSpace(int size) throws IOException {
         long bytes = Math.max(size, segments.oldest().liveBytes()) + 2L * Segment.HEAD_BYTES + reserved / 2;
-        long kept = Math.min(unusedBytes(), reserved / RANGE_SHARE);
-        if (supply.spareBytes() + unusedBytes() - kept < bytes) {
+        long kept = Math.min(active.unusedBytes(), sizes.reservedForRanges());
+        if (supply.spareBytes() + active.unusedBytes() - kept < bytes) {
             return false;
         }
         segments.truncate(active, active.end() + kept);
@@ -194,7 +151,14 @@ final class SegmentWriter {
      * segment, or a file that is prepared for the next one.
      */
     boolean hasRoomForNote(int size) throws IOException {
-        return stopped || ((fits(size + reserved / RANGE_SHARE) || isNextFileReady(size)) && noteLeavesRoom(size));
+        return stopped
+                || ((fits(size + sizes.reservedForRanges()) || isNextFileReady(size))
+                        && room.isLeftByNote(active, size));
+    }
+
+    /** As {@link #hasRoomForNote}, for a record that may be too large for the reserved space, and so leaves it. */
+    boolean hasRoomForTable(int size) throws IOException {
+        return hasRoom(size) && room.isLeftByNote(active, size);
     }
 
     /** As {@link #hasRoomForNote}, for the deletion of a range, which may use the last of the reserve. */
@@ -204,7 +168,7 @@ final class SegmentWriter {
 
     private boolean isNextFileReady(int size) throws IOException {
         completeFile(); // Its reserve can then become the next file.
-        return supply.isReady(fileBytes(size));
+        return supply.isReady(sizes.fileBytes(size));
     }
 
     private void completeFile() throws IOException {
@@ -216,16 +180,7 @@ final class SegmentWriter {
 
     /** Whether this many bytes fit into the active segment. */
     boolean fits(int size) {
-        return size <= unusedBytes();
-    }
-
-    private long unusedBytes() {
-        return active.capacity() - active.end();
-    }
-
-    /** The size of a new segment file that can hold this many bytes. */
-    private long fileBytes(int needed) {
-        return Math.max(segmentBytes, needed + 2L * Segment.HEAD_BYTES + reserved);
+        return size <= active.unusedBytes();
     }
 
     /**
@@ -301,7 +256,7 @@ final class SegmentWriter {
 
     private void roll(int needed) throws IOException {
         completeFile();
-        roll(supply.take(active.number + 1, fileBytes(needed)));
+        roll(supply.take(active.number + 1, sizes.fileBytes(needed)));
     }
 
     /**

@@ -75,7 +75,10 @@ final class StoreMaintenance {
         SegmentFiles files = context.files();
         long now = context.nanoTime().getAsLong();
         scan.run(now); // Scan before compacting: the scan cannot read copies that are not written yet.
-        if (!isShortOfRoom) { // A summary only speeds up a start, so it must not take the space that compaction needs.
+        // A summary speeds up a start, and lets it quarantine a damaged message instead of refusing the segment. But a
+        // summary
+        // can be written later, so it must not take the space that compaction needs.
+        if (!isShortOfRoom) {
             writeSummaries(segments);
         }
         Segment useless = segments.compact(isLowOnDisk() ? Math.max(1, files.missingBytes(diskLimitBytes)) : 0, now);
@@ -85,7 +88,7 @@ final class StoreMaintenance {
         }
         tellOfDamage();
         check(now);
-        files.check(CHECK_MILLIS, isLowOnDisk());
+        files.check(CHECK_MILLIS, isLowOnDisk(), segments.compactionRoomBytes());
         noteAlarm();
     }
 

@@ -67,7 +67,7 @@ class SegmentFilesTest {
 
     private void checkAfter(Duration time) {
         now += time.toNanos();
-        files.check(CHECK_MILLIS, false);
+        files.check(CHECK_MILLIS, false, 0);
         chores.runAll();
     }
 

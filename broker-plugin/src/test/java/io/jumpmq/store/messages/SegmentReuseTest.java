@@ -52,7 +52,7 @@ class SegmentReuseTest {
     }
 
     private void check(boolean needsRoom) throws Exception {
-        files.check(1_000, needsRoom);
+        files.check(1_000, needsRoom, 0);
         chores.submit(() -> {}).get();
     }
 

@@ -291,7 +291,7 @@ class UnzeroedSegmentsTest {
 
             story.disk.duringCalls(() -> {});
             story.disk.room(PLENTY);
-            story.supplied.files.check(0, false);
+            story.supplied.files.check(0, false, 0);
             story.supplied.prepare();
             story.run(100, 10);
         }

@@ -7,7 +7,6 @@ import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.Story;
 import io.jumpmq.store.FlushedMessages;
 import io.jumpmq.store.disk.NotWrittenException;
-import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.writer.StoreUnderTest.Log;
 import java.io.IOException;
 import java.util.List;
@@ -27,6 +26,7 @@ final class FloodedDiskStory extends Story {
     private long parkedBytes;
     private long flooded;
     private long limit;
+    private long lostBytes;
     private int largest;
 
     FloodedDiskStory(long seed) {
@@ -39,10 +39,8 @@ final class FloodedDiskStory extends Story {
         largest = List.of(MESSAGE, MESSAGE, SEGMENT / 4, 3 * SEGMENT / 4, 2 * SEGMENT)
                 .get(random.nextInt(5));
         park();
-        // A smaller flood would not be worth the copies.
-        long floodBytes = 2L * Math.max(SEGMENT, largest) + parkedBytes / 8 + random.nextLong(8 * SEGMENT);
-        // The files that are allocated in advance cannot take a message that is larger than a segment.
-        if (largest < SEGMENT && happens("fills by another program")) {
+        long floodBytes = 2L * Math.max(SEGMENT, largest) + random.nextLong(random.nextBoolean() ? 1 : 8 * SEGMENT);
+        if (happens("fills by another program")) {
             floodUntilAnotherProgramFillsTheDisk(floodBytes);
         } else {
             limit = random.nextBoolean() ? 0 : random.nextLong(3 * SEGMENT);
@@ -50,18 +48,13 @@ final class FloodedDiskStory extends Story {
             store.messages.limitDisk(limit);
         }
         floodUntilAlarm();
-        store.runSeconds(2);
-        // Once compaction has deleted a file, its room may lie in the free space, which the store cannot protect.
-        boolean isRoomAllocated = largest < SEGMENT && store.disk.list().contains(Segment.name(1));
-        if (isRoomAllocated && limit == 0 && happens("losses of the last free space")) {
-            store.disk.room(0);
-            store.runSeconds(2);
-        }
+        loseFreeSpaceOrNot();
         if (happens("restarts on a full disk")) {
             for (int i = random.nextInt(3); i >= 0; i--) {
                 restart();
                 publish(random.nextInt(30));
             }
+            loseFreeSpaceOrNot();
         }
         if (happens("requeue loops")) {
             requeue();
@@ -90,7 +83,7 @@ final class FloodedDiskStory extends Story {
 
     /** The messages lie in files that have grown, and in those that a restart has cut short. */
     private void park() throws IOException {
-        long bytes = random.nextLong(1, random.nextBoolean() ? 4 * SEGMENT : 24 * SEGMENT);
+        long bytes = random.nextLong(1, List.of(4, 4, 24, 24, 64).get(random.nextInt(5)) * (long) SEGMENT);
         int restartOdds = List.of(3, 30, Integer.MAX_VALUE).get(random.nextInt(3));
         while (parkedBytes < bytes) {
             for (int i = random.nextInt(20); i >= 0 && parkedBytes < bytes; i--) {
@@ -111,6 +104,18 @@ final class FloodedDiskStory extends Story {
         }
         publish(floodBytes / MESSAGE);
         store.disk.room(0);
+    }
+
+    /** The alarm would rightly last if the other program took more than the purge frees, or the space that the limit asks for. */
+    private void loseFreeSpaceOrNot() throws IOException {
+        store.runSeconds(2);
+        long lost = lostBytes + store.disk.usableBytes();
+        boolean isFloodLarger = (long) flood.flushed().size() * MESSAGE >= lost + SEGMENT;
+        if (limit == 0 && isFloodLarger && happens("losses of the last free space")) {
+            lostBytes = lost;
+            store.disk.room(0);
+            store.runSeconds(2);
+        }
     }
 
     private void floodUntilAlarm() throws IOException {
@@ -154,7 +159,11 @@ final class FloodedDiskStory extends Story {
             }
             flood.call(log -> log.deleteAll(0, flooded));
         }
-        store.runSeconds(30);
+        // The alarm may come and go while compaction runs.
+        for (int millis = 0, quietMillis = 0; millis < 10_000 && quietMillis < 2_000; millis += 200) {
+            store.settle();
+            quietMillis = store.isAlarmOn() ? 0 : quietMillis + 200;
+        }
     }
 
     private void check() throws IOException {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.StateFormat;
+import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.Seeds;
 import io.jumpmq.store.format.Manifest;
@@ -28,7 +29,7 @@ class FloodedDiskTest {
 
     @Test
     @Tag("slow")
-    void aPurgeUnblocksPublishersHoweverTheDiskHasBecomeFull() {
+    void aPurgeUnblocksPublishersAfterAFloodOrAnotherProgramHasFilledTheDisk() {
         Seeds.from(1, 300)
                 .run(
                         FloodedDiskStory::new,
@@ -39,7 +40,7 @@ class FloodedDiskTest {
     /** A segment takes about 44 messages, and the purged ones fill half of one. */
     @ParameterizedTest
     @CsvSource({"50, 150, 2", "5, 25, 1", "5, 150, 1"})
-    void aHalfEmptySegmentIsCopiedIfNobodyConsumes(int before, int after, int segment) throws IOException {
+    void aHalfEmptySegmentIsCopiedIfThereAreNoConsumers(int before, int after, int segment) throws IOException {
         StoreUnderTest store = new StoreUnderTest();
         Log parked = parkAroundAPurge(store, before, after);
         store.runSeconds(6);
@@ -102,13 +103,60 @@ class FloodedDiskTest {
         return Manifest.read(store.disk).last();
     }
 
-    /** Far less than a sixteenth of the log is deleted, so the alarm alone would start no copy. */
+    /** The purged messages are a fortieth of the log. The consumer would delete ten times as much in ten minutes. */
+    @ParameterizedTest
+    @CsvSource({"purge, true", "deletion of the queue, true", "purge beside a consumer, false"})
+    void aSmallPurgeStartsCopiesUnlessAConsumerIsDeletingMore(String event, boolean isCopied) throws IOException {
+        StoreUnderTest store = new StoreUnderTest();
+        Log parked = parkAndRaiseTheAlarm(store, 20);
+        Log purged = store.open(2);
+        LongStream.range(0, 22).forEach(position -> purged.publish(position, MESSAGE));
+        store.runSeconds(1);
+
+        if (event.contains("consumer")) {
+            LongStream.range(700, 706).forEach(parked::delete);
+            store.settle();
+        }
+        purged.call(event.startsWith("purge") ? log -> log.deleteAll(0, 22) : MessageLog::deleteQueue);
+        store.runSeconds(2);
+        assertThat(store.disk.list().contains(Segment.name(1))).isNotEqualTo(isCopied);
+
+        store.runSeconds(30);
+        assertThat(store.disk.list()).as("after the consumer has stopped").doesNotContain(Segment.name(1));
+    }
+
+    /** The headers of so many segments, and the records of their flushes, exceed a quarter of a segment. */
+    @Test
+    void aLongLogWithoutDeletedMessagesIsNotCopied() throws IOException {
+        StoreUnderTest store = new StoreUnderTest();
+        parkAndRaiseTheAlarm(store, 300);
+        store.runSeconds(10);
+
+        assertThat(store.isAlarmOn()).isTrue();
+        assertThat(store.disk.list()).contains(Segment.name(1));
+    }
+
+    private static Log parkAndRaiseTheAlarm(StoreUnderTest store, int segments) throws IOException {
+        Log parked = store.open(1);
+        for (long first = 0; first < 44L * segments; first += 44) {
+            LongStream.range(first, first + 44).forEach(position -> parked.publish(position, MESSAGE));
+            store.step();
+            store.step();
+        }
+        store.runSeconds(1);
+        store.disk.room(3 * SEGMENT);
+        store.messages.limitDisk(3 * SEGMENT + SEGMENT / 4);
+        return parked;
+    }
+
+    /** No copy could free what the limit asks for, so the alarm alone would start none. */
     @Test
     void deliveryCountsThatWaitForRoomStartCompaction() throws IOException {
         StoreUnderTest store = new StoreUnderTest();
         store.disk.room(40 * SEGMENT);
         Log queue = store.open(1);
         long backlog = flood(store, queue, 0, 10);
+        store.messages.limitDisk(StoreUnderTest.PLENTY);
         store.runSeconds(6);
         assertThat(store.disk.list()).contains(Segment.name(1));
 
@@ -128,6 +176,7 @@ class FloodedDiskTest {
         before.disk.room(-SEGMENT / 2); // Another program takes some of the space that the start frees.
         StoreUnderTest store = before.restart(new SplittableRandom(1));
         store.open(1).call(log -> log.deleteAll(50, next));
+        store.runSeconds(1); // Compaction's reserve takes the free space.
         long written = store.disk.writtenBytes();
         store.runSeconds(10);
         assertThat(store.disk.writtenBytes() - written).isLessThan(MESSAGE);
@@ -139,12 +188,28 @@ class FloodedDiskTest {
     }
 
     @Test
+    void aPurgeFreesSpaceBehindAMessageAboveTheSegmentSizeAfterAnotherProgramHasFilledTheDisk() throws IOException {
+        StoreUnderTest store = new StoreUnderTest();
+        Log parked = store.open(1);
+        Log purged = store.open(2);
+        parked.publish(0, 3 * SEGMENT);
+        LongStream.range(0, 100).forEach(position -> purged.publish(position, MESSAGE));
+        store.runSeconds(3);
+        store.disk.room(0);
+        long next = flood(store, purged, 100, 1);
+        assertThat(store.isAlarmOn()).isTrue();
+
+        purged.call(log -> log.deleteAll(0, next));
+        store.runSeconds(10);
+
+        assertThat(store.isAlarmOn()).isFalse();
+        assertThat(parked.flushed()).containsExactly(0L);
+    }
+
+    @Test
     void aSummaryWaitsWhileCompactionNeedsTheSpace() throws IOException {
-        StoreUnderTest before = new StoreUnderTest();
-        before.disk.room(3 * SEGMENT + SEGMENT / 4);
-        flood(before, before.open(1), 0, 1);
-        String summary = SegmentSummary.name(newestSegment(before));
-        StoreUnderTest store = before.restart(new SplittableRandom(1));
+        StoreUnderTest store = restartedOnAFullDisk();
+        String summary = SegmentSummary.name(newestSegment(store) - 1);
         store.runSeconds(2);
         assertThat(store.disk.list()).doesNotContain(summary);
 
@@ -156,11 +221,9 @@ class FloodedDiskTest {
     /** An elastic queue must store a record before it delivers with assignment headers. */
     @Test
     void afterAStartOnAFullDiskAQueueStoresItsStateWhileMessagesWait() throws IOException {
-        StoreUnderTest before = new StoreUnderTest();
-        before.disk.room(3 * SEGMENT + SEGMENT / 4);
-        long next = flood(before, before.open(1), 0, 1);
-        StoreUnderTest store = before.restart(new SplittableRandom(1));
+        StoreUnderTest store = restartedOnAFullDisk();
         Log queue = store.open(1);
+        long next = queue.flushed().size();
 
         Message state = StateFormat.wrap((byte) 3, new byte[Long.BYTES]);
         queue.call(log -> log.put(new Stored(next, state, Long.MAX_VALUE, 0, null, true, false, null, Stored.STATE)));
@@ -170,6 +233,13 @@ class FloodedDiskTest {
 
         assertThat(isSafe).isTrue();
         assertThat(queue.confirms).isEmpty();
+    }
+
+    private static StoreUnderTest restartedOnAFullDisk() throws IOException {
+        StoreUnderTest before = new StoreUnderTest();
+        before.disk.room(3 * SEGMENT + SEGMENT / 4);
+        flood(before, before.open(1), 0, 1);
+        return before.restart(new SplittableRandom(1));
     }
 
     /** Publishes until the alarm, with a flush after each batch, and returns the next position. */
