@@ -1094,7 +1094,7 @@
                   <targetClasses>
                     <param>~io.jumpmq.broker.catalog.decision.ReplicaDraft\b.*</param>
                     <param>~io.jumpmq.cluster.replication.(Candidacy|CatchUp|CatchUpQueue|Difference|FollowerLane|FollowerSession|GroupCommit|HandOver)\b.*</param>
-                    <param>~io.jumpmq.cluster.replication.(Healing|InSyncPolicy|LeaderLane|Leadership|LocalReplica|Proposals|ReplicatingLog|Safety|Serving)\b.*</param>
+                    <param>~io.jumpmq.cluster.replication.(Healing|InSyncPolicy|LeaderLane|Leadership|LocalReplica|MissingMessages|Proposals|ReplicatingLog|Safety|Serving)\b.*</param>
                   </targetClasses>
                   <targetTests>
                     <param>~io.jumpmq.broker.catalog.(CandidateElection|LeaderChoice|PreferredLeader|ReplicaDecisions)Test</param>
@@ -1109,12 +1109,12 @@
                   <reportsDirectory>${project.build.directory}/pit-reports/disk</reportsDirectory>
                   <targetClasses>
                     <param>~io.jumpmq.store.disk.(DiskStalls|FailStopDisk|FileDisk|FileKey|StoreFailure)\b.*</param>
-                    <param>~io.jumpmq.store.messages.(Chores|GrowingFile|Reserve|SegmentFiles)\b.*</param>
+                    <param>~io.jumpmq.store.messages.(Chores|CompactionReserve|GrowingFile|Reserve|SegmentFiles)\b.*</param>
                     <param>~io.jumpmq.store.writer.(DeferredMessages|Parking|StoreFlusher|StoreMaintenance|StoreWriter|WriteBatch|WriteResult|WriteRound)\b.*</param>
                   </targetClasses>
                   <targetTests>
                     <param>io.jumpmq.store.disk.*Test</param>
-                    <param>~io.jumpmq.store.messages.(GrowingFile|SegmentFiles|SegmentReuse|UnzeroedSegments)Test</param>
+                    <param>~io.jumpmq.store.messages.(CompactionReserve|GrowingFile|SegmentFiles|SegmentReuse|UnzeroedSegments)Test</param>
                     <param>io.jumpmq.store.writer.*Test</param>
                   </targetTests>
                 </configuration>

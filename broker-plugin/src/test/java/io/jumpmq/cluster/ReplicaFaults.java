@@ -250,6 +250,7 @@ final class ReplicaFaults {
 
     void fillDisk(ClusteredNode node) {
         trouble("full disks", "fill the disk of " + node.name());
+        counts.add("full disks beside a dead node", cluster.nodes().stream().allMatch(ClusteredNode::isUp) ? 0 : 1);
         badDisks.add(node);
         node.broker().paceDisk(true);
         node.disks().fillMessageDisk(true);

@@ -32,6 +32,7 @@ class ReplicationStoryTest {
             "broken lanes",
             "stalled disks",
             "full disks",
+            "full disks beside a dead node",
             "damaged records",
             "repairs",
             "restored images",

@@ -23,7 +23,7 @@ final class CatchUp {
 
     private final Leadership leadership;
     private final FollowerSession follower;
-    private Roaring64NavigableMap missing = new Roaring64NavigableMap();
+    private final MissingMessages missing = new MissingMessages();
 
     /** The follower lacks all positions from this one on, in addition to those in {@link #missing}. */
     private long tail;
@@ -33,9 +33,6 @@ final class CatchUp {
 
     private long highest = -1;
     private @Nullable List<Runnable> held;
-
-    /** An estimate of the bytes left to send. Any thread may read it. */
-    private long bytesLeft;
 
     private long growthBytes;
 
@@ -62,13 +59,10 @@ final class CatchUp {
         if (table != null) {
             follower.saveTable(table);
         }
-        missing = difference.missing();
-        if (!missing.isEmpty()) {
-            highest = missing.last();
-            bytesLeft = own.bytes() / Math.max(1, own.live().getLongCardinality()) * missing.getLongCardinality();
-        }
+        highest = end(difference.missing()) - 1;
+        missing.begin(difference.missing(), own.bytes() / Math.max(1, own.live().getLongCardinality()));
         tail = Math.max(end(own.live()), end(own.damaged()));
-        proceed(missing.isEmpty(), records);
+        proceed(difference.missing().isEmpty(), records);
     }
 
     private static long end(Roaring64NavigableMap positions) {
@@ -104,11 +98,16 @@ final class CatchUp {
             held.add(() -> follower.put(message));
         } else if (isLacking(message.position())) {
             highest = Math.max(highest, message.position());
-            bytesLeft += message.message().bodyBytes();
+            missing.add(message.position(), message.message().bodyBytes());
             growthBytes += message.message().footprint();
         } else {
             follower.send(message);
         }
+    }
+
+    /** Notes that the queue has deleted these messages, so that the follower no longer lacks them. */
+    void deleted(long first, long last) {
+        missing.deleted(first, last);
     }
 
     private boolean isLacking(long position) {
@@ -126,11 +125,12 @@ final class CatchUp {
 
     /** Whether the queue cannot do without this follower, which lacks no more than may be in flight when an alarm begins. */
     boolean continuesDuringAlarm(TransferLimits limits) {
-        return bytesLeft <= limits.laneBytes() && (follower.isAwaited() || leadership.needsFullFollowers());
+        return missing.bytes() <= limits.laneBytes() && (follower.isAwaited() || leadership.needsFullFollowers());
     }
 
+    /** An estimate of the bytes left to send. Any thread may call it. */
     long bytesLeft() {
-        return Math.max(0, bytesLeft);
+        return missing.bytes();
     }
 
     /** The size of the new messages that the follower has missed since the last call. */
@@ -142,8 +142,8 @@ final class CatchUp {
 
     /** Reads and sends the next messages, and reports how many bytes it sent. */
     void step(TransferLimits limits, LongConsumer done) {
-        long rank = cursor == 0 ? 0 : missing.rankLong(cursor - 1);
-        long from = rank < missing.getLongCardinality() ? missing.select(rank) : Math.max(cursor, tail);
+        long next = missing.next(cursor);
+        long from = next >= 0 && next < tail ? next : Math.max(cursor, tail);
         long end = highest;
         held = new ArrayList<>();
         leadership
@@ -170,7 +170,7 @@ final class CatchUp {
         for (Stored message : loaded.messages()) {
             if (message.position() < damaged && isLacking(message.position())) {
                 bytes += follower.send(message);
-                bytesLeft -= message.message().bodyBytes();
+                missing.sent(message.position(), message.message().bodyBytes());
             }
         }
         List<Runnable> records = release();

@@ -253,10 +253,19 @@ final class FollowerSession {
     void delete(long first, long last) {
         if (isHolding()) {
             hold(() -> delete(first, last));
-        } else if (isAccepted() && first == last) {
+            return;
+        }
+        if (isAccepted() && first == last) {
             lane.send(Protocol.Request.DELETE, id, first);
         } else if (isAccepted()) {
             deleteRange(first, last);
+        }
+        CatchUp current = catchUp;
+        if (current != null) {
+            current.deleted(first, last);
+            if (lane.isFull()) {
+                leadership.reviewSoon(); // The follower may now lack little enough to rejoin.
+            }
         }
     }
 

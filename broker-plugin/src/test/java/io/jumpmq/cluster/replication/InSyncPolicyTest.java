@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stored.Progress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a leader asks the catalog to remove a follower from the in-sync set, and when to add it again. */
 class InSyncPolicyTest extends ThreeReplicas {
@@ -224,6 +226,48 @@ class InSyncPolicyTest extends ThreeReplicas {
         pass(1_000);
 
         assertThat(isInSync(c)).isEqualTo(rejoins);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNeededFollowerWithADiskAlarmRejoinsOnceConsumersHaveTakenWhatItLacks(boolean hasReconnected) {
+        raiseDiskAlarms(c);
+        adopt(a.decided(), a, b, c);
+        String body = "x".repeat(10_000);
+        a.publish(body, body, body);
+        pass(1_000);
+        if (hasReconnected) {
+            links.reset(1, 3);
+        }
+        links.leave(2);
+        pass(5_000);
+        assertThat(a.statusOf(c).catchUpBytes()).isBetween(30_000L, 31_000L);
+
+        a.take(Settlement.ACK);
+        pass(1_000);
+        assertThat(isInSync(c)).isFalse();
+
+        a.take(Settlement.ACK);
+        pass(1_000);
+        assertThat(isInSync(c)).isTrue();
+        assertThat(c.flushed()).containsExactly(body);
+    }
+
+    @Test
+    void aPurgeLetsANeededFollowerWithADiskAlarmRejoin() {
+        raiseDiskAlarms(c);
+        adopt(a.decided(), a, b, c);
+        a.publish("x".repeat(20_000), "y".repeat(20_000));
+        pass(1_000);
+        links.leave(2);
+        pass(1_000);
+        assertThat(isInSync(c)).isFalse();
+
+        a.purge();
+        pass(1_000);
+
+        assertThat(isInSync(c)).isTrue();
+        assertThat(c.flushed()).isEmpty();
     }
 
     @Test

@@ -344,6 +344,11 @@ final class ReplicaUnderTest {
                 reply -> leader.settle(shared.loop, how, reply.orThrow("q").delivery())));
     }
 
+    void purge() {
+        QueueLeader leader = running();
+        run(() -> leader.purge(shared.loop, reply -> {}));
+    }
+
     /** Reports to the queue that no consumer holds a delivery. A queue that has just started waits for that. */
     void resumeOrigins() {
         resumeOrigin(0, 1);
