@@ -174,9 +174,13 @@ class FatalTenantTest {
         assertThat(waitingOfBadTenant()).as("seed %d", SEED).isZero();
     }
 
+    /**
+     * If the only worker is never idle, a message can wait for two rounds of a restart, the other tenants' precedence of 2 s,
+     * and a trial.
+     */
     @ParameterizedTest
-    @CsvSource({"1, 1", "1, 100", "3, 100"})
-    void oneFatalMessageDoesNotHoldItsTenantBack(int count, int handlers) {
+    @CsvSource({"1, 1, 3000", "1, 100, 8000", "3, 100, 3000"})
+    void oneFatalMessageDoesNotHoldItsTenantBack(int count, int handlers, long maxWaitMillis) {
         start(count, handlers, 1_000, true);
         String fatal = "mixed " + published;
         isFatal = fatal::equals;
@@ -188,7 +192,7 @@ class FatalTenantTest {
             run(1_000);
             assertThat(waiting.values())
                     .as("seed %d", SEED)
-                    .filteredOn(since -> since < test.now - 3_000)
+                    .filteredOn(since -> since < test.now - maxWaitMillis)
                     .hasSize(1);
         }
     }
