@@ -26,11 +26,13 @@ record ReplicaProblems(ReplicaHealth health, NodeConditions conditions) {
         String cause = down.size() == 1
                 ? "The queue '" + first + "' is down."
                 : Problem.counted(down.size(), "queue") + " are down, such as '" + first + "'.";
+        String advice = down.stream().allMatch(this::areNodesOnline)
+                ? "Their nodes are running. Find the replicas that are not in sync with 'jumpmq queues quorum_status',"
+                        + " and check their nodes' disks, load and logs."
+                : "Start the nodes that have their replicas.";
         return Optional.of(problem(vhost)
                 .is(ProblemKind.QUEUES_DOWN, null, cause)
-                .next(
-                        "Start the nodes that have their replicas.",
-                        new NextCommand("ctl list_queues", vhost.name(), "name", "state").with("--offline")));
+                .next(advice, new NextCommand("ctl list_queues", vhost.name(), "name", "state").with("--offline")));
     }
 
     Optional<Map<String, @Nullable Object>> underReplicatedQueues(VirtualHost vhost) {
@@ -57,12 +59,16 @@ record ReplicaProblems(ReplicaHealth health, NodeConditions conditions) {
 
     private String advice(QueueRecord queue) {
         List<NodeId> nodes = ReplicaHealth.replicas(queue).nodes();
-        if (!nodes.stream().allMatch(health::isOnline)) {
+        if (!areNodesOnline(queue)) {
             return "Start the node that is absent. If it is lost for good, forget and replace it.";
         }
         return nodes.size() < health.expected(queue)
                 ? "Add a replica with 'jumpmq queues add_member', on a node that has free disk space and is not drained."
                 : "Wait for the replica to catch up. If its lag does not shrink, check its node's disk, load and log.";
+    }
+
+    private boolean areNodesOnline(QueueRecord queue) {
+        return ReplicaHealth.replicas(queue).nodes().stream().allMatch(health::isOnline);
     }
 
     private static List<QueueRecord> queues(Stream<QueueRecord> found) {
