@@ -196,6 +196,58 @@ class ClusterProblemsTest {
     }
 
     @Test
+    @Tag("slow")
+    void aQueueThatWaitsForAFullFollowerIsDownUntilItIsPurged(@TempDir Path folder) throws Exception {
+        List<JumpMq> nodes = start(folder);
+        try {
+            Api first = Api.of(nodes.get(0));
+            first.put("queues/%2F/q", "{\"durable\": true, \"arguments\": {\"x-queue-type\": \"quorum\"}}")
+                    .expect(201);
+            awaitInSync(first, 3);
+            Api.of(nodes.get(2))
+                    .put("ctl/environment/disk_free_limit.absolute", "{\"value\": \"100000GB\"}")
+                    .expect(204);
+            awaitInSync(first, 2);
+            String body = "x".repeat(1 << 20);
+            for (int i = 0; i < 20; i++) {
+                first.post("exchanges/%2F/amq.default/publish", """
+                                {"routing_key": "q", "properties": {}, "payload": "%s", "payload_encoding": "string"}""".formatted(body))
+                        .expect(200);
+            }
+
+            nodes.get(1).close();
+            await().untilAsserted(() -> assertThat(adviceForDownQueues(first))
+                    .singleElement()
+                    .asString()
+                    .startsWith("Start the nodes"));
+            first.delete("cluster/nodes/n2").expect(204);
+            await().untilAsserted(() -> assertThat(adviceForDownQueues(first))
+                    .singleElement()
+                    .asString()
+                    .startsWith("Their nodes are running"));
+
+            first.delete("queues/%2F/q/contents").expect(204);
+            await().untilAsserted(() -> assertThat(adviceForDownQueues(first)).isEmpty());
+        } finally {
+            nodes.forEach(JumpMq::close);
+        }
+    }
+
+    private static void awaitInSync(Api api, int replicas) {
+        await().until(() -> api.get("queues/%2F/q").json().path("in_sync").size() == replicas);
+    }
+
+    private static List<String> adviceForDownQueues(Api api) {
+        return api.get("problems")
+                .json()
+                .path("problems")
+                .valueStream()
+                .filter(row -> row.path("kind").asText().equals("queues_down"))
+                .map(row -> row.path("advice").asText())
+                .toList();
+    }
+
+    @Test
     void aNodeListsTheProblemsOfOthersAndThenTheirAbsence(@TempDir Path folder) throws Exception {
         List<JumpMq> nodes = start(folder);
         try {
