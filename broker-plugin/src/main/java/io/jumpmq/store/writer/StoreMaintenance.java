@@ -75,9 +75,8 @@ final class StoreMaintenance {
         SegmentFiles files = context.files();
         long now = context.nanoTime().getAsLong();
         scan.run(now); // Scan before compacting: the scan cannot read copies that are not written yet.
-        // A summary speeds up a start, and lets it quarantine a damaged message instead of refusing the segment. But a
-        // summary
-        // can be written later, so it must not take the space that compaction needs.
+        // A summary speeds up a start, and lets it quarantine a damaged message instead of refusing the segment.
+        // It can be written later, so it must not take the space that compaction needs.
         if (!isShortOfRoom) {
             writeSummaries(segments);
         }
