@@ -1,6 +1,9 @@
 package io.jumpmq.cluster.replication;
 
 import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 
 /**
  * Schedules the catch-ups of all replicas that share one lane, so that they take turns. It keeps little catch-up data
@@ -20,6 +23,7 @@ final class CatchUpQueue {
     private final ReplicaLoop shared;
     private final LeaderLane lane;
     private final ArrayDeque<CatchUp> waiting = new ArrayDeque<>();
+    private final Set<CatchUp> waitingForDisk = new LinkedHashSet<>();
     private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
     private long inFlightBytes;
     private int reads;
@@ -30,9 +34,12 @@ final class CatchUpQueue {
         this.lane = lane;
     }
 
-    /** Queues a replica's next read. It goes first if confirms wait for that replica. */
+    /**
+     * Queues a replica's next read. It goes first if confirms wait for that replica, except during the follower's disk alarm,
+     * when one that does not fit would go first again and again.
+     */
     void add(CatchUp catchUp) {
-        if (catchUp.isUrgent() && !waitsForDisk(catchUp)) {
+        if (catchUp.isUrgent() && !lane.isFull()) {
             waiting.addFirst(catchUp);
         } else {
             waiting.addLast(catchUp);
@@ -40,9 +47,10 @@ final class CatchUpQueue {
         shared.loop.send(shared.loop, CatchUpQueue::advance, this);
     }
 
-    /** Lets a waiting catch-up pass those that wait for the follower's disk, unless it has to wait too. */
+    /** Queues a catch-up again that waits for the follower's disk, unless it still has to. */
     void review(CatchUp catchUp) {
-        if (!waitsForDisk(catchUp) && waiting.remove(catchUp)) {
+        if (waitingForDisk.contains(catchUp) && !waitsForDisk(catchUp)) {
+            waitingForDisk.remove(catchUp);
             add(catchUp);
         }
     }
@@ -59,13 +67,19 @@ final class CatchUpQueue {
     }
 
     void advance() {
+        if (!lane.isFull() && !waitingForDisk.isEmpty()) {
+            List.copyOf(waitingForDisk).forEach(this::review);
+        }
         while (!waiting.isEmpty() && reads < MAX_READS && inFlightBytes < shared.limits.catchUpBytes()) {
             CatchUp next = waiting.element();
-            if (!next.isOver() && (waitsForDisk(next) || !lane.isBelowLimit() || (!next.isUrgent() && mustPause()))) {
+            if (next.isOver()) {
+                waiting.remove();
+            } else if (waitsForDisk(next)) {
+                waitingForDisk.add(waiting.remove());
+            } else if (!lane.isBelowLimit() || (!next.isUrgent() && mustPause())) {
                 return;
-            }
-            waiting.remove();
-            if (!next.isOver()) {
+            } else {
+                waiting.remove();
                 reads++;
                 long began = shared.loop.nanoTime();
                 next.step(shared.limits, bytes -> sent(bytes, next.takeGrowthBytes(), shared.loop.nanoTime() - began));

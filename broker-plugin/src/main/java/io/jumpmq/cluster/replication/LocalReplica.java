@@ -153,6 +153,24 @@ final class LocalReplica implements LogListener {
         }
     }
 
+    /**
+     * Ends a catch-up whose messages do not fit on the disk, because the flushes of all other queues wait behind them. The
+     * leader learns of the end before it learns of any later flush, and compares the replicas again.
+     */
+    void endStalledCatchUp() {
+        FollowerLane.Session session = following;
+        if (session != null
+                && set != null
+                && !set.inSync().contains(shared.node.incarnation().node())) {
+            log.ifDeferred(() -> {
+                if (session.equals(following)) {
+                    stopFollowing();
+                    log.dropDeferred();
+                }
+            });
+        }
+    }
+
     private void stopLeading() {
         Leadership current = leadership;
         if (current != null) {

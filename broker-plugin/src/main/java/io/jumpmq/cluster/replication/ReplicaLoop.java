@@ -38,6 +38,9 @@ final class ReplicaLoop {
 
     private static final long SWEEP_MILLIS = 600_000;
 
+    /** During a disk alarm, a catch-up that does not fit delays other queues' flushes for at most this long. */
+    private static final long CATCH_UP_CHECK_MILLIS = 2_000;
+
     /** The most requests in one catalog command. */
     private static final int MAX_REQUESTS = 2_000;
 
@@ -71,6 +74,7 @@ final class ReplicaLoop {
     private long reviewDelayMillis = REVIEW_MILLIS;
     private boolean isSweeping;
     private boolean isDiskFull;
+    private boolean isCatchUpCheckDue;
     private long runningMillis;
     private long clockReadMillis;
 
@@ -126,7 +130,21 @@ final class ReplicaLoop {
             isDiskFull = !isDiskFull;
             incoming.forEach(FollowerLane::reportIfFull);
             List.copyOf(replicas.values()).forEach(LocalReplica::review);
+            scheduleCatchUpCheck();
         }
+    }
+
+    private void scheduleCatchUpCheck() {
+        if (isDiskFull && !isCatchUpCheckDue) {
+            isCatchUpCheckDue = true;
+            loop.schedule(this::checkCatchUps, CATCH_UP_CHECK_MILLIS);
+        }
+    }
+
+    private void checkCatchUps() {
+        isCatchUpCheckDue = false;
+        replicas.values().forEach(LocalReplica::endStalledCatchUp);
+        scheduleCatchUpCheck();
     }
 
     boolean isDiskFull() {

@@ -93,6 +93,10 @@ final class DeferredMessages {
         return ofLog == null ? null : ofLog.get(position);
     }
 
+    boolean contains(QueueLog log) {
+        return wanted.containsKey(log);
+    }
+
     boolean contains(QueueLog log, long position) {
         return find(log, position) != null;
     }
@@ -165,9 +169,14 @@ final class DeferredMessages {
         return bytes;
     }
 
-    /** As {@link #cancel}, for a queue that is deleted and confirms nothing more. */
+    /** As {@link #cancel}, for all messages of a log that confirms none of them, and for the progress that covers them. */
     long cancelAll(QueueLog log) {
         steps.removeIf(step -> step instanceof Deferred deferred && deferred.log == log);
+        for (Step step : steps) {
+            if (step instanceof Reached reached) {
+                reached.progress.remove(log);
+            }
+        }
         return cancel(log, 0, Long.MAX_VALUE);
     }
 }

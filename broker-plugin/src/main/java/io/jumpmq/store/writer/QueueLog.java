@@ -137,6 +137,20 @@ final class QueueLog implements ReplicaLog {
     }
 
     @Override
+    public void ifDeferred(Runnable action) {
+        outbox.add(round -> {
+            if (round.hasDeferred(this)) {
+                loop().submit(Runnable::run, action);
+            }
+        });
+    }
+
+    @Override
+    public void dropDeferred() {
+        outbox.add(round -> round.dropDeferred(this));
+    }
+
+    @Override
     public void inventory(Receiver<Inventory> receiver) {
         outbox.add(round -> {
             isReplica = true;

@@ -133,6 +133,14 @@ final class WriteRound {
         }
     }
 
+    boolean hasDeferred(QueueLog log) {
+        return deferred.contains(log);
+    }
+
+    void dropDeferred(QueueLog log) {
+        bytes += deferred.cancelAll(log);
+    }
+
     /**
      * Appends the operations that a full disk has deferred, while there is space and the round is smaller than the
      * limit.
@@ -214,7 +222,7 @@ final class WriteRound {
                 segments.deleteRange(log.queue, one, two);
             }
             case WriteBatch.DELETE_QUEUE -> {
-                bytes += deferred.cancelAll(log);
+                dropDeferred(log);
                 queues.delete(log.queue);
                 segments.deleteQueue(log.queue);
             }

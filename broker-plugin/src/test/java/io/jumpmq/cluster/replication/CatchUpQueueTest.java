@@ -3,6 +3,7 @@ package io.jumpmq.cluster.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.runtime.ReplicationStatus.State;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -96,5 +97,41 @@ class CatchUpQueueTest extends ThreeReplicas {
         pass(1_000);
 
         assertThat(followers).extracting(follower -> follower.flushed().size()).containsExactly(0, 5, 0);
+    }
+
+    @Test
+    void catchUpsThatDoNotFitOnAFullDiskDoNotKeepAnEmptiedQueueWaiting() {
+        fillDisks(b);
+        String body = "x".repeat(7_000);
+        addQueue("emptied", 2, body, body, body);
+        addQueue("does not fit", 2, body, body);
+        addQueue("nor does this", 2, body, body);
+        pass(10_000);
+        assertThat(replicasInSync()).containsExactly(1, 1, 1);
+
+        leaders.get(0).purge();
+        pass(10_000);
+        assertThat(replicasInSync()).containsExactly(2, 1, 1);
+
+        b.disks.fillMessageDisk(false);
+        pass(10_000);
+        assertThat(replicasInSync()).containsExactly(2, 2, 2);
+        assertThat(followers).extracting(follower -> follower.flushed().size()).containsExactly(0, 2, 2);
+    }
+
+    @Test
+    void aFollowerInSyncKeepsTheMessagesThatWaitForItsDisk() {
+        fillDisks(b, c);
+        a.publish("x".repeat(7_000), "y".repeat(7_000), "z".repeat(7_000));
+        pass(10_000);
+
+        assertThat(List.of(b, c))
+                .filteredOn(follower -> a.decided().inSync().contains(follower.id))
+                .extracting(follower -> a.statusOf(follower).state())
+                .containsOnly(State.FOLLOWING);
+    }
+
+    private List<Integer> replicasInSync() {
+        return leaders.stream().map(leader -> leader.decided().inSync().size()).toList();
     }
 }

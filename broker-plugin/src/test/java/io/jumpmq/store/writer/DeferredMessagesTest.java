@@ -256,6 +256,34 @@ class DeferredMessagesTest {
         assertThat(progress(1)).isEqualTo(new Progress(1, 3));
     }
 
+    @Test
+    void aReplicaCanDropItsWaitingMessagesAndTheProgressThatCoversThem() throws IOException {
+        Log other = store.open(2);
+        queue.put(0, SMALL);
+        queue.put(1, TOO_LARGE);
+        queue.call(log -> log.saveProgress(1, 1));
+        other.call(log -> log.saveProgress(2, 5));
+        AtomicBoolean safe = other.safe();
+        assertThat(hasDeferred(queue)).isTrue();
+        assertThat(hasDeferred(other)).isFalse();
+
+        queue.call(ReplicaLog::dropDeferred);
+        assertThat(hasDeferred(queue)).isFalse();
+        assertThat(safe).isTrue();
+
+        freeSpace();
+        assertThat(queue.flushed()).containsExactly(0L);
+        assertThat(progress(1)).isNull();
+        assertThat(progress(2)).isEqualTo(new Progress(2, 5));
+    }
+
+    private boolean hasDeferred(Log asked) throws IOException {
+        AtomicBoolean has = new AtomicBoolean();
+        asked.call(log -> log.ifDeferred(() -> has.set(true)));
+        store.settle();
+        return has.get();
+    }
+
     private Progress progress(long queueId) {
         return new FlushedMessages(store.disk.flushed()).progress(queueId);
     }

@@ -30,5 +30,11 @@ public interface ReplicaLog extends MessageLog {
      */
     void saveProgress(long epoch, long step);
 
+    /** Runs the action if messages of this log wait for disk space. */
+    void ifDeferred(Runnable action);
+
+    /** Drops the messages and the progress that wait for disk space, as a crash would. */
+    void dropDeferred();
+
     void inventory(Receiver<Inventory> receiver);
 }

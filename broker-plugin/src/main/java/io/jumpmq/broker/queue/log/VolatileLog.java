@@ -78,6 +78,16 @@ public final class VolatileLog implements ReplicaLog {
     }
 
     @Override
+    public void ifDeferred(Runnable action) {
+        // Nothing waits for a disk.
+    }
+
+    @Override
+    public void dropDeferred() {
+        // Nothing waits for a disk.
+    }
+
+    @Override
     public void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
         receiver.receive(new Loaded(0, List.of()));
     }
