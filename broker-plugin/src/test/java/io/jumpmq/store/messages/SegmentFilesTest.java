@@ -96,6 +96,34 @@ class SegmentFilesTest {
     }
 
     @Test
+    void compactionsRoomIsAllocatedOnlyOnceTheNextFileDoesNotFit() throws IOException {
+        disk.room(SIZE - 1);
+        allocateRoom(SIZE / 2);
+        assertThat(disk.list()).doesNotContain(CompactionReserve.NAME);
+
+        start();
+        allocateRoom(SIZE / 2);
+        assertThat(disk.content(CompactionReserve.NAME)).hasSize(SIZE / 2);
+        assertThat(files.spareBytes()).isEqualTo(SIZE - 1);
+    }
+
+    @Test
+    void theReserveOfTheSegmentThatGrowsIsNoPartOfCompactionsRoom() throws IOException {
+        start();
+        files.take(2, SIZE);
+        chores.runAll();
+        allocateRoom(3 * SIZE);
+
+        assertThat(disk.content(CompactionReserve.NAME)).hasSize(2 * SIZE);
+    }
+
+    private void allocateRoom(long bytes) {
+        now += TimeUnit.SECONDS.toNanos(2);
+        files.check(CHECK_MILLIS, true, bytes);
+        chores.runAll();
+    }
+
+    @Test
     void noAttemptIsMadeToCreateAFileThatDoesNotFit() {
         disk.room(SIZE - 1);
         int changes = disk.changes();
