@@ -248,7 +248,9 @@ final class Engine implements RaftNodeExecutor, Transport {
     }
 
     private void standInTurn() {
-        schedule(Objects.requireNonNull(heartbeatTask), turns.waitMillis() * SPEED, TimeUnit.MILLISECONDS);
+        if (!isLeader()) { // A leader's timer sends its heartbeats, and must keep its period.
+            schedule(Objects.requireNonNull(heartbeatTask), turns.waitMillis() * SPEED, TimeUnit.MILLISECONDS);
+        }
     }
 
     /**

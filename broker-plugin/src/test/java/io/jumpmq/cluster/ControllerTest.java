@@ -11,11 +11,13 @@ import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -139,6 +141,29 @@ class ControllerTest {
         cluster.run(100);
         cluster.network().heal(1, place);
         expectPromptFailover();
+    }
+
+    /** The late voter's log is behind, and it asks for votes because it has not heard of the new leader. */
+    @Test
+    void aVoterThatMissedItsTurnDoesNotStopTheNewLeadersHeartbeats() throws IOException {
+        startThree(1);
+        List<ClusteredNode> voters = Stream.of(second, third)
+                .sorted(Comparator.comparing(node -> node.id().value()))
+                .toList();
+        ClusteredNode late = voters.get(0);
+        ClusteredNode elected = voters.get(1);
+        late.pause(true);
+        declare(first, "q", "classic");
+        first.crash();
+        cluster.start(first);
+        cluster.await("the election", 20_000, () -> first.hasBegun() && cluster.leader() == elected);
+
+        cluster.network().cut(elected.place(), late.place());
+        late.pause(false);
+        for (int step = 0; step < 100; step++) {
+            cluster.run(200);
+            assertThat(cluster.leader()).isSameAs(elected);
+        }
     }
 
     @Test
