@@ -72,7 +72,7 @@ class SessionFuzzTest {
                 SteppedBroker broker = new SteppedBroker();
                 brokers.add(broker);
                 for (int i = 0; i < CONVERSATIONS_PER_BROKER && tally.frames < frames; i++) {
-                    ended.add(converse(broker, seed++, tally));
+                    ended.add(converse(broker, seed++, tally, false));
                 }
                 assertThat(broker.vhost().queues())
                         .as("left behind by connections before seed %d", seed)
@@ -97,7 +97,7 @@ class SessionFuzzTest {
         private long answers;
     }
 
-    private static WeakReference<Connection> converse(SteppedBroker broker, long seed, Tally tally) {
+    private static WeakReference<Connection> converse(SteppedBroker broker, long seed, Tally tally, boolean isReplay) {
         SplittableRandom random = new SplittableRandom(seed);
         List<byte[]> frames = new RandomConversation(random).frames();
         SteppedClient client = broker.connect(ConnectionSettings.DEFAULT);
@@ -126,11 +126,14 @@ class SessionFuzzTest {
             assertThat(client.written().readableBytes())
                     .as("half a frame written")
                     .isZero();
-            assertThat(allocated)
-                    .as("bytes allocated")
-                    .isLessThan(frames.size() * BYTES_PER_FRAME
-                            + pieces.size() * BYTES_PER_TURN
-                            + client.writtenBytes() * COPIES);
+            long limit =
+                    frames.size() * BYTES_PER_FRAME + pieces.size() * BYTES_PER_TURN + client.writtenBytes() * COPIES;
+            if (allocated >= limit && !isReplay) {
+                // The count includes what the process allocates only once, such as classes. A replay does not.
+                converse(new SteppedBroker(), seed, new Tally(), true);
+            } else {
+                assertThat(allocated).as("bytes allocated").isLessThan(limit);
+            }
             assertThat(broker.failures()).isEmpty();
         } catch (RuntimeException | AssertionError e) {
             broker.failures().forEach(e::addSuppressed);
