@@ -25,7 +25,7 @@ final class CatchUp {
     private final FollowerSession follower;
     private final MissingMessages missing = new MissingMessages();
 
-    /** The follower lacks all positions from this one on, in addition to those in {@link #missing}. */
+    /** The follower lacks all positions from this one on. Those that hold a message join {@link #missing}. */
     private long tail;
 
     /** The follower has been sent all positions below this one. */

@@ -154,7 +154,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     @Override
     public long spareBytes() {
-        return countedBytes - (isGrowing(taken) ? segmentBytes : 0);
+        return countedBytes - takenReserveBytes();
     }
 
     @Override
@@ -178,6 +178,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         return reserve.files() * segmentBytes
                 + (next == null || isGrowing(next.file) ? 0 : next.size)
                 + (discarded == null ? 0 : discarded.size);
+    }
+
+    /** The part of the reserve that the current segment may still need. */
+    private long takenReserveBytes() {
+        return isGrowing(taken) ? segmentBytes : 0;
     }
 
     /** How many files rely on the reserve. */
@@ -326,7 +331,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private synchronized void allocateRoom(long roomBytes) throws IOException {
         try {
             if (ready != null || noRoom) { // Otherwise the next file is about to be prepared, and usually suffices.
-                compactionReserve.resize(roomBytes - spareFileBytes() + (isGrowing(taken) ? segmentBytes : 0));
+                compactionReserve.resize(roomBytes - spareFileBytes() + takenReserveBytes());
             }
         } finally {
             measureAndCount();
