@@ -87,11 +87,11 @@ final class ClusterAdmin implements Cluster {
     }
 
     @Override
-    public CompletableFuture<Void> forget(NodeId member) {
+    public CompletableFuture<Void> forget(NodeId member, String user) {
         if (!member.equals(self())) {
             return log.onLoop(() -> awaitLeader(status.abandon(member) ? ELECTION_MILLIS : 0)
                     .thenCompose(unused ->
-                            log.commit(new Command.ForgetMember(member)).exceptionallyCompose(this::advised)));
+                            log.commit(new Command.ForgetMember(member), user).exceptionallyCompose(this::advised)));
         }
         String needed = Voting.whyNeeded(member, members());
         if (needed != null) {
@@ -99,7 +99,7 @@ final class ClusterAdmin implements Cluster {
         }
         CompletableFuture<Void> left = new CompletableFuture<>();
         leaving = left;
-        wiring.catalogLoop().submit(this::leave, left);
+        wiring.catalogLoop().submit(result -> leave(result, user), left);
         return left.whenComplete((unused, failure) -> {
             if (failure != null) {
                 leaving = null;
@@ -133,11 +133,11 @@ final class ClusterAdmin implements Cluster {
      * remove its own vote.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The result completes `left`.
-    private void leave(CompletableFuture<Void> left) {
+    private void leave(CompletableFuture<Void> left, String user) {
         voting.successor()
                 .map(this::transferLeadership)
                 .orElse(CompletableFuture.completedFuture(null))
-                .thenCompose(unused -> log.onLoop(() -> log.commit(new Command.ForgetMember(self()))))
+                .thenCompose(unused -> log.onLoop(() -> log.commit(new Command.ForgetMember(self()), user)))
                 .whenComplete((unused, failure) -> {
                     if (failure == null) {
                         wiring.catalogLoop().schedule(() -> left.complete(null), LEAVE_MILLIS);

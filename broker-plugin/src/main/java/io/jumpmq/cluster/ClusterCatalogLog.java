@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.decision.OptionUpgrade;
 import io.jumpmq.broker.catalog.decision.RingUpgrade;
+import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.CatalogRecorder;
 import io.jumpmq.broker.catalog.log.RefusedCommandException;
@@ -207,8 +208,15 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     /** Proposes a command; the result fails with an {@link AmqpException} unless it is committed. */
     CompletableFuture<Void> commit(Command command) {
+        return commit(command, "");
+    }
+
+    /** The same on behalf of a user. */
+    CompletableFuture<Void> commit(Command command, String user) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        propose(command, true, outcome -> complete(done, null, outcome.failure()));
+        propose(
+                new Batch(List.of(command), user, true, loop.wallMillis()),
+                outcome -> complete(done, null, outcome.failure()));
         return done;
     }
 
@@ -277,7 +285,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         if (refusal != null) {
             return confirmIfRedeclared(batch) ? new Outcome.Committed(List.of()) : refusal;
         }
-        if (!batch.user().isEmpty() && !catalog().cluster().allKnow(ClusterRecord.OLDEST_PEER)) {
+        if (Authors.isUser(batch.user()) && !catalog().cluster().allKnow(ClusterRecord.OLDEST_PEER)) {
             return new Outcome.Refused(
                     0,
                     new AmqpException(
@@ -319,7 +327,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
      * whenever they connect, and that must keep working while the cluster has no leader.
      */
     private boolean changesNothing(Batch batch) {
-        boolean isFromUser = !batch.user().isEmpty();
+        boolean isFromUser = Authors.isUser(batch.user());
         if (batch.commands().stream().anyMatch(command -> mayRemove(command) || (isFromUser && mayClear(command)))) {
             return false;
         }

@@ -204,7 +204,7 @@ public final class ClusterNode {
     /** Founds a cluster with this node as its first member, and with this node's catalog. */
     public void found(RaftStore store) throws IOException {
         UUID cluster = Lineage.foundedBy(self, new UUID(wiring.random.nextLong(), wiring.random.nextLong()));
-        goOn(store, Founding.found(store, cluster, wiring.self, log.catalog().snapshot()));
+        goOn(store, Founding.found(store, cluster, wiring.self, log.catalog().snapshotWithHistories()));
         LOG.info("Founded a new cluster with id {}", cluster);
     }
 

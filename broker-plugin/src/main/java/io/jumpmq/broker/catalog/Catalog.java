@@ -304,11 +304,11 @@ public final class Catalog {
         return all;
     }
 
-    /**
-     * Returns the newest history entries of each ring, up to a size limit. They are applied after {@link #snapshot}.
-     */
-    public List<Change> ringHistories() {
-        return Rings.histories(inOrder());
+    /** The {@link #snapshot} as it is stored: followed by the newest history entries of each ring, up to a size limit. */
+    public List<Change> snapshotWithHistories() {
+        List<Change> all = new ArrayList<>(snapshot());
+        all.addAll(Rings.histories(inOrder()));
+        return all;
     }
 
     /** Reserves all queue ids up to this one, because files of an older queue may still exist. */

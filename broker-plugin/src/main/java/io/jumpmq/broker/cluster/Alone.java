@@ -35,7 +35,7 @@ record Alone(Member member, Incarnation incarnation) implements Cluster {
     }
 
     @Override
-    public CompletableFuture<Void> forget(NodeId other) {
+    public CompletableFuture<Void> forget(NodeId other, String user) {
         return refused();
     }
 

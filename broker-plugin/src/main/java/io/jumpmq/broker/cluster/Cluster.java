@@ -40,8 +40,15 @@ public interface Cluster {
     /**
      * Removes a member permanently, with its vote, its replicas and the queues that have no other replica, without
      * asking it. If the member is this node and is the catalog's leader, it first transfers that leadership.
+     *
+     * @param user the author in the history of each ring that loses a queue
      */
-    CompletableFuture<Void> forget(NodeId member);
+    CompletableFuture<Void> forget(NodeId member, String user);
+
+    /** The same without a user. */
+    default CompletableFuture<Void> forget(NodeId member) {
+        return forget(member, "");
+    }
 
     /**
      * The number of frames and optional fields from other nodes that were ignored, because only later versions know

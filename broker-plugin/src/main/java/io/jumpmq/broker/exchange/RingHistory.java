@@ -48,7 +48,12 @@ public final class RingHistory {
         }
     }
 
+    /**
+     * Adds a note in place of those from its epoch on. Such a note announced a bind that moved no key, or is repeated by
+     * the snapshot with which this node catches up.
+     */
     synchronized void add(Note note) {
+        kept.removeIf(one -> one.note.before.epoch() >= note.before.epoch());
         if (kept.size() == MAX_ENTRIES) {
             kept.removeLast();
         }

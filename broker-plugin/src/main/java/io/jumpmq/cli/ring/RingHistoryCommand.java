@@ -79,7 +79,8 @@ final class RingHistoryCommand implements Callable<Integer> {
     }
 
     private static String user(JsonNode entry) {
-        return RingReport.printable(entry.path("user").asText());
+        String user = entry.path("user").asText();
+        return user.isEmpty() ? "(the broker)" : RingReport.printable(user);
     }
 
     private static String padded(String text, int width) {

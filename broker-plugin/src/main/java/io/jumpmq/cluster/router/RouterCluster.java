@@ -70,7 +70,7 @@ final class RouterCluster implements Cluster {
     }
 
     @Override
-    public CompletableFuture<Void> forget(NodeId member) {
+    public CompletableFuture<Void> forget(NodeId member, String user) {
         return refused();
     }
 

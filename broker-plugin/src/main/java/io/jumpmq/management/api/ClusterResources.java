@@ -94,7 +94,7 @@ final class ClusterResources {
             requireOtherReplicasInSync();
         }
         LOG.info("user '{}' is removing node '{}' from the cluster", call.user().name(), gone.name());
-        Call.await(cluster.forget(gone.id()));
+        Call.await(cluster.forget(gone.id(), call.user().name()));
         if (gone.id().equals(cluster.self())) {
             control.stop();
         }

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.OperatorWeight;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.Rebinds;
 import io.jumpmq.broker.exchange.RingHistory;
@@ -55,7 +56,7 @@ public final class RingLog implements BrokerListener {
                     "{}",
                     undone.describe(history.isEmpty() ? "" : history.get(0).user()));
         } else if (rebind != null) {
-            String change = ring + ": a bind" + (rebind.user().isEmpty() ? "" : " by user '" + rebind.user() + "'")
+            String change = ring + ": a bind" + Authors.by(rebind.user())
                     + " has changed the weight of " + Documents.kind(added.kind()) + " '" + added.destination()
                     + "' from " + rebind.before() + " to " + rebind.after() + ", so keys have moved";
             if (rebind.isFlap()) {

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.OperatorWeight;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingHistory;
 import io.jumpmq.broker.exchange.RingMember;
@@ -34,24 +35,24 @@ record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) {
                 .toList();
     }
 
-    /** A row for the list of problems for each undone weight of a ring. Its age comes from the ring's history. */
+    /** A row for the list of problems for each undone weight of a ring. Its age and author come from the ring's history. */
     static List<Map<String, @Nullable Object>> problems(VirtualHost vhost, ExchangeRecord ring, long nowMillis) {
         List<UndoneWeight> undone = on(vhost, ring);
-        Map<List<Object>, Long> ages = new HashMap<>();
+        Map<List<Object>, RingHistory.Entry> latest = new HashMap<>();
         if (!undone.isEmpty() && ring.router() instanceof ConsistentHashRouter router) {
             for (RingHistory.Entry entry : router.history()) {
                 entry.change().weights().forEach((member, weight) -> {
                     if (weight.changed()) {
-                        ages.putIfAbsent(nameOf(member), nowMillis - entry.atMillis());
+                        latest.putIfAbsent(nameOf(member), entry);
                     }
                 });
-                if (undone.stream().allMatch(one -> ages.containsKey(nameOf(one.set)))) {
+                if (undone.stream().allMatch(one -> latest.containsKey(nameOf(one.set)))) {
                     break;
                 }
             }
         }
         return undone.stream()
-                .map(one -> one.problem(ages.get(nameOf(one.set))))
+                .map(one -> one.problem(latest.get(nameOf(one.set)), nowMillis))
                 .toList();
     }
 
@@ -64,13 +65,17 @@ record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) {
         return List.of(set.kind(), set.destination());
     }
 
-    private Map<String, @Nullable Object> problem(@Nullable Long ageMillis) {
-        String cause = "A bind has changed its weight on the ring '" + ring.name() + "' from " + set.weight()
-                + ", which an operator had set, to " + weight + ".";
+    private Map<String, @Nullable Object> problem(RingHistory.@Nullable Entry change, long nowMillis) {
+        boolean isByFile = change != null && change.user().equals(Authors.STARTUP);
+        String cause = "A bind" + (isByFile ? " in load_definitions" : "") + " has changed its weight on the ring '"
+                + ring.name() + "' from " + set.weight() + ", which an operator had set, to " + weight + ".";
         return new Problem(Documents.kind(set.kind()), ring.vhost(), set.destination())
-                .is(ProblemKind.WEIGHT_UNDONE, ageMillis, cause)
+                .is(ProblemKind.WEIGHT_UNDONE, change == null ? null : nowMillis - change.atMillis(), cause)
                 .with("exchange", ring.name())
-                .next(advice() + ". To accept the weight " + weight + " instead, set that one.", command());
+                .next(
+                        advice() + (isByFile ? ", or also put it into the file" : "") + ". To accept the weight "
+                                + weight + " instead, set that one.",
+                        command());
     }
 
     RingWarnings.Warning warning() {
@@ -82,7 +87,7 @@ record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) {
 
     /** The line for the log. */
     String describe(String user) {
-        return ring + ": a bind" + (user.isEmpty() ? "" : " by user '" + user + "'") + " has changed the weight of "
+        return ring + ": a bind" + Authors.by(user) + " has changed the weight of "
                 + destination() + " from " + set.weight() + ", which an operator had set, to " + weight
                 + ", so keys have moved. " + advice() + ": " + command();
     }

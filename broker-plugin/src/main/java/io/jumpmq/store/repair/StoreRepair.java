@@ -362,7 +362,7 @@ final class StoreRepair {
                 keep(disks.catalog(), name);
             }
         }
-        List<Change> snapshot = replay.catalog().snapshot();
+        List<Change> snapshot = replay.catalog().snapshotWithHistories();
         Set<Long> deleted = queuesBeyond(found, snapshot);
         deleted.retainAll(deletedQueues());
         long next = newest + 1;

@@ -171,8 +171,7 @@ public final class CatalogActor implements CatalogLog.Machine {
 
     @Override
     public List<Change> snapshot() {
-        List<Change> all = new ArrayList<>(catalog.snapshot());
-        all.addAll(catalog.ringHistories());
+        List<Change> all = catalog.snapshotWithHistories();
         loop.noteProgress();
         return all;
     }
@@ -356,7 +355,7 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     private boolean isAwaitedByAll(String user, boolean awaited) {
-        return awaitsAll && awaited && !user.isEmpty();
+        return awaitsAll && awaited && Authors.isUser(user);
     }
 
     private void onRequest(Request request) {
@@ -502,7 +501,7 @@ public final class CatalogActor implements CatalogLog.Machine {
                                 : ""))
                 .distinct()
                 .toList();
-        return "the commands " + shown(kinds) + (batch.user().isEmpty() ? "" : " of user '" + batch.user() + "'");
+        return "the commands " + shown(kinds) + Authors.by(batch.user());
     }
 
     private boolean isAnyDurable(List<Change> changes) {

@@ -30,7 +30,6 @@ public final class CatalogDifference {
     private final Map<ByteBuffer, Change> now = new LinkedHashMap<>();
 
     private final Map<ByteBuffer, Change> then = new LinkedHashMap<>();
-    private final Set<List<Object>> keysNow = new HashSet<>();
     private final Set<List<Object>> keysThen = new HashSet<>();
 
     /** Exchanges and queues that are deleted, or replaced by others of the same name. */
@@ -40,6 +39,9 @@ public final class CatalogDifference {
 
     /** Exchanges whose bindings differ, so that their rings must be restored afterwards. */
     private final Set<List<Object>> rebound = new HashSet<>();
+
+    /** Rings that are new or have changed, and so get the wanted history. */
+    private final Set<List<Object>> changedRings = new HashSet<>();
 
     /**
      * Returns the changes that turn a catalog into another one.
@@ -64,11 +66,15 @@ public final class CatalogDifference {
     private CatalogDifference(List<Change> now, List<Change> then) {
         now.forEach(change -> this.now.put(ByteBuffer.wrap(ChangeCodec.encode(change)), change));
         then.forEach(change -> this.then.put(ByteBuffer.wrap(ChangeCodec.encode(change)), change));
-        now.forEach(change -> keysNow.add(key(change)));
         then.forEach(change -> keysThen.add(key(change)));
         this.now.forEach((bytes, change) -> {
             if (isReplacedAsAWhole(change) && !this.then.containsKey(bytes)) {
                 replaced.add(key(change));
+            }
+        });
+        this.then.forEach((bytes, change) -> {
+            if (change instanceof Change.RingRestored ring && !this.now.containsKey(bytes)) {
+                changedRings.add(exchange(ring.vhost(), ring.exchange()));
             }
         });
         replaceRingsWithStaleRecords(now, then);
@@ -158,7 +164,7 @@ public final class CatalogDifference {
                     || replaced.contains(destination(
                             set.vhost(), set.weight().kind(), set.weight().destination()));
         } else if (change instanceof Change.RingNoted note) {
-            return !keysNow.contains(exchange(note.vhost(), note.exchange()));
+            return changedRings.contains(exchange(note.vhost(), note.exchange()));
         }
         return !now.containsKey(bytes);
     }

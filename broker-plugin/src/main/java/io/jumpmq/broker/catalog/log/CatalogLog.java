@@ -27,7 +27,7 @@ public interface CatalogLog {
     /**
      * Commands that are executed together, or not at all.
      *
-     * @param user the requesting user; empty for the broker itself
+     * @param user the requesting user, or another of the {@link Authors}
      * @param awaited whether a caller waits for the answer
      * @param atMillis the time of the request in milliseconds since 1970, which is the same on all nodes. It is
      *     recorded in the rings' histories, and does not affect the decision
