@@ -178,6 +178,7 @@ public final class JumpMq implements AutoCloseable {
         boolean proxyProtocol;
         boolean keepsAlive = true;
         boolean shovelsConnect = true;
+        boolean skipsUnchangedDefinitions;
         final List<byte[]> definitions = new ArrayList<>();
 
         @Nullable ClusterSettings cluster;

@@ -173,7 +173,8 @@ final class RunningBroker implements AutoCloseable {
     }
 
     private void importDefinitions(JumpMq.Builder settings, StartReport report) {
-        StartupImport startup = new StartupImport(node, List.copyOf(settings.definitions), settings.clusterName);
+        StartupImport startup = new StartupImport(
+                node, List.copyOf(settings.definitions), settings.skipsUnchangedDefinitions, settings.clusterName);
         if (cluster == null || cluster.caughtUp().isDone()) {
             report.at("importing definitions");
             startup.apply();

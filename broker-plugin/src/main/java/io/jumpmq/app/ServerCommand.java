@@ -279,6 +279,7 @@ final class ServerCommand implements Callable<Integer> {
                         settings.get(Options.CORS_MAX_AGE)))
                 .httpPaths(httpPaths(settings));
         DefinitionFiles.of(settings).forEach(file -> builder.definitions(DefinitionFiles.read(file)));
+        builder.skipsUnchangedDefinitions = settings.get(Options.DEFINITIONS_SKIP);
         settings.warnings().forEach(LOG::warn);
         settings.ignored().forEach(key -> LOG.info("{} has no effect in JumpMQ and is ignored", key));
         return builder;

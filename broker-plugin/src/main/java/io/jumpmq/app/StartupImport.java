@@ -11,9 +11,10 @@ import org.slf4j.LoggerFactory;
  * Applies the definitions files and the cluster name from the settings at each start.
  *
  * @param definitions the contents of the files of {@code load_definitions}
+ * @param skipsUnchanged the setting {@code definitions.skip_if_unchanged}
  * @param clusterName empty if it is not set
  */
-record StartupImport(Node node, List<byte[]> definitions, String clusterName) {
+record StartupImport(Node node, List<byte[]> definitions, boolean skipsUnchanged, String clusterName) {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
     /**
@@ -22,7 +23,9 @@ record StartupImport(Node node, List<byte[]> definitions, String clusterName) {
      * @throws IllegalArgumentException if the catalog refuses the definitions
      */
     void apply() {
-        definitions.forEach(file -> new Definitions(node).load(file));
+        if (!definitions.isEmpty()) {
+            new Definitions(node).load(definitions, skipsUnchanged);
+        }
         if (!clusterName.isEmpty()) {
             node.broker()
                     .commands()

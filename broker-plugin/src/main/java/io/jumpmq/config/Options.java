@@ -318,6 +318,13 @@ public final class Options {
     public static final Option<String> DEFINITIONS_PATH =
             new Option<>("definitions.local.path", Kind.text("a path"), null, "Newer name of load_definitions.");
 
+    public static final Option<Boolean> DEFINITIONS_SKIP = new Option<>(
+            "definitions.skip_if_unchanged",
+            Kind.truth(),
+            false,
+            "Whether a start skips load_definitions if the cluster has last imported the same files. Changes that"
+                    + " operators have made since then stay.");
+
     public static final Option<String> MANAGEMENT_DEFINITIONS = new Option<>(
             "management.load_definitions", Kind.text("a file path"), null, "Older name of load_definitions.");
 
@@ -444,6 +451,7 @@ public final class Options {
                             MANAGEMENT_DEFINITIONS,
                             DEFINITIONS_SOURCE,
                             DEFINITIONS_PATH,
+                            DEFINITIONS_SKIP,
                             CLUSTER_NAME,
                             LOG_CONSOLE,
                             LOG_CONSOLE_STREAM),

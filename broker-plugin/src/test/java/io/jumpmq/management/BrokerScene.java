@@ -8,6 +8,7 @@ import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.CommandLineRun;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,9 +45,11 @@ abstract class BrokerScene {
         open(JumpMq.builder());
     }
 
-    void restartWith(String definitions) {
+    void restartWith(String... files) {
         broker.close();
-        open(JumpMq.builder().definitions(json(definitions).getBytes(UTF_8)));
+        JumpMq.Builder builder = JumpMq.builder();
+        Stream.of(files).forEach(file -> builder.definitions(json(file).getBytes(UTF_8)));
+        open(builder);
     }
 
     static String json(String text) {

@@ -150,14 +150,71 @@ class EditedRingImportTest extends BrokerScene {
         assertThat(buckets("%2F")).contains("'b'");
 
         run("ring set x b=0 --yes");
-        assertThat(warnings(importInto("%2F")))
-                .as("the same file brings the queue back")
-                .anyMatch(warning -> warning.contains("no binding for queue 'b'") && warning.contains("moves 33.3%"));
+        JsonNode without = ring("%2F");
+        for (String vhost : List.of("%2F", "fresh")) {
+            assertThat(warnings(importInto(vhost)))
+                    .singleElement()
+                    .asString()
+                    .contains("queue 'b' leaves the ring")
+                    .doesNotContain("This import moves");
+            assertThat(ring(vhost).path("digest")).isEqualTo(without.path("digest"));
+        }
 
-        run("ring set x b=0 --yes");
         file = (ObjectNode) get("definitions/%2F");
         assertThat(warnings(importInto("%2F"))).isEmpty();
         assertThat(buckets("%2F")).doesNotContain("'b'");
+    }
+
+    @Test
+    void aFileWithoutBindingsGivesItsWholeRing() {
+        file.remove("bindings");
+
+        assertThat(warnings(importInto("fresh"))).isEmpty();
+        assertThat(buckets("fresh")).isEqualTo(buckets("%2F"));
+    }
+
+    @Test
+    void anImportWarnsWheneverItMovesKeys() {
+        JsonNode exported = ring("%2F");
+        api.delete("queues/%2F/c").expect(204);
+        bind("x", "c", 10);
+
+        assertThat(warnings(importInto("%2F")))
+                .singleElement()
+                .asString()
+                .contains("its buckets replace those of the existing ring", "moves 66.7% of all keys");
+        assertThat(ring("%2F").path("digest")).isEqualTo(exported.path("digest"));
+
+        file.remove("rings");
+        assertThat(warnings(importInto("%2F"))).isEmpty();
+        addShard("d", 10);
+        assertThat(warnings(importInto("%2F")))
+                .containsExactly("the file's bindings change it: queue 'd' joins with weight 10."
+                        + " This import moves 25.0% of all keys");
+        assertThat(warnings(importInto("fresh"))).isEmpty();
+    }
+
+    @Test
+    void theRefusalOfARingEndsWithARemedyThatWorks() {
+        ObjectNode renamed = (ObjectNode) Api.json(file.toString().replace("\"a\"", "\"live.a\""));
+        ObjectNode withoutDigest = file.deepCopy();
+        ((ObjectNode) withoutDigest.at("/rings/0")).remove("digest");
+        ObjectNode cutOut = file.deepCopy();
+        List.of("queues", "exchanges", "bindings").forEach(cutOut::putArray);
+
+        for (ObjectNode edited : List.of(renamed, withoutDigest, cutOut)) {
+            api.delete("vhosts/copy");
+            api.put("vhosts/copy", "{}").expect(201);
+            assertThat(api.post("definitions/copy", edited.toString())
+                            .expect(400)
+                            .json()
+                            .path("reason")
+                            .asText())
+                    .startsWith("rings[0] ('x'): ")
+                    .endsWith("delete this entry from \"rings\", or that whole section");
+            edited.putArray("rings");
+            api.post("definitions/copy", edited.toString()).expect(204);
+        }
     }
 
     @Test

@@ -42,6 +42,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -322,6 +323,10 @@ public enum QueueSetting {
 
     public static @Nullable QueueSetting ofPolicyKey(String key) {
         return BY_POLICY_KEY.get(key);
+    }
+
+    static Set<String> policyKeys() {
+        return BY_POLICY_KEY.keySet();
     }
 
     public static Stream<QueueSetting> with(SettingRule.Repeat repeat) {

@@ -198,7 +198,8 @@ public final class DefinitionDifferences {
         return problem("exchange", exchange.vhost(), exchange.name(), differences)
                 .map(problem -> problem.with("exchange", exchange.name())
                         .next(
-                                "Take those destinations off the ring, and restart the node." + OR_EDIT,
+                                "To keep the ring as it is, export the definitions into the file again, and restart the node."
+                                        + " Otherwise take those destinations off the ring, which moves keys.",
                                 removing(exchange.vhost(), exchange.name(), queues)));
     }
 

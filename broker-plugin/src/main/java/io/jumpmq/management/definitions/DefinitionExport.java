@@ -66,7 +66,11 @@ final class DefinitionExport {
             all.put("vhosts", vhosts.stream().map(DefinitionExport::vhost).toList());
             all.put("permissions", permissions);
             all.put("topic_permissions", topics);
-            all.put("global_parameters", GlobalParameterResources.documents(catalog));
+            all.put(
+                    "global_parameters",
+                    GlobalParameterResources.documents(catalog).stream()
+                            .filter(parameter -> !DefinitionsHash.PARAMETER.equals(parameter.get("name")))
+                            .toList());
             describe(all, catalog, vhosts);
             return all;
         }));

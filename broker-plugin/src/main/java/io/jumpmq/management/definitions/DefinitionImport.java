@@ -2,6 +2,7 @@ package io.jumpmq.management.definitions;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.management.api.AccessResources;
 import io.jumpmq.management.api.GlobalParameterResources;
 import io.jumpmq.management.api.RuntimeParameters;
@@ -46,11 +47,17 @@ final class DefinitionImport {
      *
      * @param into the virtual host that receives all elements, whichever one they name; null to import into the whole
      *     broker
+     * @param startup null unless the document is a file of {@code load_definitions}
      * @param changed the ring that has changed during each earlier attempt at this import
      */
-    DefinitionImport(Node node, Fields document, @Nullable String into, boolean isStartup, List<ObjectName> changed) {
+    DefinitionImport(
+            Node node,
+            Fields document,
+            @Nullable String into,
+            @Nullable StartupFiles startup,
+            List<ObjectName> changed) {
         this.document = document;
-        this.plan = new ImportPlan(node, document, into, isStartup);
+        this.plan = new ImportPlan(node, document, into, startup);
         ExportedBuffers buffers = plan.isJumpMqExport() ? ExportedBuffers.in(document) : ExportedBuffers.NONE;
         this.vhosts = new VhostImport(plan);
         this.policies = new PolicyImport(plan);
@@ -63,7 +70,7 @@ final class DefinitionImport {
     /**
      * Imports the document, and logs the report.
      *
-     * @param user the user to record in the history of rings; empty at startup
+     * @param user the user who imports; empty at startup
      * @throws HttpError if an element is invalid; the error names it, and nothing has changed
      */
     ImportReport load(String user) throws RingChangedException {
@@ -76,7 +83,7 @@ final class DefinitionImport {
         document.node().properties().forEach(section -> skipIfUnknown(section.getKey(), section.getValue()));
         vhosts.compareWithExported(document);
         vhosts.compareWithParameter(document);
-        plan.carryOut(user);
+        plan.carryOut(plan.isStartup() ? Authors.STARTUP : user);
         plan.report().log();
         return plan.report();
     }
@@ -109,9 +116,9 @@ final class DefinitionImport {
             element.section().requireFields(element.fields());
             add(element, element.fields(), user);
         } catch (HttpError e) {
-            throw HttpError.badRequest(element.place() + ": " + e.reason());
+            throw element.refusal(e.reason());
         } catch (AmqpException e) {
-            throw HttpError.badRequest(element.place() + ": " + e.getMessage());
+            throw element.refusal(String.valueOf(e.getMessage()));
         }
     }
 
@@ -150,7 +157,9 @@ final class DefinitionImport {
      */
     private void addGlobalParameter(ImportElement element, Fields fields) {
         String name = fields.requiredText("name");
-        if (!name.startsWith("internal") || plan.isJumpMqExport()) {
+        if (name.equals(DefinitionsHash.PARAMETER)) {
+            return;
+        } else if (!name.startsWith("internal") || plan.isJumpMqExport()) {
             element.add(GlobalParameterResources.command(name, fields.node().path("value")));
         } else if (!name.equals("internal_cluster_id")) {
             element.skip("names that begin with 'internal' are reserved");

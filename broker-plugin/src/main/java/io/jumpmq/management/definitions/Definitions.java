@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Definitions in RabbitMQ's JSON format, extended by the rings so that every key keeps its destination. An import skips
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class Definitions {
     public static final String USERS = "users";
     public static final String VHOSTS = "vhosts";
+
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.definitions");
 
     private final DefinitionExport export;
     private final Node node;
@@ -70,14 +74,37 @@ public final class Definitions {
     }
 
     /**
-     * Imports a file of {@code load_definitions}. An existing object that differs from the file is kept, and listed as a
-     * problem. The log says what was imported and what was skipped.
+     * Imports the files of {@code load_definitions} in their order. An existing object that differs from a file is kept,
+     * and listed as a problem. The log says what was imported and what was skipped.
      *
-     * @throws IllegalArgumentException if the file is invalid; the message names the element, and nothing has changed
+     * @param skipsUnchanged whether to import nothing if the cluster has last imported the same files
+     * @throws IllegalArgumentException if a file is invalid; the message names the element, and that file has changed
+     *     nothing
      */
-    public void load(byte[] file) {
+    public void load(List<byte[]> files, boolean skipsUnchanged) {
+        if (!skipsUnchanged) {
+            loadEach(files, false);
+            return;
+        }
+        DefinitionsHash hash = DefinitionsHash.of(files);
+        if (hash.isStoredIn(node.broker().catalog())) {
+            LOG.info(
+                    "Definitions: not imported, because they are unchanged and definitions.skip_if_unchanged is set. {}",
+                    DefinitionsHash.HOW_TO_IMPORT_AGAIN);
+        } else {
+            loadEach(files, true);
+            node.broker().commands().administer(List.of(hash.store())).join();
+        }
+    }
+
+    private void loadEach(List<byte[]> files, boolean skipsUnchanged) {
+        List<JsonNode> documents = files.stream().map(Definitions::parse).toList();
+        StartupFiles startup = new StartupFiles(documents, skipsUnchanged);
         try {
-            load(new Fields(parse(file)), null, true, "");
+            for (JsonNode document : documents) {
+                startup.begin(document);
+                load(new Fields(document), null, startup, "");
+            }
         } catch (HttpError e) {
             throw new IllegalArgumentException("definitions: " + e.reason(), e);
         }
@@ -96,15 +123,15 @@ public final class Definitions {
         } catch (IllegalArgumentException e) {
             throw HttpError.badRequest(String.valueOf(e.getMessage()));
         }
-        return load(new Fields(document), into, false, user);
+        return load(new Fields(document), into, null, user);
     }
 
     /** Starts again if a ring changes meanwhile. This ends, because {@link RingImport} skips a ring that keeps changing. */
-    private ImportReport load(Fields document, @Nullable String into, boolean isStartup, String user) {
+    private ImportReport load(Fields document, @Nullable String into, @Nullable StartupFiles startup, String user) {
         List<ObjectName> changed = new ArrayList<>();
         while (true) {
             try {
-                return new DefinitionImport(node, document, into, isStartup, changed).load(user);
+                return new DefinitionImport(node, document, into, startup, changed).load(user);
             } catch (RingChangedException e) {
                 changed.add(e.ring());
             }

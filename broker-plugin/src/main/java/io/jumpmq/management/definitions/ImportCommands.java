@@ -57,13 +57,13 @@ final class ImportCommands {
                         && Boolean.TRUE.equals(set.policy().definition().get("ordered"))) {
                     ordering.add(set);
                 }
-                steps.add(new Step(stageOf(element.section(), command), element, command));
+                steps.add(new Step(stageOf(element, command), element, command));
             }
         }
         steps.sort(Comparator.comparing(Step::stage));
     }
 
-    private Stage stageOf(DefinitionSection section, Command command) {
+    private Stage stageOf(ImportElement element, Command command) {
         if (command instanceof Command.SetVhostLimits set) {
             VirtualHost vhost = catalog.vhost(set.vhost());
             boolean isLooser = vhost != null
@@ -76,10 +76,10 @@ final class ImportCommands {
             return Stage.EXCHANGES;
         } else if (command instanceof Command.SetWeights) {
             return Stage.EPOCHS;
-        } else if (command instanceof Command.Bind bind && isForbiddenByOrdering(bind)) {
+        } else if (element.definition() instanceof Command.Bind bind && isForbiddenByOrdering(bind)) {
             return Stage.NESTING;
         }
-        return section.isInVhost() ? Stage.TOPOLOGY : Stage.ACCESS;
+        return element.section().isInVhost() ? Stage.TOPOLOGY : Stage.ACCESS;
     }
 
     /**
@@ -99,10 +99,10 @@ final class ImportCommands {
      *
      * @throws HttpError if a command is refused; the error names its element
      */
-    void carryOut(CatalogActor actor, String user) throws RingChangedException {
+    void carryOut(CatalogActor actor, String author) throws RingChangedException {
         while (!steps.isEmpty()) {
             try {
-                actor.administer(steps.stream().map(Step::command).toList(), user)
+                actor.administer(steps.stream().map(Step::command).toList(), author)
                         .join();
                 return;
             } catch (CompletionException e) {
@@ -116,7 +116,7 @@ final class ImportCommands {
                 }
                 String reason = String.valueOf(refused.reason().getMessage());
                 if (!step.element.dispenseWith(step.command, reason)) {
-                    throw HttpError.badRequest(step.element.place() + ": " + reason);
+                    throw step.element.refusal(reason);
                 }
             }
         }

@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.MissingReplicas;
 import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.ObjectNames;
 import io.jumpmq.management.node.KeptObjects;
 import io.jumpmq.value.FieldTable;
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** An element of a definitions file, which an import either adds with its commands or skips. */
 final class ImportElement {
+    private static final String RING_REMEDY = ". To import the file's bindings alone, which may place keys differently,"
+            + " delete this entry from \"rings\", or that whole section";
+
     private final ImportPlan plan;
     private final DefinitionSection section;
     private final Fields fields;
@@ -52,9 +56,18 @@ final class ImportElement {
         return name;
     }
 
-    /** Its position in the file, for errors. */
+    /** Its position in the file, for messages. */
     String place() {
         return place;
+    }
+
+    /** The error that refuses the whole file because of this element. */
+    HttpError refusal(String reason) {
+        return HttpError.badRequest(place + ": " + reason + (section == DefinitionSection.RINGS ? RING_REMEDY : ""));
+    }
+
+    @Nullable Command definition() {
+        return definition;
     }
 
     List<Command> commands() {
@@ -120,6 +133,11 @@ final class ImportElement {
         commands.add(command);
     }
 
+    /** Adds commands that run before its others. */
+    void first(List<Command> earlier) {
+        commands.addAll(0, earlier);
+    }
+
     /** Leaves out one of its commands, because the catalog already has its result or another command replaces it. */
     void omit(Command command) {
         commands.remove(command);
@@ -145,7 +163,11 @@ final class ImportElement {
     }
 
     /** At startup, skips it and lists a problem if an existing object differs from it. Returns whether one does. */
-    boolean keepIfDifferent(ObjectName object, KeptObjects.Comparison comparison) {
+    boolean keepIfDifferent(ObjectName object, KeptObjects.Comparison given) {
+        KeptObjects.Comparison comparison =
+                plan.startup().filter(StartupFiles::skipsUnchanged).isPresent()
+                        ? now -> given.problem(now).map(ImportElement::withReimport)
+                        : given;
         VirtualHost vhost = plan.catalog().vhost(vhost());
         Optional<Map<String, @Nullable Object>> problem =
                 plan.isStartup() && vhost != null ? comparison.problem(vhost) : Optional.empty();
@@ -155,6 +177,12 @@ final class ImportElement {
             plan.keep(object, comparison);
         });
         return problem.isPresent();
+    }
+
+    /** A row's advice ends with a restart, which alone would not import the file again. */
+    private static Map<String, @Nullable Object> withReimport(Map<String, @Nullable Object> row) {
+        row.put("advice", row.get("advice") + " " + DefinitionsHash.HOW_TO_IMPORT_AGAIN);
+        return row;
     }
 
     void skip(String reason) {

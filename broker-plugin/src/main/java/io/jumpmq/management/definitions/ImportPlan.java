@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,7 @@ final class ImportPlan {
     private final Node node;
     private final int nodes;
     private final @Nullable String into;
-    private final boolean isStartup;
+    private final @Nullable StartupFiles startup;
     private final boolean isJumpMqExport;
     private final ImportReport report = new ImportReport();
 
@@ -47,12 +48,13 @@ final class ImportPlan {
      *
      * @param into the virtual host that receives all elements, whichever one they name; null to import into the whole
      *     broker
+     * @param startup null unless the document is a file of {@code load_definitions}
      */
-    ImportPlan(Node node, Fields document, @Nullable String into, boolean isStartup) {
+    ImportPlan(Node node, Fields document, @Nullable String into, @Nullable StartupFiles startup) {
         this.node = node;
         this.nodes = node.cluster().members().size();
         this.into = into;
-        this.isStartup = isStartup;
+        this.startup = startup;
         this.isJumpMqExport = DefinitionExport.PRODUCT.equals(
                 document.node().path("product_name").textValue());
     }
@@ -75,7 +77,12 @@ final class ImportPlan {
     }
 
     boolean isStartup() {
-        return isStartup;
+        return startup != null;
+    }
+
+    /** The files of {@code load_definitions}; empty for a user's import. */
+    Optional<StartupFiles> startup() {
+        return Optional.ofNullable(startup);
     }
 
     boolean isJumpMqExport() {
@@ -136,8 +143,8 @@ final class ImportPlan {
      *
      * @throws HttpError if a command is refused; the error names its element, and nothing has changed
      */
-    void carryOut(String user) throws RingChangedException {
-        new ImportCommands(catalog(), added).carryOut(node.broker().commands(), user);
+    void carryOut(String author) throws RingChangedException {
+        new ImportCommands(catalog(), added).carryOut(node.broker().commands(), author);
         kept.forEach((object, comparison) -> node.keptObjects().add(object.vhost(), comparison));
         byIdentity.values().stream()
                 .filter(element -> !element.isSkipped())

@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** What became of each element of a definitions file: imported, skipped, or imported with a warning. */
 final class ImportReport {
@@ -47,6 +48,7 @@ final class ImportReport {
     private final Map<DefinitionSection, List<Item>> imported = new EnumMap<>(DefinitionSection.class);
     private final List<Remark> skipped = new ArrayList<>();
     private final List<Remark> warnings = new ArrayList<>();
+    private final List<Remark> unneeded = new ArrayList<>();
 
     void imported(DefinitionSection section, Item item) {
         imported.computeIfAbsent(section, unused -> new ArrayList<>()).add(item);
@@ -58,6 +60,11 @@ final class ImportReport {
 
     void warn(Item item, String reason) {
         warnings.add(new Remark(item, reason));
+    }
+
+    /** Notes an element that a node's start leaves out as a rule. Only the log names it. */
+    void unneeded(Item item, String reason) {
+        unneeded.add(new Remark(item, reason));
     }
 
     /** Whether an element was skipped or has a warning. */
@@ -91,8 +98,9 @@ final class ImportReport {
 
     void log() {
         imported.values().forEach(items -> LOG.info("Imported {}", firstNames(items)));
-        log("Not imported: {}: {}", skipped);
-        log("Imported with a warning: {}: {}", warnings);
+        log(Level.INFO, "Not needed: {}: {}", unneeded);
+        log(Level.WARN, "Not imported: {}: {}", skipped);
+        log(Level.WARN, "Imported with a warning: {}: {}", warnings);
         LOG.info("Definitions: {}", summary());
     }
 
@@ -100,12 +108,12 @@ final class ImportReport {
      * Logs one line for each distinct reason, since thousands of elements may share it. The elements that the line does
      * not name are logged at debug level.
      */
-    private static void log(String format, List<Remark> remarks) {
+    private static void log(Level level, String format, List<Remark> remarks) {
         Map<String, List<Item>> byReason = remarks.stream()
                 .collect(Collectors.groupingBy(
                         Remark::reason, LinkedHashMap::new, Collectors.mapping(Remark::item, Collectors.toList())));
         byReason.forEach((reason, items) -> {
-            LOG.warn(format, firstNames(items), reason);
+            LOG.atLevel(level).log(format, firstNames(items), reason);
             items.stream().skip(MAX_LOGGED_NAMES).forEach(item -> LOG.debug(format, item.description, reason));
         });
     }

@@ -9,10 +9,15 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.MissingReplicas;
 import io.jumpmq.management.api.PolicyResources;
 import io.jumpmq.management.http.Fields;
+import io.jumpmq.text.Suggestion;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
-/** Imports policies and operator policies. */
+/**
+ * Imports policies and operator policies. A policy with a key of another feature, such as a RabbitMQ plugin's, is skipped.
+ * A misspelt key refuses the file, because the queues would otherwise run without their limits.
+ */
 final class PolicyImport {
     private final ImportPlan plan;
 
@@ -29,6 +34,16 @@ final class PolicyImport {
                 && !plan.isJumpMqExport()
                 && policy.text("apply-to", "all").equals("streams")) {
             element.skip(DefinitionImport.NO_STREAMS);
+            return;
+        }
+        List<String> unsupported = policy.object("definition")
+                .node()
+                .propertyStream()
+                .map(Map.Entry::getKey)
+                .filter(key -> Policy.keys().noneMatch(known -> Suggestion.isNear(key, known)))
+                .toList();
+        if (!unsupported.isEmpty()) {
+            element.skip("unsupported policy keys: " + String.join(", ", unsupported));
             return;
         }
         Command.SetPolicy command =

@@ -5,45 +5,67 @@ import io.jumpmq.management.api.DefinitionDifferences;
 import io.jumpmq.ring.RingChange;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Words an import's warnings about a ring whose buckets differ from the file's bindings, or from an operator's weights. */
+/** Words an import's warnings about a ring. Whenever the import moves keys, one of them says how many. */
 final class RingRemarks {
     private static final int MAX_LISTED = 10;
 
-    private final ImportElement element;
     private final ObjectName ring;
     private final RingChange<ObjectName> edit;
-    private final Map<ObjectName, RingChange.Weight> weights;
     private final ExistingRing existing;
+    private final Consumer<String> warn;
 
-    /** @param edit leads from the ring in the file to the one that is imported */
-    RingRemarks(ImportElement element, ObjectName ring, RingChange<ObjectName> edit, ExistingRing existing) {
-        this.element = element;
+    /** @param edit ends at the ring that the import leaves */
+    RingRemarks(ObjectName ring, RingChange<ObjectName> edit, ExistingRing existing, Consumer<String> warn) {
         this.ring = ring;
         this.edit = edit;
-        this.weights = edit.weights();
         this.existing = existing;
+        this.warn = warn;
     }
 
-    /** The import cannot tell whether the buckets or the bindings were edited, so it says what it has done. */
-    void warnOfEdits() {
-        List<Map.Entry<ObjectName, RingChange.Weight>> changed = weights.entrySet().stream()
-                .filter(entry -> entry.getValue().changed())
-                .toList();
-        if (!changed.isEmpty()) {
-            element.warn("its buckets differ from the file's bindings or pins, which apply: "
-                    + listed(changed, entry -> describe(entry.getKey(), entry.getValue()))
-                    + movement()
+    /**
+     * For an import that restores the file's buckets, at which the edit begins. It cannot tell whether the buckets or the
+     * bindings were edited, so it says what it has done.
+     *
+     * @param unbound the destinations that keep their buckets although the file's bindings lack them
+     */
+    void warnOfRestore(List<ObjectName> unbound) {
+        String edits = changedWeights();
+        if (!edits.isEmpty()) {
+            warn.accept("its buckets differ from the file's bindings or pins, which apply: " + edits + movement()
                     + ". Export the definitions again before the next edit, so that it moves few keys");
+        } else if (unbound.isEmpty() && !movement().isEmpty()) {
+            warn.accept("its buckets replace those of the existing ring" + movement()
+                    + ". To import only weights, delete this entry from \"rings\"");
         }
-        weights.forEach((destination, weight) -> {
+        warnOfOperatorsWeights();
+        if (!unbound.isEmpty()) {
+            warnOfUnbound(unbound);
+        }
+    }
+
+    /** For an import that applies only the file's bindings. The edit begins at the existing ring. */
+    void warnOfBindings() {
+        warn.accept("the file's bindings change it: " + changedWeights() + movement());
+        warnOfOperatorsWeights();
+    }
+
+    private String changedWeights() {
+        return listed(
+                edit.weights().entrySet().stream()
+                        .filter(entry -> entry.getValue().changed())
+                        .toList(),
+                entry -> describe(entry.getKey(), entry.getValue()));
+    }
+
+    private void warnOfOperatorsWeights() {
+        edit.weights().forEach((destination, weight) -> {
             if (existing.hasOperatorsWeight(destination) && existing.weight(destination) != weight.after()) {
-                element.warn("it replaces the weight " + existing.weight(destination)
-                        + " that an operator had set for '" + destination.name() + "'");
+                warn.accept("it replaces the weight " + existing.weight(destination) + " that an operator had set for '"
+                        + destination.name() + "'");
             }
         });
     }
@@ -62,20 +84,13 @@ final class RingRemarks {
                 : destination + " has weight " + weight.after() + " instead of " + weight.before();
     }
 
-    /** Names the destinations that the ring has and the file's bindings lack. */
-    void warnOfUnbound(Set<ObjectName> bound) {
-        List<ObjectName> unbound = edit.after().weights().keySet().stream()
-                .filter(destination -> !bound.contains(destination))
-                .toList();
-        if (unbound.isEmpty()) {
-            return;
-        }
+    private void warnOfUnbound(List<ObjectName> unbound) {
         List<String> queues = unbound.stream()
                 .filter(destination -> destination.kind() == DestinationKind.QUEUE)
                 .limit(MAX_LISTED)
                 .map(ObjectName::name)
                 .toList();
-        element.warn("the file has no binding for " + listed(unbound, ObjectName::toString)
+        warn.accept("the file has no binding for " + listed(unbound, ObjectName::toString)
                 + ", but its ring has buckets for it, and they are imported" + movement() + ". To remove them, "
                 + (queues.isEmpty()
                         ? "unbind the exchange"

@@ -76,6 +76,30 @@ class ExportImportTest {
     }
 
     @Test
+    void aPolicyWithAnUnsupportedKeyIsSkippedButAMisspeltKeyIsRefused() {
+        String file = """
+                {"policies": [{"name": "spread", "pattern": "^clicks$", "definition": {"%s": 2, "max-length": 5}}],
+                 "queues": [{"name": "mail"}]}
+                """;
+        try (JumpMq broker = start()) {
+            Api api = Api.of(broker);
+            assertThat(api.post("definitions/%2f", file.formatted("message-tll"))
+                            .expect(400)
+                            .text())
+                    .contains("[message-tll] are not recognised");
+
+            JsonNode report = api.post("definitions/%2f", file.formatted("shards-per-node"))
+                    .expect(200)
+                    .json();
+
+            assertThat(report.at("/skipped/0/name").asText()).isEqualTo("spread");
+            assertThat(report.at("/skipped/0/reason").asText()).isEqualTo("unsupported policy keys: shards-per-node");
+            assertThat(api.get("policies").json()).isEmpty();
+            api.get("queues/%2f/mail").expect(200);
+        }
+    }
+
+    @Test
     void invalidArgumentsThatAnEarlierReleaseStoredAreLeftOut() {
         String sections = """
                 "queues": [{"name": "q", "arguments": {"x-deduplication-window": "1m", "x-max-length": 5}}],

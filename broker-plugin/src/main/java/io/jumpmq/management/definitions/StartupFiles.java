@@ -1,0 +1,66 @@
+package io.jumpmq.management.definitions;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What the import of one file of {@code load_definitions} must know about the other files. They are imported one after
+ * another, but must change a ring as one file would.
+ */
+final class StartupFiles {
+    private final boolean skipsUnchanged;
+
+    /** For each source and destination, the number of files that bind them and are not imported yet. */
+    private final Map<List<String>, Integer> bindingFiles = new HashMap<>();
+
+    /** The rings that had no destinations before these files, each with its epoch after the last of them. */
+    private final Map<ObjectName, Long> built = new HashMap<>();
+
+    StartupFiles(List<JsonNode> documents, boolean skipsUnchanged) {
+        this.skipsUnchanged = skipsUnchanged;
+        documents.forEach(document -> count(document, 1));
+    }
+
+    private void count(JsonNode document, int change) {
+        document.path(DefinitionSection.BINDINGS.key())
+                .valueStream()
+                .map(StartupFiles::ends)
+                .distinct()
+                .forEach(ends -> bindingFiles.merge(ends, change, Integer::sum));
+    }
+
+    private static List<String> ends(JsonNode binding) {
+        return List.of(
+                binding.path("vhost").asText(),
+                binding.path("source").asText(),
+                binding.path("destination_type").asText("queue"),
+                binding.path("destination").asText());
+    }
+
+    /** Whether the next start imports these files only if they have changed. */
+    boolean skipsUnchanged() {
+        return skipsUnchanged;
+    }
+
+    /** Call it before a file is imported. */
+    void begin(JsonNode document) {
+        count(document, -1);
+    }
+
+    /** Whether a later file binds the same source and destination. */
+    boolean isBoundLater(JsonNode binding) {
+        return bindingFiles.getOrDefault(ends(binding), 0) > 0;
+    }
+
+    /** Whether a ring has no destinations, or only those that earlier files have just given it. */
+    boolean isUnused(ObjectName ring, ExistingRing existing) {
+        return existing.isEmpty() || Long.valueOf(existing.epoch()).equals(built.get(ring));
+    }
+
+    /** Notes the epoch at which a file has left a ring that {@linkplain #isUnused was unused}. */
+    void built(ObjectName ring, long epoch) {
+        built.put(ring, epoch);
+    }
+}
