@@ -53,6 +53,10 @@ public final class EmbeddedCluster {
     /** Starts or restarts one node. */
     static JumpMq startNode(int number, Path folder, Map<String, String> settings, @Nullable String contact)
             throws IOException {
+        return builder(number, folder, settings, contact).start();
+    }
+
+    static JumpMq.Builder builder(int number, Path folder, Map<String, String> settings, @Nullable String contact) {
         Settings.Builder all = new Settings.Builder().set("test", "cluster.port", "127.0.0.1:0");
         // Makes a change wait until the other nodes have applied it, because tests read it there at once.
         all.set("test", "cluster.propagation_timeout", "3000");
@@ -69,8 +73,7 @@ public final class EmbeddedCluster {
                 .exactNodeName(name)
                 .threads(1)
                 .dataDirectory(folder.resolve(name))
-                .cluster(Objects.requireNonNull(ClusterSettings.of(all.build(), Map.of(), null, name)))
-                .start();
+                .cluster(Objects.requireNonNull(ClusterSettings.of(all.build(), Map.of(), null, name)));
     }
 
     private static JsonNode status(JumpMq node) throws IOException {
