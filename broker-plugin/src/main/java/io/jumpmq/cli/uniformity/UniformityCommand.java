@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
             "Runs a chi-squared test over the distinct keys, and reports the p-value, the effect size and a verdict.",
             "The keys come from a file, or, with --exchange alone, from messages in the queues of a running broker.",
             "Exits with 0 if the checks pass, 1 if the distribution is not uniform or exceeds --max-load, 2 for invalid"
-                    + " input or too few keys, and 3 if the broker is unreachable or refuses a request, for example"
+                    + " input, too few keys or --load on a ring in use, and 3 if the broker is unreachable or refuses a request, for example"
                     + " because a queue's node is unreachable."
         },
         mixinStandardHelpOptions = true)
@@ -166,8 +166,7 @@ public final class UniformityCommand implements Callable<Integer> {
                                     + option);
                 }
             }
-            Uniformity result = live.run(console, alpha);
-            return result == null ? ExitCodes.OK : report(Outcome.of(result, maxLoad));
+            return live.run(console, alpha, result -> report(Outcome.of(result, maxLoad)));
         }
         if (keys == null) {
             throw new UsageException("no keys given; use --keys FILE, or --exchange NAME for a running broker");

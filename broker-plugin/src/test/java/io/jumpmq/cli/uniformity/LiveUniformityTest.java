@@ -30,16 +30,14 @@ class LiveUniformityTest {
     }
 
     @Test
-    void aRunRefusedForANonEmptyQueueChangesNoWeight() {
+    void aRunRefusedForANonEmptyQueueCreatesAndBindsNoQueue() {
         run("--queues a=1,b=1 --load 300");
 
         assertThat(run("--queues c=100,a=1 --load 300").err())
                 .contains("a is not empty")
                 .doesNotContain("binding");
 
-        // If the refused run had bound c with weight 100, c would now receive nearly all messages.
-        run("--queues d=1,e=1 --load 300");
-        assertThat(run("--queues c=1,d=1 --analyze").out()).containsPattern("(?m)^c +0 ");
+        assertThat(run("--queues c=1,a=1 --analyze").err()).contains("no queue 'c'");
     }
 
     @Test
@@ -60,14 +58,14 @@ class LiveUniformityTest {
     }
 
     @Test
-    void theErrorForLeftoverMessagesSuggestsACommandThatRemovesThem() {
+    void aResetRemovesTheMessagesOfAnEarlierRunWithoutAQuestion() {
         String load = "--queues a=1,b=1 --load 300";
         run(load);
-        String command =
-                run(load + " --reset").err().split("with: jumpmq ", 2)[1].strip();
-        String withLogin = "uniformity --uri " + uri.replace("//", "//guest:guest@") + " --exchange x " + load;
-        assertThat(CommandLineRun.of(withLogin.split(" ")).err()).contains("//guest:PASSWORD@");
-        assertThat(CommandLineRun.of(command.split(" ")).code()).isZero();
+        assertThat(run(load).code()).isEqualTo(ExitCodes.USAGE);
+
+        String reset = "uniformity --uri " + uri + " --exchange x --queues a=1,b=1,missing=1 --reset";
+        assertThat(CommandLineRun.answering("n\n", reset.split(" ")).code()).isZero();
+
         assertThat(run(load).code()).isZero();
     }
 }
