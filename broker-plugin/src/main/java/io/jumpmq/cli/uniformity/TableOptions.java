@@ -4,6 +4,7 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.ring.RingReport;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -16,9 +17,6 @@ import picocli.CommandLine.Option;
  */
 final class TableOptions {
     private static final Pattern QUOTED = Pattern.compile("\".*\"", Pattern.DOTALL);
-
-    /** The first line of an array of texts, objects or numbers. */
-    private static final Pattern JSON_ARRAY = Pattern.compile("\\s*\\[\\s*([\"'{].*|-?\\d++\\s*,.*)?", Pattern.DOTALL);
 
     /** A line of {@code uniq -c}. In two aligned columns of numbers, either may have the counts. */
     private static final Pattern COUNTED = Pattern.compile(" *+\\d++ (?! ++\\d++ *+$).*", Pattern.DOTALL);
@@ -67,11 +65,12 @@ final class TableOptions {
         if (plain || filled.isEmpty()) {
             return null;
         }
-        if (!isAsked && JSON_ARRAY.matcher(filled.get(0)).matches()) {
-            throw new UsageException(
-                    "the keys seem to be a JSON array: write one key on each line, as jq -r '.[]' does,"
-                            + " or pass --plain for whole lines");
+        if (!isAsked && OtherFormats.isJsonArray(filled)) {
+            throw new UsageException("the keys seem to be a JSON array: " + OtherFormats.jsonAdvice(filled)
+                    + "; if each whole line is a key, pass --plain");
         }
+        Optional<String> otherFormat = isAsked ? Optional.empty() : OtherFormats.note(filled);
+        otherFormat.ifPresent(console::complain);
         boolean isUniq = (delimiter == null || delimiter == Delimiter.space)
                 && filled.stream().allMatch(COUNTED.asMatchPredicate())
                 && filled.stream().anyMatch(line -> line.startsWith(" "));
@@ -79,7 +78,9 @@ final class TableOptions {
         TableShape shape = known == null ? TableShape.of(lines) : TableShape.of(lines, known);
         boolean isQuoted = filled.size() > 1 && filled.stream().skip(1).allMatch(QUOTED.asMatchPredicate());
         if (!isAsked && !isUniq && !(shape.width() == 1 ? isQuoted || shape.isUnderlined() : shape.hasHeader())) {
-            noteDoubts(shape, filled, judgesLoad, console);
+            doubt(shape, filled, judgesLoad)
+                    .filter(note -> otherFormat.isEmpty())
+                    .ifPresent(console::complain);
             return null;
         }
         boolean isAboveQuotes =
@@ -94,11 +95,11 @@ final class TableOptions {
     }
 
     /**
-     * Prints a note if a file that is read as a plain list of keys may really be a table. If the command checks message
+     * Returns a note if a file that is read as a plain list of keys may really be a table. If the command checks message
      * counts and the file may have a column of counts, it refuses the file instead. It does not guess, because keys may
      * contain any character, including delimiters.
      */
-    private static void noteDoubts(TableShape shape, List<String> lines, boolean judgesLoad, Console console) {
+    private static Optional<String> doubt(TableShape shape, List<String> lines, boolean judgesLoad) {
         if (shape.width() > 1) {
             String doubt =
                     "the lines may be keys, or the rows of a table without a header: pass --plain for whole lines,"
@@ -106,17 +107,18 @@ final class TableOptions {
             if (judgesLoad && shape.mayHaveCounts()) {
                 throw new UsageException(doubt);
             }
-            console.complain("note: each whole line counts as a key, but " + doubt);
+            return Optional.of("note: each whole line counts as a key, but " + doubt);
         } else if (judgesLoad && lines.stream().allMatch(line -> line.startsWith(" "))) {
             throw new UsageException("every line begins with a space, as from psql without --no-align: remove the"
                     + " padding, or pass --plain if it belongs to the keys");
         } else if (lines.stream().anyMatch(QUOTED.asMatchPredicate())) {
-            console.complain(
+            return Optional.of(
                     "note: quotes count as a part of their key; pass --column 1 if the file is CSV, or else --plain");
         } else if (shape.hasHeader()) {
-            console.complain("note: '" + RingReport.label(shape.titles().get(0))
+            return Optional.of("note: '" + RingReport.label(shape.titles().get(0))
                     + "' counts as a key; pass --header if it is a title, or else --plain");
         }
+        return Optional.empty();
     }
 
     private int countColumn(TableShape shape, boolean hasHeader) {
