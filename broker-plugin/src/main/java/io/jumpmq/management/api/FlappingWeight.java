@@ -15,8 +15,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The weights on a ring that binds have changed back and forth, because applications disagree about them. They share one
- * row, which names the first, since a weight such as 100/N changes for all of a ring's queues.
+ * The weights on a ring that binds have changed back and forth, because applications disagree about them, or a client
+ * repeats its earlier binds when it reconnects. They share one row, which names the first, since a weight such as 100/N
+ * changes for all of a ring's queues.
  *
  * @param flaps at least one
  */
@@ -93,8 +94,9 @@ record FlappingWeight(ExchangeRecord ring, List<Flap> flaps) {
     }
 
     private String advice() {
-        return "Let all applications bind with one weight, which ends this within a day, or pin the right one"
-                + (first().destination.isQueue() ? "" : " on the ring's page");
+        return "Let all applications bind with one weight, which ends this within a day. A client may also repeat its"
+                + " earlier binds when it reconnects: let it unbind the earlier key, as docs/ring/weights.md shows."
+                + " Or pin the right weight" + (first().destination.isQueue() ? "" : " on the ring's page");
     }
 
     private NextCommand command() {
