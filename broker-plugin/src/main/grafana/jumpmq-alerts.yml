@@ -469,6 +469,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has dropped about {{ $value | humanize }} messages in 5 minutes: {{ $labels.reason }}"
           description: "A failure or a misconfiguration is the cause. The node's log explains the reason."
+      - alert: JumpMqMessagesDropped
+        # Of the unroutable messages, those that a ring has sent to an exchange are lost by mistake.
+        expr: sum by (job, vhost, exchange) (increase(jumpmq_ring_dropped_messages_total[5m])) > 0
+        labels:
+          severity: warning
+          reason: unroutable
+        annotations:
+          summary: "About {{ $value | humanize }} messages of the ring {{ $labels.exchange }} in {{ $labels.vhost }} were dropped in 5 minutes"
+          description: "One of its destinations is an exchange that leads them to no queue. 'jumpmq ring show {{ $labels.exchange }} --vhost {{ $labels.vhost }}' names it: bind a queue to it, or unbind it from the ring."
       - alert: JumpMqStoreFailed
         expr: jumpmq_store_failed == 1
         labels:

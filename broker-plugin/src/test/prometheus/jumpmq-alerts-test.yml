@@ -501,3 +501,27 @@ tests:
               summary: "Queue q in shop has dropped 50 failed messages"
               problems: dropping
               description: "They were rejected or reached the delivery limit, and no dead-letter queue has them. 'jumpmq problems' names the reason and the remedy. 'jumpmq queues pause q --all --vhost shop' stops the loss meanwhile."
+  - name: unroutable messages alert only if a ring has sent them to an exchange, once for all nodes and routers
+    interval: 1m
+    input_series:
+      - series: jumpmq_messages_dropped_total{job="mq", instance="n1", reason="unroutable"}
+        values: 0+500x15
+      - series: jumpmq_ring_dropped_messages_total{job="mq", instance="n1", vhost="shop", exchange="events"}
+        values: 0x5 100x9
+      - series: jumpmq_ring_dropped_messages_total{job="mq", instance="r1", vhost="shop", exchange="events"}
+        values: 0x5 200x9
+      - series: jumpmq_ring_dropped_messages_total{job="mq", instance="n1", vhost="shop", exchange="repaired"}
+        values: 40x15
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+      - expr: *firing
+        eval_time: 12m
+    alert_rule_test:
+      - alertname: JumpMqMessagesDropped
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, reason: unroutable, job: mq, vhost: shop, exchange: events}
+            exp_annotations:
+              summary: "About 300 messages of the ring events in shop were dropped in 5 minutes"
+              description: "One of its destinations is an exchange that leads them to no queue. 'jumpmq ring show events --vhost shop' names it: bind a queue to it, or unbind it from the ring."

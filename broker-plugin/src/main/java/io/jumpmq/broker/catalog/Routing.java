@@ -35,6 +35,7 @@ public final class Routing {
     private final RouteBuffer<Destination> found = new RouteBuffer<>();
     private final RouteBuffer<QueueRecord> queues = new RouteBuffer<>();
     private final boolean counts;
+    private final boolean countsDeadEnds;
     private boolean mayRepeat;
     private @Nullable String failure;
 
@@ -45,11 +46,20 @@ public final class Routing {
 
     /** Creates buffers for the first routing of messages, which rings count in their statistics. */
     public Routing() {
-        this(true);
+        this(true, true);
     }
 
-    private Routing(boolean counts) {
+    private Routing(boolean counts, boolean countsDeadEnds) {
         this.counts = counts;
+        this.countsDeadEnds = countsDeadEnds;
+    }
+
+    /**
+     * Creates buffers for a first routing that is not final, as on a router or in a transaction. The caller calls {@link
+     * #countDeadEnds} once it is certain that a message has no queue.
+     */
+    public static Routing provisional() {
+        return new Routing(true, false);
     }
 
     /**
@@ -57,7 +67,7 @@ public final class Routing {
      * again.
      */
     public static Routing uncounted() {
-        return new Routing(false);
+        return new Routing(false, false);
     }
 
     /** The queues of the last message. */
@@ -73,6 +83,33 @@ public final class Routing {
     /** The exchanges that the last message passed, and its queues. */
     public RouteBuffer<Destination> visited() {
         return found;
+    }
+
+    /** Whether the last message passed a ring. */
+    public boolean hasPassedRing() {
+        for (int i = 0; i < found.size(); i++) {
+            if (found.get(i) instanceof ExchangeRecord passed && passed.hasRing()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Counts the last message, which has reached no queue, at each ring that has routed it to an exchange.
+     *
+     * @return these rings
+     */
+    public List<ConsistentHashRouter> countDeadEnds(Message message) {
+        List<ConsistentHashRouter> rings = new ArrayList<>(0);
+        for (int i = 0; i < found.size(); i++) {
+            if (found.get(i) instanceof ExchangeRecord passed
+                    && passed.router() instanceof ConsistentHashRouter ring
+                    && ring.countDeadEnd(message)) {
+                rings.add(ring);
+            }
+        }
+        return rings;
     }
 
     /** Whether the last message passed an ordered ring. */
@@ -145,6 +182,9 @@ public final class Routing {
             }
         }
         found.charge(stepsOfCopies(message, queues.size()));
+        if (queues.size() == 0 && countsDeadEnds) {
+            countDeadEnds(message);
+        }
     }
 
     /** The steps that a message's header counts if it goes to this many queues. */

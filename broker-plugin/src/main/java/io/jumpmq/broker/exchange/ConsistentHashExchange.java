@@ -2,6 +2,7 @@ package io.jumpmq.broker.exchange;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.metrics.EpochCounter;
 import io.jumpmq.plugin.Binding;
 import io.jumpmq.plugin.Destination;
@@ -154,6 +155,7 @@ public final class ConsistentHashExchange implements ExchangeType {
         private final Map<Destination, RingMember> members = new HashMap<>();
 
         private final EpochCounter unroutable = new EpochCounter();
+        private final LongAdder dropped = new LongAdder();
         private final LongAdder timeouts = new LongAdder();
         private final LongAdder retiredMessages = new LongAdder();
         private final KeySample keys = new KeySample();
@@ -175,6 +177,27 @@ public final class ConsistentHashExchange implements ExchangeType {
         /** Counts the messages that arrived while the ring was empty. */
         public EpochCounter unroutable() {
             return unroutable;
+        }
+
+        /**
+         * Counts a message that has passed this ring and reached no queue, if the ring routes it to an exchange. Any
+         * thread.
+         *
+         * @return whether it was counted
+         */
+        public boolean countDeadEnd(Message message) {
+            RingState<RingMember> state = ring.state();
+            RingMember member = state.destinationOf(hashOf(message));
+            if (member == null || member.destination().isQueue()) {
+                return false;
+            }
+            member.deadEndOrNew().count(message, state.epoch());
+            return true;
+        }
+
+        /** Counts the publishes at a {@link DeadEnd} that were dropped, and neither returned nor nacked. */
+        public LongAdder dropped() {
+            return dropped;
         }
 
         /** Counts the ring waits that this node has ended because they timed out. */

@@ -23,6 +23,8 @@ public final class RingMember {
 
     private @Nullable Past past;
 
+    private volatile @Nullable DeadEnd deadEnd;
+
     public RingMember(Destination destination) {
         this.hash = destination.hashCode();
         this.current = destination;
@@ -53,11 +55,26 @@ public final class RingMember {
         Destination destination = destination();
         past = new Past(new WeakReference<>(destination), new Gone(destination.isQueue(), destination.name()));
         current = null;
+        deadEnd = null;
     }
 
     /** Counts the messages routed to this member, including those of earlier epochs. */
     public EpochCounter routed() {
         return routed;
+    }
+
+    /** Its messages that have reached no queue; null if there has been none. */
+    public @Nullable DeadEnd deadEnd() {
+        return deadEnd;
+    }
+
+    synchronized DeadEnd deadEndOrNew() {
+        DeadEnd known = deadEnd;
+        if (known == null) {
+            known = new DeadEnd(routed);
+            deadEnd = known;
+        }
+        return known;
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.fence.Fences;
 import io.jumpmq.broker.fence.Route;
@@ -24,7 +25,6 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +66,7 @@ public final class Publisher {
     private final Watcher watcher;
     private final VirtualHost vhost;
     private final Loop loop;
-    private final Routing routing = new Routing();
+    private final Routing routing = Routing.provisional();
     private final Routing rerouting = Routing.uncounted();
 
     // The cached route of the last message, which is valid for the same key until the catalog changes.
@@ -83,6 +83,12 @@ public final class Publisher {
      * fences.
      */
     private @Nullable Route lastRoute;
+
+    /** Whether a message has passed a ring and found no queue. Until then, unroutable messages are routed only once. */
+    private boolean hasMetDeadEnd;
+
+    /** The rings that have led the message in {@link #finishUnroutable} to no queue; empty at all other times. */
+    private List<ConsistentHashRouter> deadEndRings = List.of();
 
     public Publisher(
             Catalog catalog, RouteSource routes, DropCounters drops, VirtualHost vhost, Loop loop, Watcher watcher) {
@@ -155,6 +161,9 @@ public final class Publisher {
             fences = newFences();
         }
         QueuePort[] queues = new QueuePort[routing.queues().size()];
+        if (queues.length == 0 && routing.hasPassedRing()) {
+            hasMetDeadEnd = true;
+        }
         for (int i = 0; i < queues.length; i++) {
             queues[i] = routing.queues().get(i).port();
         }
@@ -173,8 +182,7 @@ public final class Publisher {
         } else if (routingVersion == catalog.routingVersion() || rerouteOrDrop(exchange, message).length == 0) {
             return true;
         }
-        return IntStream.range(0, rerouting.visited().size())
-                .noneMatch(i -> rerouting.visited().get(i) instanceof ExchangeRecord passed && passed.hasRing());
+        return !rerouting.hasPassedRing();
     }
 
     /**
@@ -216,7 +224,10 @@ public final class Publisher {
             ChannelCounters counters, ExchangeRecord exchange, boolean mandatory, boolean isNacked) {
         exchange.counters().routed(0);
         counters.unroutable(mandatory);
-        drops.count(DropReason.UNROUTABLE, exchange, mandatory || isNacked ? 0 : 1);
+        if (!mandatory && !isNacked) {
+            drops.count(DropReason.UNROUTABLE, exchange, 1);
+            deadEndRings.forEach(ring -> ring.dropped().increment());
+        }
     }
 
     /** Returns the queues' names. */
@@ -247,12 +258,28 @@ public final class Publisher {
             Runnable unroutable) {
         send(message, NO_QUEUES, sequenceNumber, 0, (publication, outcome) -> {
             if (outcome == PublishOutcome.UNROUTABLE) {
-                unroutable.run();
+                finishUnroutable(exchange, message, unroutable);
             } else {
                 countRouted(counters, exchange, 1);
                 routed.settled(publication, outcome);
             }
         });
+    }
+
+    /**
+     * Counts a message at the rings that have led it to no queue, and runs the action that calls {@link
+     * #countUnroutable}. It routes the message again, since other messages may have been routed meanwhile.
+     */
+    private void finishUnroutable(ExchangeRecord exchange, Message message, Runnable unroutable) {
+        // A fence may have found another route than this publisher has seen.
+        if ((hasMetDeadEnd || fences != null) && rerouteOrDrop(exchange, message).length == 0) {
+            deadEndRings = rerouting.countDeadEnds(message);
+        }
+        try {
+            unroutable.run();
+        } finally {
+            deadEndRings = List.of();
+        }
     }
 
     /** Counts a message as dropped if a queue did not take it, for a publisher that will not learn of that. */

@@ -108,6 +108,11 @@ final class RingMetrics {
                 "Messages published while the ring had no bindings",
                 router.unroutable().total(),
                 labels);
+        families.counter(
+                "ring_dropped_messages",
+                "Published messages that the ring routed to an exchange, and that were dropped because they reached no queue",
+                router.dropped().sum(),
+                labels);
         families.gauge(
                 "ring_distinct_keys",
                 "Estimated number of distinct keys",
