@@ -22,6 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,25 +103,44 @@ public final class RingReachability {
     }
 
     private String stateBehind(ExchangeRecord exchange) {
-        Set<String> states = queuesBehind(exchange).stream().map(this::state).collect(toSet());
+        VirtualHost vhost = node.broker().catalog().vhost(exchange.vhost());
+        Set<String> states = vhost == null
+                ? Set.of()
+                : queuesBehind(vhost, List.of(exchange.name())).stream()
+                        .map(this::state)
+                        .collect(toSet());
         if (!states.contains(DOWN)) {
             return RUNNING;
         }
         return states.contains(RUNNING) ? DEGRADED : DOWN;
     }
 
-    /** The queues that an exchange can route to, directly or through other exchanges, alternate ones included. */
-    private Set<QueueRecord> queuesBehind(ExchangeRecord exchange) {
-        VirtualHost vhost = node.broker().catalog().vhost(exchange.vhost());
-        if (vhost == null) {
-            return Set.of();
-        }
+    /** The sorted names of the queues behind a ring's destination exchanges. */
+    List<String> indirectQueues(VirtualHost vhost, RingState<RingMember> ring) {
+        List<String> sources = ring.weights().keySet().stream()
+                .map(RingMember::destination)
+                .filter(destination -> !destination.isQueue())
+                .map(Destination::name)
+                .toList();
+        return sources.isEmpty()
+                ? List.of()
+                : queuesBehind(vhost, sources).stream()
+                        .map(QueueRecord::name)
+                        .sorted()
+                        .toList();
+    }
+
+    /**
+     * The queues that exchanges can route to, directly or through other exchanges, alternate ones included. A ring also
+     * routes to its retiring queues.
+     */
+    private Set<QueueRecord> queuesBehind(VirtualHost vhost, List<String> sources) {
         Map<String, List<Change.BindingAdded>> bySource = bindings.computeIfAbsent(
                 vhost.name(),
                 unused -> Call.await(node.broker().commands().look(catalog -> catalog.bindings(vhost))).stream()
                         .collect(groupingBy(Change.BindingAdded::source)));
         Set<QueueRecord> queues = new HashSet<>();
-        Set<String> visited = new HashSet<>(Set.of(exchange.name()));
+        Set<String> visited = new HashSet<>(sources);
         Deque<String> pending = new ArrayDeque<>(visited);
         while (!pending.isEmpty()) {
             String source = pending.remove();
@@ -129,6 +149,9 @@ public final class RingReachability {
             if (alternate != null && visited.add(alternate)) {
                 pending.add(alternate);
             }
+            vhost.retirements().of(source).stream()
+                    .flatMap(retirement -> Stream.ofNullable(vhost.queue(retirement.queue())))
+                    .forEach(queues::add);
             for (Change.BindingAdded binding : bySource.getOrDefault(source, List.of())) {
                 if (binding.kind() == DestinationKind.QUEUE) {
                     QueueRecord queue = vhost.queue(binding.destination());

@@ -60,21 +60,28 @@ final class RingStatus {
         this.unserved = gathering.each(UnservedQueues.PART, call -> UnservedQueues.part(node, call));
         this.counts = gathering
                 .withRouters()
-                .each("traffic of a ring", call -> Answer.of(RingTraffic.part(router.apply(call))));
+                .each(
+                        "traffic of a ring",
+                        call -> Answer.of(RingTraffic.part(call.visibleVhost(), router.apply(call))));
     }
 
     /** The ring's status document. Its destinations are in the order of {@link RingState#weights}. */
     Map<String, @Nullable Object> document(Call call, RingState<RingMember> state) {
-        Map<String, @Nullable Object> map = visible(call, withKeys(call, state), "hot_keys");
+        List<ScatterGather.Part> parts = counts.apply(call.withoutQuery().withoutBody());
+        RingDeadEnds deadEnds = new RingDeadEnds(parts, state);
+        Map<String, @Nullable Object> map =
+                visible(call, withKeys(call, state, new RingTraffic(parts, state), deadEnds), "hot_keys");
         map.putAll(pauses.document(call));
         ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
         map.put(
                 "abandoned",
                 new UnservedQueues(unserved.apply(call.withoutQuery().withoutBody())).abandoned(exchange));
+        map.put("indirect_queues", new RingReachability(node).indirectQueues(call.visibleVhost(), state));
         map.put("pins", RingDocuments.pins(call.visibleVhost(), exchange.name()));
         map.put(
                 "warnings",
                 Stream.of(
+                                deadEnds.warnings(showsKeys(call)),
                                 UndoneWeight.on(call.visibleVhost(), exchange).stream()
                                         .map(UndoneWeight::warning),
                                 FlappingWeight.on(exchange, System.currentTimeMillis()).stream()
@@ -91,7 +98,7 @@ final class RingStatus {
      */
     private static Map<String, @Nullable Object> visible(
             Call call, Map<String, @Nullable Object> document, String keys) {
-        if (!call.authorization(call.visibleVhost()).allows(Operation.READ, call.at("exchange"))) {
+        if (!showsKeys(call)) {
             for (Map<String, @Nullable Object> hot : Listing.maps(document.get(keys))) {
                 hot.put("key", KeyFields.HIDDEN);
                 hot.replace("hash", null);
@@ -100,9 +107,13 @@ final class RingStatus {
         return document;
     }
 
-    private Map<String, @Nullable Object> withKeys(Call call, RingState<RingMember> state) {
+    private static boolean showsKeys(Call call) {
+        return call.authorization(call.visibleVhost()).allows(Operation.READ, call.at("exchange"));
+    }
+
+    private Map<String, @Nullable Object> withKeys(
+            Call call, RingState<RingMember> state, RingTraffic traffic, RingDeadEnds deadEnds) {
         Call plain = call.withoutQuery().withoutBody();
-        RingTraffic traffic = new RingTraffic(counts.apply(plain), state);
         List<RingMember> members = List.copyOf(state.weights().keySet());
         int[] weights =
                 state.weights().values().stream().mapToInt(Integer::intValue).toArray();
@@ -118,6 +129,8 @@ final class RingStatus {
             destination.put("share", RingDocuments.share(weights[i], state));
             destination.put("routed", routed);
             destination.put("routed_share", routedInAll == 0 ? null : (double) routed / routedInAll);
+            destination.put("unroutable", deadEnds.unroutable(members.get(i)));
+            destination.put("dead_end", deadEnds.isDeadEnd(members.get(i)));
             destination.put("sampled_keys", sampled[i]);
             destination.put("sampled_share", sampledInAll == 0 ? null : (double) sampled[i] / sampledInAll);
             downBuckets += isDown(destination) ? weights[i] : 0;
@@ -127,7 +140,11 @@ final class RingStatus {
         map.put("bucket_count", state.bucketCount());
         map.put("down_share", RingDocuments.share(downBuckets, state));
         map.put("routed", routedInAll);
-        map.put("unroutable", traffic.unroutable());
+        map.put(
+                "unroutable",
+                traffic.unroutable()
+                        + members.stream().mapToLong(deadEnds::unroutable).sum());
+        map.put("uncounted_nodes", deadEnds.uncounted());
         map.put("sampled_keys", sampledInAll);
         test(map, sampled, weights);
         map.put(

@@ -1,6 +1,7 @@
 package io.jumpmq.management.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.HotKeys;
 import io.jumpmq.broker.exchange.KeySample;
@@ -52,7 +53,7 @@ final class RingTraffic {
     }
 
     /** This node's counts. Nodes of different versions exchange this document: add fields, and change none. */
-    static Map<String, Object> part(ConsistentHashRouter router) {
+    static Map<String, Object> part(VirtualHost vhost, ConsistentHashRouter router) {
         RingState<RingMember> state = router.state();
         Map<String, Long> routed = new HashMap<>();
         long messages = 0;
@@ -71,6 +72,7 @@ final class RingTraffic {
         map.put("epoch", state.epoch());
         map.put("routed", routed);
         map.put("unroutable", router.unroutable().since(state.epoch()));
+        map.put(RingDeadEnds.FIELD, RingDeadEnds.part(vhost, state));
         map.put("sample_bound", keys.bound());
         map.put("sample", keys.hashes());
         map.put("messages", Math.max(messages, router.hotKeys().sampled()));
