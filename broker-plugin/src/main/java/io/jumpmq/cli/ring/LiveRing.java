@@ -59,6 +59,13 @@ public final class LiveRing {
         return new RingHealth(uniformity(), Map.of());
     }
 
+    /** As {@link #health()}, with the problems of the ring's queues. */
+    RingHealth healthWithProblems() {
+        JsonNode ring = uniformity();
+        return new RingHealth(
+                ring, RingProblems.of(vhost, exchange, ring, () -> client.get(ManagementClient.path("problems"))));
+    }
+
     /** The state of the destinations that a change involves, including queues that are not on the ring yet. */
     RingHealth health(RingChange<String> change) {
         Map<Boolean, List<String>> added = change.weights().entrySet().stream()

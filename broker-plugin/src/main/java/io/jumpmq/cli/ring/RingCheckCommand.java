@@ -23,7 +23,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Checks that a ring is consistent.",
             "For a file, checks the format, the limits and the digest, and exits with 2 on failure.",
-            "For an exchange, checks that the buckets match the reported digest and the binding weights, that all nodes have the same buckets, and that no queue is abandoned by its consumer; exits with 1 on failure."
+            "For an exchange, checks that the buckets match the reported digest and the binding weights, that all nodes have the same buckets, and that no queue is abandoned by its consumer; exits with 1 on failure.",
+            "It does not call a ring sound while messages reach no queue, or one of its queues is down or has a critical problem; this alone does not change the exit code."
         },
         mixinStandardHelpOptions = true)
 final class RingCheckCommand implements Callable<Integer> {
@@ -62,25 +63,28 @@ final class RingCheckCommand implements Callable<Integer> {
         boolean isConsistent = bindings.equals(state.weights());
         JsonNode nodes = ring.nodes();
         boolean isSame = nodes.path("verdict").asText().equals("same");
-        RingHealth health = ring.health();
-        boolean isSound = isConsistent && !health.hasAbandonedQueues();
+        RingHealth health = ring.healthWithProblems();
+        boolean passes = isConsistent && !health.hasAbandonedQueues();
         if (format == Format.json) {
             ObjectNode json = Json.MAPPER.createObjectNode();
             json.put("exchange", ring.title());
-            json.put("sound", isSound);
+            json.put("sound", passes && health.objection().isEmpty());
             health.addSummaryTo(json);
             json.setAll((ObjectNode) nodes);
             console.print(Json.pretty(json));
         } else if (isConsistent) {
-            String head = isSound
-                    ? sound(ring.title(), state)
+            String head = passes
+                    ? health.objection()
+                            .map(objection ->
+                                    ring.title() + " is consistent (" + summary(state) + "), but " + objection + "\n")
+                            .orElseGet(() -> sound(ring.title(), state))
                     : ring.title() + " is not sound: a queue has messages and no consumer\n";
             console.print(head + health.banner() + health.loadWarning() + RingReport.nodes(nodes));
         } else {
             console.print(ring.title() + " is not sound: its bindings have the weights " + shown(bindings)
                     + ", but its buckets have " + shown(state.weights()) + "\n");
         }
-        return isSound && isSame ? ExitCodes.OK : ExitCodes.NO;
+        return passes && isSame ? ExitCodes.OK : ExitCodes.NO;
     }
 
     private static Map<String, Integer> shown(Map<String, Integer> weights) {
@@ -90,7 +94,11 @@ final class RingCheckCommand implements Callable<Integer> {
     }
 
     private static String sound(String title, RingState<String> state) {
-        return title + " is sound: " + state.weights().size() + " destinations, " + state.bucketCount()
-                + " buckets, digest " + RingFile.digest(state) + "\n";
+        return title + " is sound: " + summary(state) + "\n";
+    }
+
+    private static String summary(RingState<String> state) {
+        return state.weights().size() + " destinations, " + state.bucketCount() + " buckets, digest "
+                + RingFile.digest(state);
     }
 }

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -32,6 +33,7 @@ final class RingHealth {
             "unanswered_nodes",
             "routed",
             "unroutable",
+            "uncounted_nodes",
             "verdict",
             "load",
             "ignored_settings",
@@ -59,9 +61,12 @@ final class RingHealth {
             "messages_unacknowledged",
             "consumers",
             "routed",
+            "unroutable",
+            "dead_end",
             "replication");
 
     private final JsonNode ring;
+    private final RingProblems problems;
     private final Map<String, JsonNode> destinations = new LinkedHashMap<>();
 
     /**
@@ -71,7 +76,16 @@ final class RingHealth {
      * @param others documents of the queues and exchanges that a change may add to it
      */
     RingHealth(JsonNode ring, Map<String, JsonNode> others) {
+        this(ring, others, RingProblems.NONE);
+    }
+
+    RingHealth(JsonNode ring, RingProblems problems) {
+        this(ring, Map.of(), problems);
+    }
+
+    private RingHealth(JsonNode ring, Map<String, JsonNode> others, RingProblems problems) {
         this.ring = ring;
+        this.problems = problems;
         destinations.putAll(others);
         ring.path("destinations").forEach(destination -> destinations.put(RingReport.nameOf(destination), destination));
         for (JsonNode pin : ring.path("pins")) {
@@ -109,14 +123,40 @@ final class RingHealth {
         return name != null && state(name).equals("down");
     }
 
-    /** The marker for a destination's table row; empty while the destination is running. */
+    /** The marker for a destination's table row; empty while the destination is running without a problem. */
     String mark(String name) {
-        return state(name).equals("running") ? "" : "  " + state(name).toUpperCase(Locale.ROOT);
+        String trouble = !state(name).equals("running")
+                ? state(name)
+                : isDeadEnd(name) ? "unroutable" : problems.kindOf(name).orElse("");
+        return trouble.isEmpty() ? "" : "  " + RingReport.printable(trouble.toUpperCase(Locale.ROOT));
+    }
+
+    private boolean isDeadEnd(String name) {
+        return destination(name).path("dead_end").asBoolean();
+    }
+
+    /**
+     * Why a consistent ring cannot be called sound: some of its messages do not flow, or the broker cannot tell whether
+     * they do. Empty if it can.
+     */
+    Optional<String> objection() {
+        List<String> deadEnds =
+                destinations.keySet().stream().filter(this::isDeadEnd).toList();
+        List<String> down = Stream.concat(inState("down").stream(), inState("degraded").stream())
+                .toList();
+        if (!deadEnds.isEmpty()) {
+            return Optional.of("messages reach no queue behind " + listed(deadEnds));
+        } else if (!down.isEmpty()) {
+            return Optional.of("keys go to queues that are down: " + listed(down));
+        } else if (!problems.criticalQueues().isEmpty()) {
+            return Optional.of("a critical problem affects " + listed(problems.criticalQueues()));
+        }
+        return problems.gaps().isEmpty() ? Optional.empty() : Optional.of("its state is not fully known");
     }
 
     /**
      * Warning lines for the destinations that are down or impaired, one for each kind of problem, and a line for each
-     * ignored setting, each of the broker's warnings, and each abandoned or retired queue that has messages.
+     * ignored setting, each of the broker's warnings, each abandoned or retired queue that has messages, and each other problem of a queue.
      */
     String banner() {
         StringBuilder text = new StringBuilder();
@@ -160,7 +200,8 @@ final class RingHealth {
         return text
                 + MovedTraffic.warningLines(ring)
                 + RetirementReport.abandoned(ring)
-                + RetirementReport.stranded(ring);
+                + RetirementReport.stranded(ring)
+                + problems.text(ring);
     }
 
     /** Whether a queue has messages and no consumer, while other queues of the ring have consumers. */
@@ -245,6 +286,9 @@ final class RingHealth {
     /** Adds the states and counts to the output of {@code ring show}. */
     void addTo(ObjectNode shown) {
         copy(ring, OF_RING, shown);
+        if (!ring.isMissingNode()) {
+            problems.addTo(shown);
+        }
         destinations.forEach((name, destination) -> {
             if (shown.path("destinations").path(RingFile.shown(name)) instanceof ObjectNode entry) {
                 copy(destination, OF_DESTINATION, entry);
@@ -252,9 +296,13 @@ final class RingHealth {
         });
     }
 
-    /** Adds the load, the abandoned queues, the destinations that are down, and their share of the keys. */
+    /** Adds the load, the warnings and problems, the destinations that are down, and their share of the keys. */
     void addSummaryTo(ObjectNode checked) {
-        copy(ring, List.of("load", "ignored_settings", "down_share", "abandoned", "stranded"), checked);
+        copy(
+                ring,
+                List.of("load", "ignored_settings", "down_share", "abandoned", "stranded", "unroutable", "warnings"),
+                checked);
+        problems.addTo(checked);
         inState("down").stream().map(RingFile::shown).forEach(checked.putArray("down")::add);
     }
 

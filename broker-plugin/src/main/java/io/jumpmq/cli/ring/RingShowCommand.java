@@ -60,7 +60,7 @@ final class RingShowCommand implements Callable<Integer> {
         if (observed && format == Format.json) {
             console.print(Json.pretty(ring.uniformity()));
         } else {
-            print(ring.title(), ring.withPins(), ring.health());
+            print(ring.title(), ring.withPins(), ring.healthWithProblems());
         }
         return ExitCodes.OK;
     }

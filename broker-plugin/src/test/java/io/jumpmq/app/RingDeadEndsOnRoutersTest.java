@@ -1,0 +1,66 @@
+package io.jumpmq.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.Channel;
+import io.jumpmq.testing.Timeouts;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Messages that a ring routes to an exchange without queues, in a cluster with routers. */
+@Tag("slow")
+class RingDeadEndsOnRoutersTest extends RouterScenario {
+    private Channel declare(String ring) throws Exception {
+        Channel channel = channel(node);
+        channel.exchangeDeclare(ring, "x-consistent-hash", true);
+        channel.exchangeDeclare(ring + "-worker", "fanout", true);
+        channel.exchangeBind(ring + "-worker", ring, "1");
+        channel.queueDeclare(ring + "-queue", true, false, false, null);
+        return channel;
+    }
+
+    @Test
+    void everyNodeReportsTheMessagesOfAllNodesAndRoutersUntilAQueueIsBound() throws Exception {
+        Channel direct = declare("summed");
+        for (JumpMq at : List.of(nodes.get(1), nodes.get(2), router, otherRouter)) {
+            Channel channel = channel(at);
+            channel.exchangeDeclare("reached-" + at.port(), "fanout"); // The reply brings its catalog up to date.
+            channel.basicPublish("summed", "key", null, new byte[1]);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+        }
+
+        await().untilAsserted(() -> {
+            for (JumpMq at : nodes) {
+                JsonNode ring = get(at, "rings/%2F/summed");
+                assertThat(ring.path("unroutable").asInt()).isEqualTo(4);
+                assertThat(ring.path("uncounted_nodes")).isEmpty();
+            }
+        });
+        assertThat(run("ring", "check", "summed").out()).contains("has led 4 messages to no queue");
+
+        direct.queueBind("summed-queue", "summed-worker", "");
+        await().untilAsserted(
+                        () -> assertThat(run("ring", "check", "summed").out()).contains("is sound"));
+    }
+
+    @Test
+    void aRouterDoesNotCountAMessageWhoseBindingItHasYetToLearn() throws Exception {
+        Channel direct = declare("stale");
+        Channel stale = channel(router);
+        stale.exchangeDeclare("latest", "fanout");
+        freezeCatalog();
+        direct.queueBind("stale-queue", "stale-worker", "");
+
+        stale.basicPublish("stale", "key", null, new byte[1]);
+        stale.basicQos(0); // A round trip, which ensures that the router has routed the message.
+        thaw.complete(null);
+        stale.waitForConfirmsOrDie(Timeouts.MILLIS);
+
+        assertThat(direct.messageCount("stale-queue")).isOne();
+        await().until(() -> get(node, "rings/%2F/stale").path("routed").asInt() == 1);
+        assertThat(get(node, "rings/%2F/stale").path("unroutable").asInt(-1)).isZero();
+    }
+}
