@@ -235,6 +235,40 @@ const scenarios = {
     await window.close();
   },
 
+  async ringProblems(browser) {
+    await declareRing('orders', {q1: 1});
+    await api('PUT', ['exchanges', '/', 'worker'], {type: 'fanout'});
+    await api('POST', ['bindings', '/', 'e', 'orders', 'e', 'worker'], {routing_key: '1000'});
+    assert.strictEqual((await locate('orders', HOSTILE)).destination, 'worker');
+    await api('POST', ['exchanges', '/', 'orders', 'publish'], {properties: {}, routing_key: HOSTILE, payload: '', payload_encoding: 'string'});
+    const window = await openAt(browser, {}, 'rings', '/', 'orders');
+    const {page} = window;
+    const lost = page.locator('.banner.critical', {hasText: "the destination exchange 'worker' has led 1 message to no queue"});
+    const green = page.locator('.ring-page .badge.good', {hasText: 'running'});
+    await lost.waitFor();
+    await page.locator('.badge.bad', {hasText: '1 unroutable'}).waitFor();
+    await page.getByText('1 routed, 1 unroutable').waitFor();
+    await page.screenshot({path: path.join(shots, 'ring-unroutable.png')});
+
+    await api('PUT', ['queues', '/', 'behind'], {durable: true});
+    await api('POST', ['bindings', '/', 'e', 'worker', 'q', 'behind'], {});
+    await lost.waitFor({state: 'detached'});
+    await eventually(async () => assert.strictEqual(await green.count(), 2));
+
+    const row = name => ({type: 'queue', vhost: '/', name, kind: 'hanging', severity: 'critical', cause: HOSTILE, advice: 'Restart it.'});
+    await amend(page, /api\/problems$/, {problems: ['q1', 'behind', 'other'].map(row)});
+    await page.locator('.banner.critical', {hasText: 'Queue behind: hanging.'}).waitFor();
+    await page.locator('.badge.bad', {hasText: 'hanging'}).waitFor();
+    assert.strictEqual(await page.locator('.banner.critical').count(), 2);
+    assert.strictEqual(await green.count(), 0);
+    await page.screenshot({path: path.join(shots, 'ring-problems.png')});
+
+    await amend(page, /api\/problems$/, {problems: [row('other')], omitted: 1});
+    await page.locator('.banner.warning', {hasText: 'more critical problems'}).waitFor();
+    assert.strictEqual(await green.count(), 0);
+    await window.close();
+  },
+
   async retirement(browser) {
     await declareRing('orders', {q1: 1, q2: 1});
     const {destination} = await locate('orders', 'key');

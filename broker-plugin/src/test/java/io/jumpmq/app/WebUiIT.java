@@ -118,6 +118,11 @@ class WebUiIT {
     }
 
     @Test
+    void showsARingsUnroutableMessagesAndTheProblemsOfItsQueues() throws Exception {
+        play("ringProblems");
+    }
+
+    @Test
     void previewsHotKeysAndReleasesAnOrderedRing() throws Exception {
         play("ordered");
     }

@@ -3,17 +3,19 @@
 import { h } from "./dom.js";
 import { count } from "./format.js";
 import { help } from "./help.js";
-import { actionButton, card, confirm, notice, table, warning } from "./parts.js";
+import { actionButton, banner, card, confirm, notice, table, warning } from "./parts.js";
 import { keyOf } from "./ring-figure.js";
 
 const MAX_WARNINGS = 5;
 
-/** Banners for weights that a bind has undone, and for nested rings with the same seed. */
+/** Banners for messages that reach no queue, for weights that a bind has undone, and for nested rings with the same seed. */
 export function ringWarnings(ring) {
     const more = ring.warnings.length - MAX_WARNINGS;
+    const show = ({ kind, message }, i) =>
+        kind === "unroutable" ? banner("critical", `${kind}-${i}`, "Unroutable messages:", `${message}.`) : warning(`${kind}-${i}`, "Warning:", `${message}.`);
     return [
-        ...ring.warnings.slice(0, MAX_WARNINGS).map(({ kind, message }, i) => warning(`${kind}-${i}`, "Warning:", `${message}.`)),
-        more > 0 && warning("more-warnings", "More warnings:", `${count(more)}. The Overview lists them.`),
+        ...ring.warnings.slice(0, MAX_WARNINGS).map(show),
+        more > 0 && warning("more-warnings", "More warnings:", `${count(more)}. The command “jumpmq ring show” lists them.`),
     ];
 }
 

@@ -5,6 +5,7 @@ import { comparison, swatch } from "./charts.js";
 import { count, counted, percent } from "./format.js";
 import { isDown, stateBadge } from "./outage.js";
 import { badge, choice, field, textInput } from "./parts.js";
+import { troubleBadge } from "./ring-problems.js";
 import { exchangeHref, href } from "./routes.js";
 import { keyOf } from "./ring-figure.js";
 import { unservedBadge } from "./states.js";
@@ -171,7 +172,7 @@ export class WeightEditor {
         const isChanged = d => this.#draft.has(keyOf(d));
         const fitting = all.filter(d => isChanged(d) || d.destination.toLowerCase().includes(this.#filter));
         // Always in sight: what is going to be applied, and the first of what is not running.
-        const failing = new Set(fitting.filter(d => d.state !== "running").slice(0, ROWS));
+        const failing = new Set(fitting.filter(d => d.state !== "running" || d.dead_end).slice(0, ROWS));
         const shown = fitting.filter((d, i) => i < ROWS || isChanged(d) || failing.has(d));
         const largest = Math.max(0.01, ...all.map(d => Math.max(d.share, d.routed_share ?? 0)));
         const heaviest = Math.max(...all.map(d => d.weight));
@@ -228,7 +229,7 @@ export class WeightEditor {
                 d.destination_type === "exchange" && badge("exchange"),
                 d.pinned && badge("pinned"),
                 draft && !wrong && badge(draft.weight === 0 ? "removed" : d.weight === 0 ? "new" : `was ${d.weight}`, "change"),
-                d.state && h("small", { class: "detail" }, unservedBadge(this.#ring, d) || stateBadge(d.state), d.node),
+                d.state && h("small", { class: "detail" }, unservedBadge(this.#ring, d) || troubleBadge(this.#ring, d) || stateBadge(d.state), d.node),
             ),
             h(
                 "td",

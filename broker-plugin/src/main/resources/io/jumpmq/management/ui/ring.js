@@ -14,6 +14,7 @@ import { lostOrderBanner, lostOrderNote, waitsCard } from "./ring-order.js";
 import { movesPausedKeys, pausesBanner } from "./ring-pauses.js";
 import { pinsCard, ringWarnings } from "./ring-pins.js";
 import { ChangePlan } from "./ring-plan.js";
+import { fetchProblems, isTroubled, problemBanners, withProblems } from "./ring-problems.js";
 import { retirementsCard } from "./ring-retirements.js";
 import { WeightEditor } from "./ring-weights.js";
 import { exchangeHref, href } from "./routes.js";
@@ -120,7 +121,7 @@ function testResult({ verdict: found, alpha }) {
 
 function verdict(u) {
     const [kind, text] = VERDICTS[u.verdict] ?? ["plain", ""];
-    const isHealthy = u.down_share === 0 && u.load.verdict === "even";
+    const isHealthy = u.down_share === 0 && u.load.verdict === "even" && !isTroubled(u);
     return [
         h("p", { class: "verdict" }, badge(u.verdict, kind === "good" && !isHealthy ? "plain" : kind), " ", text),
         u.load.verdict === "uneven" &&
@@ -242,13 +243,24 @@ export function ringPage(view) {
         card("Change history", history),
     );
     view.live(async () => {
-        const [ring, views] = await Promise.all([view.get(path), view.get([...path, "nodes"])]);
+        const [status, views, problems] = await Promise.all([view.get(path), view.get([...path, "nodes"]), fetchProblems(view)]);
+        const ring = withProblems(status, problems);
         const another = state.ring?.epoch !== ring.epoch;
         const outageChanged = state.ring?.down_share !== ring.down_share;
         const orderChanged = JSON.stringify(state.ring?.lost_order) !== JSON.stringify(ring.lost_order);
         state.ring = ring;
         ring.destinations.forEach(destination => tones.of(keyOf(destination)));
-        patch(banners, ringBanners(ring), ignoredNotes(ring), ringWarnings(ring), ringReplicaBanner(ring), lostOrderBanner(ring), pausesBanner(ring), waitsCard(view, ring));
+        patch(
+            banners,
+            ringBanners(ring),
+            problemBanners(ring),
+            ignoredNotes(ring),
+            ringWarnings(ring),
+            ringReplicaBanner(ring),
+            lostOrderBanner(ring),
+            pausesBanner(ring),
+            waitsCard(view, ring),
+        );
         patch(replicas, ringReplicasCard(vhost, ring));
         patch(retirements, retirementsCard(view, ring));
         patch(pins, pinsCard(view, ring));
