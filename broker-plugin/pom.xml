@@ -368,6 +368,20 @@
         </configuration>
         <executions>
           <execution>
+            <id>api-0.6.0</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>cmp</goal>
+            </goals>
+            <configuration>
+              <oldVersion>
+                <file>
+                  <path>${project.basedir}/src/test/resources/releases/0.6.0-api.jar</path>
+                </file>
+              </oldVersion>
+            </configuration>
+          </execution>
+          <execution>
             <id>api-0.5.0</id>
             <phase>verify</phase>
             <goals>
@@ -846,7 +860,7 @@
             <artifactId>japicmp-maven-plugin</artifactId>
             <executions>
               <execution>
-                <id>api-0.5.0</id>
+                <id>api-0.6.0</id>
                 <phase>${quick.api.phase}</phase>
               </execution>
             </executions>
