@@ -15,16 +15,22 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import io.jumpmq.broker.catalog.ShovelBuffer;
+import io.jumpmq.broker.node.Lineage;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.release.ChangeWorkload;
+import io.jumpmq.release.ClockWorkload;
 import io.jumpmq.release.Contents;
 import io.jumpmq.release.Endpoint;
+import io.jumpmq.release.InterventionWorkload;
 import io.jumpmq.release.KeyedWorkload;
 import io.jumpmq.release.LastingTransferWorkload;
 import io.jumpmq.release.PauseWorkload;
+import io.jumpmq.release.RecordedLog;
+import io.jumpmq.release.SegmentWorkload;
 import io.jumpmq.release.TenantWorkload;
 import io.jumpmq.release.TransferWorkload;
 import io.jumpmq.release.Workload;
+import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,6 +46,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -57,6 +64,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Opens the data directories of earlier releases, each as its process left it.
@@ -68,7 +76,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>The other fixtures are named after the release that wrote them and the way in which it ended. {@code
  * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.Workload}, since 0.2.0 also a {@link
  * KeyedWorkload}, since 0.3.0 a {@link TransferWorkload}, since 0.4.0 a {@link TenantWorkload}, a {@link PauseWorkload}
- * and a {@link LastingTransferWorkload}, and since 0.5.0 a {@link ChangeWorkload}; the JSON file beside each holds what that release read back.
+ * and a {@link LastingTransferWorkload}, since 0.5.0 a {@link ChangeWorkload}, and since 0.6.0 an {@link
+ * InterventionWorkload}; the JSON file beside each holds what that release read back.
+ *
+ * <p>The fixtures of a {@link SegmentWorkload} and a {@link ClockWorkload} hold nothing else, and need no JSON file.
  */
 class OldStoreTest {
     private static final Path STORES = Path.of("src/test/resources/stores");
@@ -164,11 +175,27 @@ class OldStoreTest {
         return recorded().filter(name -> name.endsWith("-cluster-stopped"));
     }
 
+    static Stream<String> recoveredClusters() throws IOException {
+        return recorded().filter(name -> name.endsWith("-cluster-recovered"));
+    }
+
+    static Stream<String> growingSegments() throws IOException {
+        return recorded().filter(name -> name.endsWith("-growing-segment"));
+    }
+
+    static Stream<String> reusedSegments() throws IOException {
+        return recorded().filter(name -> name.endsWith("-reused-segment"));
+    }
+
+    static Stream<String> setClocks() throws IOException {
+        return recorded().filter(name -> name.endsWith("-clock-set"));
+    }
+
     private static Stream<String> recorded() throws IOException {
         try (Stream<Path> files = Files.list(STORES)) {
             List<String> names =
                     files.map(file -> file.getFileName().toString()).sorted().toList();
-            return names.stream().filter(name -> name.endsWith(".json")).map(name -> name.replace(".json", ""));
+            return names.stream().filter(name -> name.endsWith(".zip")).map(name -> name.replace(".zip", ""));
         }
     }
 
@@ -196,6 +223,67 @@ class OldStoreTest {
         }
     }
 
+    /** The observations would be the same without some of these records. */
+    @ParameterizedTest
+    @ValueSource(strings = {"0.6.0-killed", "0.6.0-stopped"})
+    void theFixturesOfFormat4HaveItsNewRecords(String fixture, @TempDir Path directory) throws Exception {
+        unpack(fixture + ".zip", directory);
+        RecordedLog log = RecordedLog.of(directory);
+
+        assertThat(log.segments()).extracting(RecordedLog.SegmentFile::version).containsOnly(4);
+        assertThat(log.stateKeys()).contains(12, 13, 14);
+        assertThat(log.headers()).contains("x-postponed-clock", "x-failed-uncounted");
+    }
+
+    @ParameterizedTest
+    @MethodSource("growingSegments")
+    void aLogThatEndsInAGrowingSegmentOpensWhole(String fixture, @TempDir Path directory) throws Exception {
+        unpack(fixture + ".zip", directory);
+        RecordedLog.SegmentFile last = RecordedLog.of(directory).last();
+        assertThat(last.messages()).isPositive();
+        assertThat(last.fileBytes()).isLessThan(SegmentWorkload.SEGMENT_BYTES);
+        assertThat(directory.resolve("messages/reserve")).hasSize(SegmentWorkload.SEGMENT_BYTES);
+
+        assertLogContinues(SegmentWorkload.GROWING, directory);
+    }
+
+    @ParameterizedTest
+    @MethodSource("reusedSegments")
+    void aLogThatEndsInAReusedSegmentOpensWithoutItsStaleMessages(String fixture, @TempDir Path directory)
+            throws Exception {
+        unpack(fixture + ".zip", directory);
+        RecordedLog.SegmentFile last = RecordedLog.of(directory).last();
+        assertThat(last.messages()).isPositive();
+        assertThat(last.staleMessages()).isPositive();
+
+        assertLogContinues(SegmentWorkload.REUSED, directory);
+    }
+
+    /** The first start seals the recorded last segment, and the second one reads it as a sealed one. */
+    private static void assertLogContinues(SegmentWorkload workload, Path directory) throws Exception {
+        assertPassesStoreCheck(directory);
+        try (JumpMq broker = start(directory)) {
+            workload.publishNext(Endpoint.of(broker));
+        }
+        assertPassesStoreCheck(directory);
+        try (JumpMq broker = start(directory)) {
+            assertThat(SegmentWorkload.takeNumbers(Endpoint.of(broker))).isEqualTo(workload.expectedNumbers());
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("setClocks")
+    void timesThatWereStoredBeforeTheClockWasSetKeepTheirCorrection(String fixture, @TempDir Path directory)
+            throws Exception {
+        unpack(fixture + ".zip", directory);
+        assertPassesStoreCheck(directory);
+        start(directory).close();
+        try (JumpMq broker = start(directory)) {
+            JsonNode expected = new ObjectMapper().readTree(OBSERVATIONS.toFile());
+            assertContains(ClockWorkload.observe(Endpoint.of(broker)), expected.required("clock"), "clock");
+        }
+    }
+
     /** A fixture holds whatever its release read back, so this test compares the observations with the right values. */
     @Test
     @Tag("slow")
@@ -207,12 +295,14 @@ class OldStoreTest {
             PauseWorkload.fill(nodes);
             LastingTransferWorkload.fill(nodes);
             ChangeWorkload.fill(nodes);
+            InterventionWorkload.fill(nodes);
         }
         assertPassesStoreCheck(directory);
         try (JumpMq broker = start(directory)) {
             JsonNode expected = new ObjectMapper().readTree(OBSERVATIONS.toFile());
             assertHoldsTenantsAndPauses(Endpoint.of(broker), expected);
             assertHoldsChanges(Endpoint.of(broker), expected);
+            assertHoldsInterventions(Endpoint.of(broker), expected);
         }
     }
 
@@ -272,6 +362,27 @@ class OldStoreTest {
     @Tag("sweep")
     void aClusterThatHadStoppedCleanlyOpensToo(String fixture, @TempDir Path folder) throws Exception {
         assertClusterOpens(fixture, folder);
+    }
+
+    /** The folder {@code former} is a node of the cluster that {@code store recover} has replaced. */
+    @ParameterizedTest
+    @MethodSource("recoveredClusters")
+    @Tag("slow")
+    void aRecoveredClusterOpensAndStillRecognizesTheFormerOne(String fixture, @TempDir Path folder) throws Exception {
+        assertClusterOpens(fixture, folder);
+
+        UUID former = clusterOf(folder.resolve("former"));
+        for (String node : List.of("n1", "n2", "n3")) {
+            assertThat(Lineage.hasReplaced(clusterOf(folder.resolve(node)), former))
+                    .as("the cluster of %s has replaced %s", node, former)
+                    .isTrue();
+        }
+    }
+
+    private static UUID clusterOf(Path directory) throws IOException {
+        try (StoreInspection store = StoreInspection.open(directory)) {
+            return Objects.requireNonNull(store.planRecovery().orElseThrow().cluster());
+        }
     }
 
     /** The nodes start on free ports, because the ports that are stored in the fixture might be in use. */
@@ -407,6 +518,9 @@ class OldStoreTest {
             if (expected.has("changes")) {
                 assertHoldsChanges(Endpoint.of(nodes.get(0)), expected);
             }
+            if (expected.has("interventions")) {
+                assertHoldsInterventions(Endpoint.of(nodes.get(0)), expected);
+            }
         }
     }
 
@@ -423,6 +537,10 @@ class OldStoreTest {
 
     private static void assertHoldsChanges(Endpoint node, JsonNode expected) throws Exception {
         assertContains(ChangeWorkload.observe(node), expected.required("changes"), "changes");
+    }
+
+    private static void assertHoldsInterventions(Endpoint node, JsonNode expected) throws Exception {
+        assertContains(InterventionWorkload.observe(node), expected.required("interventions"), "interventions");
     }
 
     /**

@@ -1,9 +1,6 @@
 package io.jumpmq.release;
 
-import static io.jumpmq.release.Polling.await;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.rabbitmq.client.GetResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -123,14 +120,8 @@ public final class ChangeWorkload {
 
     /** Takes a queue's first message, and makes a request for it. */
     private static void request(QueueClient client, String queue, String verb) throws Exception {
-        await(client.name(queue) + " delivers a message", () -> {
-            GetResponse got = client.channel().basicGet(client.name(queue), false);
-            if (got != null) {
-                long tag = got.getEnvelope().getDeliveryTag();
-                client.publish("amq.delivery", verb, Map.of("tag", tag, "ms", TEN_YEARS), "");
-            }
-            return got != null;
-        });
+        long tag = client.next(queue).getEnvelope().getDeliveryTag();
+        client.publish("amq.delivery", verb, Map.of("tag", tag, "ms", TEN_YEARS), "");
     }
 
     private static void observeRequests(QueueClient client, ObjectNode seen) throws Exception {

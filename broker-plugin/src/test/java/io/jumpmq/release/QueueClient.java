@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** A workload's channel to its virtual host, for queues of one type. The queues' names end with that type. */
 record QueueClient(Endpoint node, String vhost, Channel channel, String type) {
@@ -33,15 +34,25 @@ record QueueClient(Endpoint node, String vhost, Channel channel, String type) {
         }
     }
 
+    /** As {@link #createVhost}, on a node without the {@link Workload}. */
+    static void createUserAndVhost(Endpoint node, String vhost) throws Exception {
+        node.require("PUT", "users/app", "{'password':'secret','tags':''}");
+        createVhost(node, vhost);
+    }
+
     /** Runs a step for classic queues on the first node, and for quorum queues on the last. */
     static void forEachType(List<Endpoint> nodes, String vhost, Step step) throws Exception {
         for (String type : List.of("classic", "quorum")) {
-            Endpoint node = nodes.get(type.equals("classic") ? 0 : nodes.size() - 1);
-            try (Connection connection = node.connect(vhost)) {
-                Channel channel = connection.createChannel();
-                channel.confirmSelect();
-                step.run(new QueueClient(node, vhost, channel, type));
-            }
+            run(nodes.get(type.equals("classic") ? 0 : nodes.size() - 1), vhost, type, step);
+        }
+    }
+
+    /** Runs a step for queues of one type, on a connection of its own. */
+    static void run(Endpoint node, String vhost, String type, Step step) throws Exception {
+        try (Connection connection = node.connect(vhost)) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            step.run(new QueueClient(node, vhost, channel, type));
         }
     }
 
@@ -100,6 +111,16 @@ record QueueClient(Endpoint node, String vhost, Channel channel, String type) {
     /** As {@link #take}, but leaves the messages unacknowledged. */
     List<String> hold(String queue, int count) throws Exception {
         return get(queue, count, false);
+    }
+
+    /** Waits for one message, and leaves it unacknowledged. */
+    GetResponse next(String queue) throws Exception {
+        AtomicReference<GetResponse> got = new AtomicReference<>();
+        await(name(queue) + " delivers a message", () -> {
+            got.set(channel.basicGet(name(queue), false));
+            return got.get() != null;
+        });
+        return got.get();
     }
 
     private List<String> get(String queue, int count, boolean autoAck) throws Exception {

@@ -9,26 +9,35 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.SortedSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/** The steps of {@code src/test/scripts/record-release} that a shell cannot do. Each writes a file. */
+/** The steps of {@code src/test/scripts/record-release} that a shell cannot do. */
 public final class Recorder {
     private Recorder() {}
 
     /**
-     * Runs {@code fill FILE NODE…}, {@code contents FILE NODE…} or {@code api FILE JAR JUNIT_JAR TYPE…}. A node is
-     * given by its AMQP and HTTP ports.
+     * Runs {@code fill FILE NODE…}, {@code contents FILE NODE…}, {@code api FILE JAR JUNIT_JAR TYPE…}, {@code segments
+     * growing|reused NODE}, {@code clock before|after NODE} or {@code replicas COUNT NODE}. A node is given by its AMQP and
+     * HTTP ports.
      */
     public static void main(String[] arguments) throws Exception {
-        Path file = Path.of(arguments[1]);
+        String first = arguments[1];
         List<String> rest = List.of(arguments).subList(2, arguments.length);
         switch (arguments[0]) {
-            case "fill" -> fill(file, nodes(rest));
-            case "contents" -> contents(file, nodes(rest));
-            case "api" -> api(file, new File(rest.get(0)), new File(rest.get(1)), rest.subList(2, rest.size()));
+            case "fill" -> fill(Path.of(first), nodes(rest));
+            case "contents" -> contents(Path.of(first), nodes(rest));
+            case "api" ->
+                api(Path.of(first), new File(rest.get(0)), new File(rest.get(1)), rest.subList(2, rest.size()));
+            case "segments" ->
+                SegmentWorkload.valueOf(first.toUpperCase(Locale.ROOT))
+                        .fill(nodes(rest).get(0));
+            case "clock" -> clock(first.equals("before"), nodes(rest).get(0));
+            case "replicas" ->
+                awaitReplicas(Integer.parseInt(first), nodes(rest).get(0));
             default -> throw new IllegalArgumentException("unknown step " + arguments[0]);
         }
     }
@@ -54,11 +63,30 @@ public final class Recorder {
         PauseWorkload.fill(nodes);
         LastingTransferWorkload.fill(nodes);
         ChangeWorkload.fill(nodes);
+        InterventionWorkload.fill(nodes);
         Workload.delayMessages(holding.createChannel());
         CountDownLatch closed = new CountDownLatch(1);
         holding.addShutdownListener(cause -> closed.countDown());
         Files.createFile(done);
         closed.await();
+    }
+
+    private static void clock(boolean isBeforeStep, Endpoint node) throws Exception {
+        if (isBeforeStep) {
+            ClockWorkload.fillBeforeStep(node);
+        } else {
+            ClockWorkload.fillAfterStep(node);
+        }
+    }
+
+    /** Waits until each quorum queue has this many replicas in sync. */
+    private static void awaitReplicas(int count, Endpoint node) throws Exception {
+        Polling.await(
+                "each quorum queue has " + count + " replicas",
+                () -> node.get("queues")
+                        .valueStream()
+                        .filter(queue -> queue.path("type").asText().equals("quorum"))
+                        .allMatch(queue -> queue.path("in_sync").size() == count));
     }
 
     private static void contents(Path file, List<Endpoint> nodes) throws Exception {
@@ -71,6 +99,7 @@ public final class Recorder {
         contents.set("pauses", PauseWorkload.observe(nodes.get(0)));
         contents.set("lasting", LastingTransferWorkload.observe(nodes.get(0)));
         contents.set("changes", ChangeWorkload.observe(nodes.get(0)));
+        contents.set("interventions", InterventionWorkload.observe(nodes.get(0)));
         Endpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
     }
 
