@@ -35,6 +35,9 @@ class RollingUpgradeIT {
     private final List<NodeProcess> processes = new ArrayList<>();
     private int changes;
 
+    /** The changing ring's digest after its last change. No upgrade of a node or router may alter it. */
+    private String digest = "";
+
     @AfterEach
     void stop() throws InterruptedException {
         for (NodeProcess process : processes) {
@@ -52,6 +55,7 @@ class RollingUpgradeIT {
         List<String> quorum = declareRing("quorum", "quorum", nodes);
         List<String> classic = declareRing("classic", "classic", nodes);
         declareRing("changing", "classic", nodes);
+        digest = nodes.get(0).get(CHANGING).path("digest").asText();
         NodeProcess router = new NodeProcess("router", folder).use(release);
         processes.add(router);
         router.startAsRouter(nodes.get(0)).awaitReady();
@@ -131,9 +135,10 @@ class RollingUpgradeIT {
                     () -> node.status("GET", "health/checks/node-is-quorum-critical", null) == 200);
         }
         String before = through.get(CHANGING).path("digest").asText();
+        assertThat(before).isEqualTo(digest);
         String weights = "{\"weights\": {\"changing0\": " + (20 + ++changes * 7) + "}}";
         NodeProcess.await(weights, () -> through.status("PUT", CHANGING + "/weights", weights) == 200);
-        String digest = through.get(CHANGING).path("digest").asText();
+        digest = through.get(CHANGING).path("digest").asText();
         assertThat(digest).isNotEmpty().isNotEqualTo(before);
         List<JsonNode> expected = destinations(through);
         for (NodeProcess process : processes) {

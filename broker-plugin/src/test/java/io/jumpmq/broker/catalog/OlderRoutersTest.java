@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks which commands would produce changes that a router of release 0.4.0 cannot read, which would cut it off from
- * the catalog. {@code RollingUpgradeIT} runs a real router of that release.
+ * the catalog.
  */
 class OlderRoutersTest {
     private final CatalogUnderTest catalog = new CatalogUnderTest();
