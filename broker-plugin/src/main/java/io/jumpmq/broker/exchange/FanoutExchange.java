@@ -25,6 +25,13 @@ public final class FanoutExchange implements ExchangeType {
         return new FanoutRouter();
     }
 
+    /** Visits the destinations of a fanout exchange's router, and none for another type. Any thread may call it. */
+    public static void forEachDestination(Router router, Consumer<Destination> visitor) {
+        if (router instanceof FanoutRouter fanout) {
+            fanout.destinations.addTo(visitor);
+        }
+    }
+
     private static final class FanoutRouter implements KeylessRouter {
         private final DestinationCounts destinations = new DestinationCounts();
 
