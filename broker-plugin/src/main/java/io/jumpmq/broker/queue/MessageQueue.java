@@ -22,6 +22,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.FeedingRing;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.QueueSettings;
@@ -265,6 +266,11 @@ public final class MessageQueue {
         keptDeadLetters.review(parts, settings());
         parts.overdue().review(nowMillis);
         statistics().reviewConsumers(nowMillis);
+    }
+
+    /** Measures a plain queue's status on its ring, or ends that if the ring is null. It is called periodically. */
+    public void reviewOnRing(@Nullable FeedingRing ring, long nowMillis) {
+        statistics().reviewOnRing(parts, ring, nowMillis);
     }
 
     /** Gives an outstanding delivery a new header, before its consumer returns it. */

@@ -40,7 +40,7 @@ final class OverdueDeliveries {
     private int headAttempt;
     private long headSinceMillis;
 
-    // The number of an elastic queue's overdue keys at the last review.
+    // The number of overdue keys at the last review, in an elastic queue or a ring's plain queue.
     private volatile int keys;
     private volatile @Nullable HungMessage hangsAgain;
     private volatile long oldestSinceMillis = QueueEntry.NEVER;
@@ -64,6 +64,12 @@ final class OverdueDeliveries {
             headAttempt = unacked.attemptAt(headPosition);
             headSinceMillis = nowMillis;
         }
+    }
+
+    /** Takes over the result of {@link HungDeliveries}: the number of hung messages that are not failing too, and the oldest hang. */
+    void setUnlisted(int count, long sinceMillis) {
+        oldestSinceMillis = sinceMillis;
+        keys = count;
     }
 
     private @Nullable HungMessage firstToBlame(List<QueueEntry> overdue, long nowMillis) {
@@ -147,7 +153,7 @@ final class OverdueDeliveries {
 
     /**
      * Adds the keys with an overdue delivery to the statistics of failing keys. Any thread may call it. A plain queue's
-     * oldest unacknowledged message is not counted, because it does not block other messages.
+     * deliveries count only on a ring, because other queues promise no order of keys.
      */
     StuckFigures addTo(StuckFigures failing) {
         int overdue = keys;

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.PriorityBacklog;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delay.DelayBacklog;
@@ -14,6 +15,7 @@ import io.jumpmq.broker.queue.elastic.KeyLookup;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.FeedingRing;
 import io.jumpmq.broker.queue.port.RunningPage;
 import io.jumpmq.broker.queue.port.RunningPage.Running;
 import io.jumpmq.broker.queue.retry.Retries;
@@ -22,6 +24,7 @@ import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
+import io.jumpmq.broker.queue.stats.RingQueueStatus;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.TenantListing;
 import java.util.ArrayList;
@@ -51,6 +54,9 @@ public final class QueueStatistics {
     private final QueueStorage storage;
     private final QueueCounters counters;
     private final int pagedOutBytes;
+
+    /** Null unless this is a plain queue on a ring, and it has messages or has lately completed a long job. */
+    private volatile @Nullable RingQueueMeter meter;
 
     QueueStatistics(
             Backlog ready,
@@ -188,6 +194,31 @@ public final class QueueStatistics {
     /** Whether {@link #reviewConsumers} has yet to report the end of a state. Any thread may call it. */
     public boolean awaitsReview() {
         return ready instanceof BucketBacklog buckets && ElasticStatistics.awaitsReview(buckets);
+    }
+
+    /** @param ring null if the queue is on none */
+    void reviewOnRing(QueueParts parts, @Nullable FeedingRing ring, long nowMillis) {
+        RingQueueMeter current = meter;
+        if (ring != null && ready instanceof PriorityBacklog plain) {
+            current = current == null ? new RingQueueMeter(parts, plain, nowMillis) : current;
+            current.review(ring, nowMillis);
+            meter = current.hasMessages() || current.remembersLongJob(nowMillis) ? current : null;
+        } else if (current != null) {
+            overdue.setUnlisted(0, QueueEntry.NEVER);
+            meter = null;
+        }
+    }
+
+    /** Whether the last review found messages in a plain queue on a ring. Any thread may call it. */
+    public boolean isMeasuredOnRing() {
+        RingQueueMeter current = meter;
+        return current != null && current.hasMessages();
+    }
+
+    /** See {@code QueueLeader.ringStatus}. */
+    public @Nullable RingQueueStatus ringStatus() {
+        RingQueueMeter current = meter;
+        return current == null ? null : current.status();
     }
 
     /**

@@ -282,11 +282,12 @@ public final class QueueRegistry {
         due.addAll(underReview);
         underReview = new ArrayList<>();
         List<QueueRecord> reviewed = new ArrayList<>();
+        RingLookup rings = new RingLookup(context.commands().catalog()::vhost);
         for (long id : due) {
             RunningQueue leader = local.get(id);
             if (leader != null) {
                 reviewed.add(leader.record());
-                if (leader.reviewConsumers()) {
+                if (leader.reviewConsumers(rings)) {
                     underReview.add(id);
                 }
             }

@@ -49,7 +49,7 @@ public interface RunningQueue extends QueueLeader {
      * See {@link QueueRegistry#reviewConsumers}. Returns whether the queue must be checked next time even if it stays
      * idle.
      */
-    boolean reviewConsumers();
+    boolean reviewConsumers(RingLookup rings);
 
     /** A number that changes whenever a consumer subscribes. */
     long subscriptions();

@@ -70,7 +70,7 @@ public final class ApiRoutes {
         new RingDrainResources(node, gathering).addTo(routes);
         new ControlResources(control, node).addTo(routes.withoutQuorum());
         new NodeResources(node, gathering, control, conditions).addTo(routes);
-        ProblemResources problems = new ProblemResources(node, gathering, conditions, history, memory);
+        ProblemResources problems = new ProblemResources(node, gathering, clients, conditions, history, memory);
         problems.addTo(routes);
         new ClusterResources(node, control, queues).addTo(routes.withoutQuorum());
         new RouterResources(node).addTo(routes);

@@ -9,8 +9,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Tells operators which message of an elastic queue has waited too long, and for what. */
+/** Tells operators which message of a queue has waited too long, and for what. */
 final class LateMessageDocument {
+    static final String DISK_ADVICE = "Check the node's disk, and whether unacknowledged messages take its memory.";
+
     /** A longer key is cut in a sentence. The document has all of it. */
     private static final int MAX_QUOTED = 80;
 
@@ -58,7 +60,7 @@ final class LateMessageDocument {
                 + (late.isStandstill() ? " Consumers have had room for a minute, and got nothing." : "");
     }
 
-    private static String quoted(byte[] key) {
+    static String quoted(byte[] key) {
         String text = KeyFields.text(key);
         String shown = text == null ? HexFormat.of().formatHex(key) : TenantDocuments.printable(text);
         boolean isLong = shown.codePointCount(0, shown.length()) > MAX_QUOTED;
@@ -101,7 +103,7 @@ final class LateMessageDocument {
     /** What the operator should do about a late message. */
     static String remedy(LateMessage late, Balance balance) {
         return switch (late.waitsFor()) {
-            case SORTING, DISK -> "Check the node's disk, and whether unacknowledged messages take its memory.";
+            case SORTING, DISK -> DISK_ADVICE;
             case TENANT ->
                 late.isRequested()
                         ? "Resume the tenant or raise its limit, unless this wait is intended."

@@ -36,14 +36,21 @@ final class ProblemResources {
 
     private final Node node;
     private final ScatterGather gathering;
+    private final ClientLookup clients;
     private final NodeConditions conditions;
     private final ProblemHistory history;
     private final ProblemRecorder recorder;
 
     ProblemResources(
-            Node node, ScatterGather gathering, NodeConditions conditions, ProblemHistory history, HttpMemory memory) {
+            Node node,
+            ScatterGather gathering,
+            ClientLookup clients,
+            NodeConditions conditions,
+            ProblemHistory history,
+            HttpMemory memory) {
         this.node = node;
         this.gathering = gathering;
+        this.clients = clients;
         this.conditions = conditions;
         this.history = history;
         this.recorder = new ProblemRecorder(node, history, memory, this::gather);
@@ -69,6 +76,7 @@ final class ProblemResources {
         document.put(
                 "problems",
                 list.rows().stream()
+                        .map(new HangConnections(node, clients, call)::addTo)
                         .map(row -> StepPermissions.addTo(row, call))
                         .toList());
         document.put("omitted", list.omitted());

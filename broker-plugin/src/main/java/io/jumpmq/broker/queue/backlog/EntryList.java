@@ -60,10 +60,15 @@ final class EntryList {
     }
 
     void forEach(Consumer<QueueEntry> visitor) {
+        forFirst(Integer.MAX_VALUE, visitor);
+    }
+
+    void forFirst(int limit, Consumer<QueueEntry> visitor) {
         int from = head;
-        for (Chunk chunk = first; chunk != null; chunk = chunk.next) {
+        int left = limit;
+        for (Chunk chunk = first; chunk != null && left > 0; chunk = chunk.next) {
             int to = chunk == last ? tail : chunk.entries.length;
-            for (int i = from; i < to; i++) {
+            for (int i = from; i < to && left > 0; i++, left--) {
                 visitor.accept(Objects.requireNonNull(chunk.entries[i]));
             }
             from = 0;

@@ -293,6 +293,13 @@ public final class PagedSequence {
         published.forEach(visitor);
     }
 
+    /** Some of the messages in memory: the first, and mostly those that follow it. */
+    List<QueueEntry> firstHeld(int limit) {
+        List<QueueEntry> first = new ArrayList<>(inserted.stream().limit(limit).toList());
+        published.forFirst(limit - first.size(), first::add);
+        return first;
+    }
+
     /** The lowest position at which a paged-out message may never have been delivered. */
     long firstUnseenPagedOut() {
         return Math.max(positions.tailFirst(), seen + 1);

@@ -110,7 +110,22 @@ public final class PriorityBacklog implements Backlog {
 
     @Override
     public long firstPosition() {
-        return Math.min(oldest().headPosition(), parked == null ? PagedPositions.NONE : parked.firstPosition());
+        return Math.min(firstUnparkedPosition(), parked == null ? PagedPositions.NONE : parked.firstPosition());
+    }
+
+    /** As {@link #firstPosition}, without the parked messages. */
+    public long firstUnparkedPosition() {
+        return oldest().headPosition();
+    }
+
+    /** Whether the oldest message that is not parked, which must exist, is paged out. */
+    public boolean isOldestPagedOut() {
+        return oldest().head() == null;
+    }
+
+    /** Some of the oldest messages in memory that have the priority of that message. */
+    public List<QueueEntry> oldestInMemory(int limit) {
+        return oldest().firstHeld(limit);
     }
 
     @Override

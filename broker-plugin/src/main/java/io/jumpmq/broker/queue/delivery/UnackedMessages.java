@@ -107,6 +107,11 @@ public final class UnackedMessages {
         return lastAttempt;
     }
 
+    /** Whether one attempt was made before another. Their numbers have 31 bits, and wrap around. */
+    public static boolean isEarlier(int attempt, int other) {
+        return (attempt - other) << 1 < 0;
+    }
+
     /** Returns a message; null if it is absent, or was delivered again since that attempt. */
     public @Nullable QueueEntry get(long position, int attempt) {
         int at = find(position);

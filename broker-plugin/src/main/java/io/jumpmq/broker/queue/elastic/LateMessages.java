@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.retry.KeyState;
+import io.jumpmq.broker.queue.stats.BacklogTrend;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.TenantFigures;
@@ -31,9 +32,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class LateMessages {
     private static final long STANDSTILL_MILLIS = 60_000;
-
-    /** The backlog is compared with its size between one and two of these periods ago. */
-    private static final long TREND_MILLIS = 5_000;
 
     private record Candidate(MessageLine line, Verdict.Age age, Obstacle obstacle, boolean isRequested) {
         /** Whether operators know of its cause anyway, so that it must hide no other wait. */
@@ -62,6 +60,7 @@ final class LateMessages {
     private final MessageLog log;
     private final IntSupplier backlog;
     private final boolean hasTenants;
+    private final BacklogTrend trend = new BacklogTrend();
 
     /** The latest late message whose key is known. */
     private Name name = new Name(-1, null, null);
@@ -71,14 +70,6 @@ final class LateMessages {
     // Since when a consumer has had room while none got a message, and the number of deliveries until then.
     private long idleSinceMillis = QueueEntry.NEVER;
     private long deliveries;
-
-    // The size of the backlog at the beginning of the current period, and of the one before.
-    private long periodMillis = Long.MIN_VALUE;
-    private int backlogInPeriod;
-    private int backlogBefore;
-
-    /** When the backlog was last found smaller than before, unless it has grown since. */
-    private long shrunkAtMillis = Long.MIN_VALUE;
 
     /** Since when the queue has had a backlog and delivered nothing. */
     private long unservedSinceMillis = QueueEntry.NEVER;
@@ -129,7 +120,7 @@ final class LateMessages {
                 late.obstacle,
                 late.obstacle == Obstacle.ORDER ? awaitedKey(late.line, unacked) : null,
                 late.isRequested,
-                shrunkAtMillis > nowMillis - LateMessage.LATE_MILLIS && unservedMillis < LateMessage.LATE_MILLIS,
+                trend.isShrinking(nowMillis) && unservedMillis < LateMessage.LATE_MILLIS,
                 isStandstill);
     }
 
@@ -158,14 +149,7 @@ final class LateMessages {
         }
         unservedSinceMillis = size > 0 ? Math.min(unservedSinceMillis, nowMillis) : unservedSinceMillis;
         deliveries = buckets.turns().deliveries();
-        if (nowMillis >= periodMillis + TREND_MILLIS) {
-            periodMillis = nowMillis;
-            backlogBefore = backlogInPeriod;
-            backlogInPeriod = size;
-        }
-        if (size != backlogBefore) {
-            shrunkAtMillis = size < backlogBefore ? nowMillis : Long.MIN_VALUE;
-        }
+        trend.sample(size, nowMillis);
     }
 
     /** One search for the late message. */

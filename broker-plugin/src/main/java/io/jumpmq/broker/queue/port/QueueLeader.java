@@ -5,6 +5,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.stats.GiveUps;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
+import io.jumpmq.broker.queue.stats.RingQueueStatus;
 import io.jumpmq.broker.queue.stats.TenantListing;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
@@ -73,6 +74,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
 
     /** See {@code KeptDeadLetters}. Any thread may call it. */
     boolean keepsDeadLetters();
+
+    /** Null unless this is a plain queue on a ring, and something troubles it. Any thread may call it. */
+    @Nullable RingQueueStatus ringStatus();
 
     /** See {@code StoredTimes.corrected}. Any thread may call it. */
     long correctedExpiry(LogListener.Stored stored);

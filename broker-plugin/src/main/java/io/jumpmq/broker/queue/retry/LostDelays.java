@@ -63,9 +63,13 @@ final class LostDelays {
         return stored.position() < endPosition && hasFailed && early.add(stored.position());
     }
 
+    boolean isRecovered(long position) {
+        return position < endPosition;
+    }
+
     /** Whether a message may have lost its delay. */
     boolean concern(QueueEntry entry) {
-        return entry.position() < endPosition && hasFailed(entry);
+        return isRecovered(entry.position()) && hasFailed(entry);
     }
 
     /** Whether such a message is one of the few that leave at once. */

@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue.stats;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The oldest message of an elastic queue that has waited for {@link #LATE_MILLIS} or longer. A wait that no operator or worker has asked for
+ * The oldest message of an elastic queue, or of a ring's plain queue, that has waited for {@link #LATE_MILLIS} or longer. A wait that no operator or worker has asked for
  * goes first, so that a paused tenant hides no stall.
  *
  * @param key null until the queue has read the message; only users who may read the queue may see it and the tenant

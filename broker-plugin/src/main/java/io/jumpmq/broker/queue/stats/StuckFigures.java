@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A queue's stuck keys, for metrics. In a plain queue, each failing message counts as a key.
  *
- * @param stuckKeys the keys that are retrying, paused, redelivered or, in an elastic queue, unacknowledged for too long
+ * @param stuckKeys the keys that are retrying, paused, redelivered or, in an elastic queue or on a ring, unacknowledged for too long
  * @param overdueKeys those of them that are unacknowledged for too long
  * @param hangsAgain the oldest overdue delivery whose message is redelivered and to blame for the hang; null if none is
  * @param crashingKeys those of them whose last attempt was a trial in which the consumer went away

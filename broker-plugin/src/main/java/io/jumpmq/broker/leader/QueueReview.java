@@ -1,0 +1,37 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.port.FeedingRing;
+import io.jumpmq.broker.runtime.RingLookup;
+
+/** Decides on the reviewer's thread whether a queue needs its periodic review. A stale count only postpones that. */
+final class QueueReview {
+    private QueueReview() {}
+
+    /** See {@code RunningQueue.reviewConsumers}. */
+    static boolean submit(QueueRecord queue, MessageQueue core, Loop loop, RingLookup rings) {
+        boolean isUnserved = core.ready() > 0 && core.figures().consumers() == 0;
+        if (queue.isElastic() || core.unacknowledged() > 0 || isUnserved || core.keepsDeadLetters()) {
+            loop.submit(reviewed -> reviewed.reviewConsumers(loop.nowMillis()), core);
+        }
+        return submitForRing(queue, core, loop, rings)
+                || core.unacknowledged() > 0
+                || core.keys().figures().stuckKeys() > 0
+                || core.statistics().awaitsReview()
+                || (queue.isElastic() && (core.ready() > 0 || core.figures().consumers() > 0));
+    }
+
+    /** A plain queue is measured while it is on a ring and has messages, and once more afterwards. */
+    private static boolean submitForRing(QueueRecord queue, MessageQueue core, Loop loop, RingLookup rings) {
+        boolean wasMeasured = core.statistics().isMeasuredOnRing();
+        boolean hasMessages = core.ready() > 0 || core.unacknowledged() > 0;
+        FeedingRing ring = !queue.isElastic() && (hasMessages || wasMeasured) ? rings.ringOf(queue) : null;
+        if (ring == null && !wasMeasured) {
+            return false;
+        }
+        loop.submit(reviewed -> reviewed.reviewOnRing(ring, loop.nowMillis()), core);
+        return true;
+    }
+}

@@ -1,0 +1,38 @@
+package io.jumpmq.broker.queue.stats;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What troubles a classic or quorum queue of a ring, as of its last review. Its keys are those that the ring hashes. Only
+ * users who may read the queue may see them.
+ *
+ * @param hotKey null unless a message is late, and one key has over half of the oldest waiting messages
+ * @param standsStill whether the queue has several messages, and consumers have finished none for 30 s
+ */
+@SuppressWarnings("ArrayRecordComponent") // The keys are never changed, and these records are not compared.
+public record RingQueueStatus(
+        String ring, @Nullable Hang hang, @Nullable LateMessage late, byte @Nullable [] hotKey, boolean standsStill) {
+    /**
+     * The time for which a consumer may hold a message. A review notices a delivery up to 2 s after it, and the end of
+     * this time up to 2 s later, so the problem is listed within a minute.
+     */
+    public static final long HELD_MILLIS = 55_000;
+
+    /**
+     * The message that has hung longest.
+     *
+     * @param consumerTag null if a client has fetched the message
+     * @param isHeld false while the message waits for its next delivery after a timeout
+     * @param again null unless the message is redelivered, nothing else seems to cause the hang, and a skip can reach it
+     * @param count the number of messages that hang
+     */
+    public record Hang(
+            byte[] key,
+            long position,
+            long sinceMillis,
+            @Nullable String consumerTag,
+            boolean isHeld,
+            boolean hasTimedOut,
+            @Nullable HungMessage again,
+            int count) {}
+}
