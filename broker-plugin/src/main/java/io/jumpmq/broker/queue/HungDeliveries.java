@@ -31,18 +31,10 @@ final class HungDeliveries {
 
     private record Held(QueueEntry entry, int attempt) {}
 
-    @SuppressWarnings("ArrayRecordComponent") // The key is never changed, and jobs are not compared.
-    private record Job(
-            long position,
-            int attempt,
-            long sinceMillis,
-            byte[] key,
-            @Nullable String consumerTag) {}
-
     private final QueueParts parts;
 
-    /** The jobs by position, with those that have timed out and are still in the queue. */
-    private Map<Long, Job> jobs = Map.of();
+    /** The jobs by position, with those that have returned to the queue after a delivery that lasted. */
+    private Map<Long, WatchedJob> jobs = Map.of();
 
     /** The lowest position of an unsettled delivery. */
     private long headPosition = Long.MAX_VALUE;
@@ -52,7 +44,7 @@ final class HungDeliveries {
     private long otherwiseEnded;
 
     // The time that jobs may take because a long one has completed, and when that is forgotten.
-    private long extendedLimitMillis;
+    private long longJobMillis;
     private long forgetMillis = Long.MIN_VALUE;
 
     HungDeliveries(QueueParts parts) {
@@ -61,22 +53,29 @@ final class HungDeliveries {
 
     /** Returns the message that has hung longest; null if none hangs. */
     @Nullable Hang review(FeedingRing ring, long nowMillis) {
-        Map<Long, Job> next = new HashMap<>();
+        boolean onlyAcknowledged = takeOnlyAcknowledged();
+        Map<Long, WatchedJob> next = new HashMap<>();
         earliestDeliveries().values().stream()
                 .filter(held -> !parts.unacked().isExtended(held.entry))
                 .forEach(held -> next.put(held.entry.position(), jobOf(held, ring, nowMillis)));
-        boolean onlyAcknowledged = takeOnlyAcknowledged();
-        for (Job job : jobs.values()) {
-            if (hasTimedOut(job.position) && !isExtended(job)) {
-                next.putIfAbsent(job.position, job);
-            } else if (onlyAcknowledged && hasLeft(job)) {
-                completed(nowMillis - job.sinceMillis, nowMillis);
+        for (WatchedJob job : jobs.values()) {
+            if (hasLeft(job)) {
+                if (onlyAcknowledged && job.isHeld()) {
+                    completed(nowMillis - job.deliveredMillis(), nowMillis);
+                }
+            } else if (!next.containsKey(job.position) && !isExtended(job) && job.returned()) {
+                next.put(job.position, job);
             }
         }
         jobs = next;
-        List<Job> hung = next.values().stream()
-                .filter(job -> nowMillis - job.sinceMillis >= allowedMillis(job, nowMillis))
-                .sorted(Comparator.comparingLong(Job::sinceMillis).thenComparingLong(Job::position))
+        return longestHang();
+    }
+
+    private @Nullable Hang longestHang() {
+        List<WatchedJob> hung = jobs.values().stream()
+                .filter(WatchedJob::hangs)
+                .sorted(Comparator.comparingLong((WatchedJob job) -> job.sinceMillis)
+                        .thenComparingLong(job -> job.position))
                 .toList();
         parts.overdue()
                 .setUnlisted(
@@ -104,36 +103,33 @@ final class HungDeliveries {
         return earliest;
     }
 
-    /** A job keeps its age across a timeout, or a short timeout would hide each hang. */
-    private Job jobOf(Held held, FeedingRing ring, long nowMillis) {
+    private WatchedJob jobOf(Held held, FeedingRing ring, long nowMillis) {
         QueueEntry entry = held.entry;
-        Job before = jobs.get(entry.position());
-        boolean continues = before != null && (before.attempt == held.attempt || hasTimedOut(entry.position()));
+        WatchedJob job = jobs.get(entry.position());
+        if (job == null || !job.isContinuedBy(held.attempt)) {
+            job = new WatchedJob(
+                    entry.position(), KeyState.shortened(ring.keys().apply(entry.message())), nowMillis);
+        }
         QueueConsumer consumer = entry.consumer();
-        return new Job(
-                entry.position(),
-                held.attempt,
-                before != null && continues ? before.sinceMillis : nowMillis,
-                KeyState.shortened(ring.keys().apply(entry.message())),
-                consumer == null ? null : consumer.tag());
+        long allowedMillis = remembersLongJob(nowMillis) ? longJobMillis : HELD_MILLIS;
+        job.seen(held.attempt, consumer == null ? null : consumer.tag(), allowedMillis, nowMillis);
+        return job;
     }
 
     private @Nullable QueueEntry entryAt(long position) {
         return parts.unacked().get(position, parts.unacked().attemptAt(position));
     }
 
-    private boolean isExtended(Job job) {
+    private boolean isExtended(WatchedJob job) {
         QueueEntry entry = entryAt(job.position);
         return entry != null && parts.unacked().isExtended(entry);
     }
 
-    private boolean hasTimedOut(long position) {
-        KeyState state = parts.retries().stuckKey(position);
-        return state != null && state.hasTimedOut();
-    }
-
-    private boolean hasLeft(Job job) {
-        return entryAt(job.position) == null && parts.ready().firstPosition() != job.position;
+    /** A message that has returned is the oldest ready one, or is listed as stuck. */
+    private boolean hasLeft(WatchedJob job) {
+        return entryAt(job.position) == null
+                && parts.ready().firstPosition() != job.position
+                && parts.retries().stuckKey(job.position) == null;
     }
 
     /** Whether deliveries have been acknowledged since the last call, and none has been repeated, rejected or skipped. */
@@ -151,22 +147,19 @@ final class HungDeliveries {
     private void completed(long millis, long nowMillis) {
         long limit = Math.min(2 * millis, MAX_ALLOWED_MILLIS);
         if (limit > HELD_MILLIS) {
-            extendedLimitMillis = remembersLongJob(nowMillis) ? Math.max(extendedLimitMillis, limit) : limit;
+            longJobMillis = remembersLongJob(nowMillis) ? Math.max(longJobMillis, limit) : limit;
             forgetMillis = nowMillis + REMEMBERED_MILLIS;
         }
     }
 
-    private long allowedMillis(Job job, long nowMillis) {
-        return remembersLongJob(nowMillis) && !hasTimedOut(job.position) ? extendedLimitMillis : HELD_MILLIS;
-    }
-
-    private Hang describe(Job job, int count) {
+    private Hang describe(WatchedJob job, int count) {
         QueueEntry entry = entryAt(job.position);
         QueueConsumer consumer = entry == null ? null : entry.consumer();
         // If several consumers hang, they probably wait for their service.
         HungMessage again = entry != null
                         && consumer != null
                         && entry.redelivered()
+                        && job.isBeyondRetry()
                         && !entry.relayed()
                         && !consumer.mayHangOnSkipped()
                         && count == 1
@@ -177,16 +170,17 @@ final class HungDeliveries {
                 job.key,
                 job.position,
                 job.sinceMillis,
-                job.consumerTag,
-                entry != null,
-                hasTimedOut(job.position),
+                job.consumerTag(),
+                job.isHeld(),
+                job.deliveries(),
                 again,
                 count);
     }
 
     /** Whether a delivery was a consumer's job at the last review, or is extended. Any other may still wait for a handler. */
     boolean isRunning(QueueEntry entry) {
-        return jobs.containsKey(entry.position()) || parts.unacked().isExtended(entry);
+        WatchedJob job = jobs.get(entry.position());
+        return (job != null && job.isHeld()) || parts.unacked().isExtended(entry);
     }
 
     /** The lowest position of an unsettled delivery at the last review; {@link Long#MAX_VALUE} if there was none. */

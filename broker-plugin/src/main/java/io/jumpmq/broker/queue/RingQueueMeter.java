@@ -181,6 +181,10 @@ final class RingQueueMeter {
                         parts.unacked().entries().limit(SAMPLE))
                 .map(entry -> ByteBuffer.wrap(keyOf(entry, ring)))
                 .toList();
+        RingQueueStatus last = status;
+        if (keys.size() < 2 * MIN_HOT_MESSAGES && parts.storage().pagedOut.count() > 0 && last != null) {
+            return last.hotKey(); // Too few messages are in memory to revise it.
+        }
         return keys.stream().collect(Collectors.groupingBy(key -> key, Collectors.counting())).entrySet().stream()
                 .filter(count -> count.getValue() >= MIN_HOT_MESSAGES && 2 * count.getValue() > keys.size())
                 .map(Map.Entry::getKey)

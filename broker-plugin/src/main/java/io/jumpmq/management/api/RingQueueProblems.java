@@ -28,8 +28,8 @@ final class RingQueueProblems {
                     + " then return in order. Do not only close its connection or add a consumer: the handler could finish after"
                     + " later messages of its key. If the job is only long, wait.";
     private static final String SKIP =
-            "A redelivered message hangs. If the consumer's service works, skip that message, and then"
-                    + " restart the consumer. The later messages of its key then run without it.";
+            "A redelivered message hangs. If a restart of the consumer has not helped and its service works,"
+                    + " skip that message, and restart the consumer again. The later messages of its key then run without it.";
     private static final String MORE_CAPACITY =
             "Make the consumer faster, or move keys away: lower this queue's weight, or add a"
                     + " queue to the ring. Only an ordered ring keeps the moved keys in order, and a second consumer on this queue keeps none.";
@@ -57,7 +57,7 @@ final class RingQueueProblems {
         String cause = VerdictDocument.sentences(
                 holder + " has not acknowledged a message"
                         + (showsKeys ? " of the key " + LateMessageDocument.quoted(hang.key()) : "") + ".",
-                hang.hasTimedOut() ? "Its delivery has timed out." : "",
+                hang.deliveries() > 1 ? "That message has had " + hang.deliveries() + " deliveries." : "",
                 hang.count() > 1 ? "In all, " + counted(hang.count(), "message") + " hang." : "",
                 isAcute
                         ? "This queue of the ring '" + status.ring() + "' stands still, with "

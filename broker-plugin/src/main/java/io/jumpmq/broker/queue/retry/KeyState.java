@@ -117,11 +117,6 @@ public final class KeyState {
         return sinceMillis;
     }
 
-    /** Whether the failing message was last returned by a consumer timeout. */
-    public boolean hasTimedOut() {
-        return lastOutcome == Settlement.TIMEOUT;
-    }
-
     /** Whether its retry waits for the end of an outage, or for its turn as a probe. */
     public boolean awaitsEndOfOutage() {
         return dueMillis == AFTER_OUTAGE;

@@ -22,7 +22,8 @@ public record RingQueueStatus(
      * The message that has hung longest.
      *
      * @param consumerTag null if a client has fetched the message
-     * @param isHeld false while the message waits for its next delivery after a timeout
+     * @param isHeld false while the message waits for its next delivery, as after a consumer timeout
+     * @param deliveries how many of its deliveries have been watched
      * @param again null unless the message is redelivered, nothing else seems to cause the hang, and a skip can reach it
      * @param count the number of messages that hang
      */
@@ -32,7 +33,7 @@ public record RingQueueStatus(
             long sinceMillis,
             @Nullable String consumerTag,
             boolean isHeld,
-            boolean hasTimedOut,
+            int deliveries,
             @Nullable HungMessage again,
             int count) {}
 }
