@@ -20,6 +20,8 @@ const WIDESPREAD = ["outage", "recovering", "frequent_failures", "failing_member
 /** The verdicts that end if one member's connection is closed. */
 const OF_ONE_CONSUMER = ["hanging", "slow_member", "failing_member", "no_prefetch_limit", "high_prefetch"];
 
+const MEASURED_ON_RINGS = ["hanging", "behind", "limited"];
+
 const link = (text, ...target) => h("a", { class: "button", href: href(...target) }, text);
 
 /** A queue's state, or what troubles it while it runs. Only a queue without trouble is green. */
@@ -46,6 +48,22 @@ export async function ringsThatFeed(view, queue, bindings) {
     } catch (error) {
         if (error instanceof ApiError) {
             return []; // The banner then offers no retirement.
+        }
+        throw error;
+    }
+}
+
+/** The row in the list of problems that explains the wait in a ring's classic or quorum queue, which has no verdict. */
+export async function listedProblem(view, queue) {
+    if (queue.elastic || !MEASURED_ON_RINGS.includes(queue.problem)) {
+        return null;
+    }
+    try {
+        const { problems } = await view.get(["problems"]);
+        return problems.find(row => row.type === "queue" && row.vhost === queue.vhost && row.name === queue.name && row.kind === queue.problem);
+    } catch (error) {
+        if (error instanceof ApiError) {
+            return null; // The banner then only names the problem.
         }
         throw error;
     }
@@ -87,8 +105,9 @@ export class Incident {
      * @param stuck the `total` of the stuck keys, and the `oldest`
      * @param tenants those that the user may see
      * @param rings see {@link ringsThatFeed}
+     * @param listed see {@link listedProblem}
      */
-    update({ queue, members, stuck, tenants, rings }) {
+    update({ queue, members, stuck, tenants, rings, listed }) {
         // A queue leader that runs an earlier release sends no verdict, and a paused queue has a banner of its own.
         const verdict = members?.verdict?.kind === "paused" ? null : members?.verdict;
         const namesKey = stuck.oldest && queue.state !== "paused" && !WIDESPREAD.includes(verdict?.kind) && typeof verdict?.failing_tenant !== "string";
@@ -102,6 +121,7 @@ export class Incident {
         const missesProblem = problem && verdict?.kind === "keeps_up" && ofTenant.length === 0;
         const told = [
             verdict && !isToldByKey && !missesProblem && this.#verdict(verdict, problem, [...this.#remedies(queue, members, rings), ...ofTenant], members.connection),
+            listed && banner(listed.severity, "listed", h("bdi", null, listed.cause), listed.advice),
             isPlain && lacksConsumers(queue) && this.#abandoned(queue, severity, rings),
             namesKey && this.#stuckKey(stuck, isAboutKeys ? severity : "warning", isToldByKey && members.connection),
             !verdict && queue.back_off_milliseconds !== undefined && this.#backOff(queue),

@@ -80,7 +80,7 @@ function pageOf(view, row) {
 }
 
 function details(view, row) {
-    if (row.exchange !== undefined) {
+    if (row.exchange !== undefined && !STUCK_KINDS.has(row.kind)) {
         return h("a", { href: href("rings", row.vhost, row.exchange) }, "Show the ring");
     }
     const page = pageOf(view, row);

@@ -11,7 +11,7 @@ import { ElasticMembers } from "./elastic.js";
 import { bytes, count, counted, duration, rate } from "./format.js";
 import { help } from "./help.js";
 import { autoAckNote, conflictNotes, ignoredNotes, protectionNote } from "./ignored.js";
-import { Incident, ringsThatFeed, verdictBadge } from "./incident.js";
+import { Incident, listedProblem, ringsThatFeed, verdictBadge } from "./incident.js";
 import { keyBacklogForms } from "./key-backlog.js";
 import { queueArguments } from "./keys.js";
 import { listing } from "./listing.js";
@@ -249,17 +249,18 @@ export function queuePage(view) {
             view.get(["queues", vhost, name], charts.query()),
             view.get(["queues", vhost, name, "bindings"]),
         ]);
-        const [stuckKeys, snapshot, listedTenants, rings] = await Promise.all([
+        const [stuckKeys, snapshot, listedTenants, rings, listed] = await Promise.all([
             stuck.update(current(reported)),
             reported.elastic && !isDown(reported) ? members.fetch() : null,
             tenants.update(reported),
             ringsThatFeed(view, current(reported), bound),
+            listedProblem(view, reported),
             running.update(current(reported)),
         ]);
         const queue = { ...reported, verdict: snapshot?.verdict?.kind ?? reported.verdict, stuck_keys: stuckKeys.total };
         const known = current(queue);
         const ofMembers = members.show(snapshot, queue, stuckKeys.holders);
-        incident.update({ queue, members: ofMembers, stuck: stuckKeys, tenants: listedTenants, rings });
+        incident.update({ queue, members: ofMembers, stuck: stuckKeys, tenants: listedTenants, rings, listed });
         menu.offer("pauseKey", Boolean(queue.elastic));
         patch(summary, verdictBadge(queue), !isDown(queue) && backlog(queue));
         patch(paused, pauseBanner(view, queue));
