@@ -1,0 +1,146 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.management.api.ListedProblem;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Which rows a plain queue gets, by its place on a ring. {@link RingStatusStory} covers what its consumers do. */
+class RingQueueRowsTest extends SimulatedRing {
+    private void review(int seconds) {
+        for (int i = 0; i < seconds; i += 2) {
+            node.broker().queues().reviewConsumers();
+            run(2_000);
+        }
+    }
+
+    private QueueLeader leader(String queue) {
+        return node.broker()
+                .queues()
+                .localQueue(node.vhost().queue(queue).site().id());
+    }
+
+    private List<String> rows(String name) {
+        return ListedProblem.of(node.vhost(), node.vhost().queue(name), leader(name), node.nowMillis()).stream()
+                .map(row -> row.kind() + " " + row.severity())
+                .toList();
+    }
+
+    private void publish(int count) {
+        for (int i = 0; i < count; i++) {
+            publisher.publish("secret", "m");
+        }
+        run(100);
+    }
+
+    @Test
+    void aQueueOnNoRingHasNoRowAndNoStuckKey() throws IOException {
+        declare(0, Map.of(), Map.of());
+        consume("b");
+        publisher.publish("", "b", "first", 0);
+        publisher.publish("", "b", "second", 0);
+
+        review(70);
+
+        assertThat(rows("b")).isEmpty();
+        assertThat(leader("b").keys().figures().stuckKeys()).isZero();
+    }
+
+    @Test
+    void anEmptyQueueIsNotReviewed() throws IOException {
+        start(Map.of());
+        review(4);
+        ack(consume("a"), "old");
+
+        review(8);
+
+        assertThat(node.broker().queues().reviewConsumers()).isEmpty();
+    }
+
+    @Test
+    void aBacklogIsAWarningUntilItShrinks() throws IOException {
+        declare(0, Map.of(), Map.of());
+        RingClient consumer = consume("a");
+        publish(10);
+        review(34);
+        assertThat(rows("a")).containsExactly("behind warning");
+
+        consumer.ack();
+        review(4);
+
+        assertThat(rows("a")).containsExactly("behind info");
+    }
+
+    @Test
+    void onlyAUserWhoMayReadTheQueueSeesItsKeys() throws IOException {
+        declare(0, Map.of(), Map.of());
+        RingClient consumer = consume("a");
+        publish(50);
+        review(34);
+        consumer.ack();
+        review(4);
+        assertKeyIsOnlyShownToReaders("The key 'secret' is hot");
+
+        review(80); // Twice the time of the job that has completed.
+
+        assertThat(rows("a")).containsExactly("hanging critical");
+        assertKeyIsOnlyShownToReaders("has not acknowledged a message of the key 'secret'");
+    }
+
+    private void assertKeyIsOnlyShownToReaders(String cause) {
+        QueueRecord queue = node.vhost().queue("a");
+        assertThat(ListedProblem.of(node.vhost(), queue, leader("a"), node.nowMillis())
+                        .get(0)
+                        .cause())
+                .contains(cause);
+        assertThat(ListedProblem.textForMonitor(node.vhost(), queue, leader("a"), node.nowMillis()))
+                .contains("severity")
+                .doesNotContain("secret", "736563726574");
+    }
+
+    @Test
+    void aQueueThatTheRingWaitsForHangsAndTheWaitingOneIsNotBehind() throws IOException {
+        declare(0, Map.of(), Map.of());
+        consume("a");
+        consume("b");
+        publish(2);
+        moveTo("b");
+        publish(2);
+
+        review(60);
+
+        assertThat(rows("a")).containsExactly("hanging critical");
+        assertThat(rows("b")).containsExactly("ring_wait info");
+    }
+
+    @Test
+    void aHangIsListedInARetiringQueue() throws IOException {
+        declare(0, Map.of(), Map.of());
+        bind("b");
+        publisher.publish("", "a", "first", 0);
+        publisher.publish("", "a", "second", 0);
+        consume("a");
+        command(RingCommands.retire("a"));
+
+        review(60);
+
+        assertThat(rows("a")).contains("hanging warning").doesNotContain("behind warning");
+    }
+
+    @Test
+    void aQueueAtItsRateIsLimited() throws IOException {
+        declare(0, Map.of("x-delivery-rate", "1/m"), Map.of());
+        RingClient consumer = consume("a");
+        publish(10);
+        consumer.ack();
+
+        review(40);
+
+        assertThat(rows("a")).containsExactly("limited info");
+    }
+}
