@@ -3,6 +3,7 @@ package io.jumpmq.management.api;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -20,11 +21,19 @@ final class HangConnections {
     private final Call call;
     private final long endMillis;
 
-    HangConnections(Node node, ClientLookup clients, Call call) {
+    HangConnections(Node node, ClientLookup clients, Call call, ProblemList list) {
         this.node = node;
         this.clients = clients;
         this.call = call;
-        this.endMillis = node.clock().nowMillis() + BUDGET_MILLIS;
+        this.endMillis = wouldWait(list) ? Long.MIN_VALUE : node.clock().nowMillis() + BUDGET_MILLIS;
+    }
+
+    /** Whether a lookup could wait for a silent node or a stuck loop. */
+    private static boolean wouldWait(ProblemList list) {
+        return list.rows().stream()
+                .map(row -> row.get("kind"))
+                .anyMatch(kind -> ProblemKind.NODE_UNANSWERED.text().equals(kind)
+                        || ProblemKind.OUT_OF_SERVICE.text().equals(kind));
     }
 
     Map<String, @Nullable Object> addTo(Map<String, @Nullable Object> row) {
@@ -39,7 +48,11 @@ final class HangConnections {
         }
         long position = Sequences.position(queue, Long.parseLong(sequence));
         Map<String, @Nullable Object> holder = new HashMap<>();
-        clients.find(about(queue), List.of(position)).addToDelivery(holder, position);
+        try {
+            clients.find(about(queue), List.of(position)).addToDelivery(holder, position);
+        } catch (HttpError e) {
+            return row; // The queue has just been deleted, or a loop is stuck. The list must appear anyway.
+        }
         if (!(holder.get(QueueClients.CONNECTION) instanceof String connection)) {
             return row;
         }

@@ -72,11 +72,12 @@ final class ProblemResources {
         if (call.isMonitor()) {
             recorder.follow(list);
         }
+        HangConnections connections = new HangConnections(node, clients, call, list);
         Map<String, Object> document = new LinkedHashMap<>();
         document.put(
                 "problems",
                 list.rows().stream()
-                        .map(new HangConnections(node, clients, call)::addTo)
+                        .map(connections::addTo)
                         .map(row -> StepPermissions.addTo(row, call))
                         .toList());
         document.put("omitted", list.omitted());

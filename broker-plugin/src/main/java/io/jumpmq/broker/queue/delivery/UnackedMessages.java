@@ -109,7 +109,7 @@ public final class UnackedMessages {
 
     /** Whether one attempt was made before another. Their numbers have 31 bits, and wrap around. */
     public static boolean isEarlier(int attempt, int other) {
-        return (attempt - other) << 1 < 0;
+        return ((attempt - other) << 1) < 0;
     }
 
     /** Returns a message; null if it is absent, or was delivered again since that attempt. */
