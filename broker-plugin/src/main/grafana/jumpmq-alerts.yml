@@ -372,7 +372,7 @@ groups:
           severity: warning
         annotations:
           summary: "A key of queue {{ $labels.queue }} in {{ $labels.vhost }} has been stuck for {{ $value | humanizeDuration }}"
-          description: "Its message keeps failing, or it is paused. 'jumpmq queues stuck {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the key: retry, resume or skip it."
+          description: "Its message hangs or keeps failing, or it is paused. 'jumpmq queues stuck {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the key: retry, resume or skip it."
           problems: stuck_keys hanging
       - alert: JumpMqElasticQueueSkewed
         expr: max by (job, vhost, queue) (jumpmq_elastic_skewed) == 1
@@ -389,7 +389,7 @@ groups:
           severity: warning
         annotations:
           summary: "Messages of queue {{ $labels.queue }} in {{ $labels.vhost }} wait over 30 s, and its backlog does not shrink"
-          description: "'jumpmq queues members {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the oldest message and what it waits for."
+          description: "'jumpmq problems' names a late message and the next step."
           problems: behind
       - alert: JumpMqMemberFallsBehind
         expr: |

@@ -155,18 +155,18 @@ class ProblemsTest extends KeyScenario {
         api.put("vhosts/night", "{}").expect(201);
         try {
             api.put("permissions/night/guest", "{\"configure\":\".*\",\"read\":\".*\",\"write\":\".*\"}");
-            api.put("queues/night/owl", "{\"durable\":true}").expect(201);
-            api.put("queues/night/owl/pause", "{}").expect(204);
-            assertThat(run("problems", "--recent").out()).containsOnlyOnce("queue 'owl'");
-            api.put("queues/night/owl/resume", "{}").expect(204);
+            api.put("queues/night/heron", "{\"durable\":true}").expect(201);
+            api.put("queues/night/heron/pause", "{}").expect(204);
+            assertThat(run("problems", "--recent").out()).containsOnlyOnce("queue 'heron'");
+            api.put("queues/night/heron/resume", "{}").expect(204);
 
             assertThat(run("problems", "--recent").out())
                     .containsPattern(
-                            "Ended in the last 24 hours:\n(?s:.*)INFO  queue 'owl' in vhost 'night', from \\S+Z to \\S+Z \\(paused\\)");
+                            "Ended in the last 24 hours:\n(?s:.*)INFO  queue 'heron' in vhost 'night', from \\S+Z to \\S+Z \\(paused\\)");
             assertThat(run("problems").out()).isEqualTo("No problems.\n");
             assertThat(outsider().get("problems?recent=true").text())
                     .contains("recent")
-                    .doesNotContain("owl");
+                    .doesNotContain("heron");
         } finally {
             api.delete("vhosts/night");
         }
