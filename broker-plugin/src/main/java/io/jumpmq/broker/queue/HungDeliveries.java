@@ -159,7 +159,7 @@ final class HungDeliveries {
         HungMessage again = entry != null
                         && consumer != null
                         && entry.redelivered()
-                        && job.isBeyondRetry()
+                        && job.hasHadTime()
                         && !entry.relayed()
                         && !consumer.mayHangOnSkipped()
                         && count == 1

@@ -61,9 +61,9 @@ final class WatchedJob {
         return hangs;
     }
 
-    /** Whether a later delivery than the first has had time to succeed. */
-    boolean isBeyondRetry() {
-        return deliveries >= REPEATED || heldMillis >= LateMessage.LATE_MILLIS;
+    /** Whether its latest delivery has had time to succeed. Shorter ones may end because the consumer keeps crashing. */
+    boolean hasHadTime() {
+        return heldMillis >= LateMessage.LATE_MILLIS;
     }
 
     boolean isHeld() {

@@ -27,6 +27,11 @@ final class RingQueueProblems {
             "Stop that consumer's process, by force if necessary, and start it again. Its messages"
                     + " then return in order. Do not only close its connection or add a consumer: the handler could finish after"
                     + " later messages of its key. If the job is only long, wait.";
+    private static final String INTERRUPTED =
+            "Its deliveries have ended without an acknowledgement. If the consumer keeps crashing or timing out, find the"
+                    + " cause in its log. Otherwise: ";
+    private static final String LONG_JOBS =
+            " If the consumer runs its messages in parallel and they only take long, let it extend each job.";
     private static final String SKIP =
             "A redelivered message hangs. If a restart of the consumer has not helped and its service works,"
                     + " skip that message, and restart the consumer again. The later messages of its key then run without it.";
@@ -69,7 +74,9 @@ final class RingQueueProblems {
         }
         HungMessage again = hang.again();
         return again == null
-                ? problem.next(RESTART, reading(hang.isHeld() ? "running" : "stuck"))
+                ? problem.next(
+                        (hang.deliveries() > 1 ? INTERRUPTED : "") + RESTART,
+                        reading(hang.isHeld() ? "running" : "stuck"))
                 : problem.next(SKIP, showsKeys ? QueueProblems.skip(queue, again) : reading("stuck"));
     }
 
@@ -112,9 +119,10 @@ final class RingQueueProblems {
                     reading("running"));
         }
         return problem.next(
-                hotKey == null
-                        ? MORE_CAPACITY
-                        : "No weight splits a key. Make the consumer faster, or publish with a finer key.",
+                (hotKey == null
+                                ? MORE_CAPACITY
+                                : "No weight splits a key. Make the consumer faster, or publish with a finer key.")
+                        + (late.waitsFor() == Obstacle.ORDER ? LONG_JOBS : ""),
                 showRing().with("--observed"));
     }
 

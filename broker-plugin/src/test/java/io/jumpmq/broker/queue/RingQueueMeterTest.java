@@ -198,6 +198,19 @@ class RingQueueMeterTest {
     }
 
     @Test
+    void aConsumerThatKeepsCrashingGetsNoMessageProposedForASkip() {
+        q.consume("c", 5);
+        q.publish("a", "b");
+        for (int i = 0; i < 10; i++) {
+            after(7);
+            q.restart("c");
+        }
+
+        assertThat(hangAfter(5).deliveries()).isEqualTo(11);
+        assertThat(hangAfter(0).again()).isNull();
+    }
+
+    @Test
     void aReadyMessageIsLateAfter30Seconds() {
         q.consume("c", 1);
         q.publish("a");
