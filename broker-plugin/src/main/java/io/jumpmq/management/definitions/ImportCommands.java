@@ -114,9 +114,8 @@ final class ImportCommands {
                         && step.command instanceof Command.SetWeights check) {
                     throw new RingChangedException(ObjectName.exchange(check.vhost(), check.exchange()));
                 }
-                String reason = String.valueOf(refused.reason().getMessage());
-                if (!step.element.dispenseWith(step.command, reason)) {
-                    throw step.element.refusal(reason);
+                if (!step.element.dispenseWith(step.command, refused.reason())) {
+                    throw step.element.refusal(String.valueOf(refused.reason().getMessage()));
                 }
             }
         }

@@ -8,7 +8,9 @@ import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.ObjectNames;
 import io.jumpmq.management.node.KeptObjects;
+import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,9 @@ final class ImportElement {
 
     /** Whether it refers to a kept object, which may refuse what the file's object would accept. */
     private boolean concernsKept;
+
+    /** Whether a node's start has found or declared all objects that it refers to. Clients of other nodes may delete them. */
+    private boolean expectsItsObjects;
 
     private boolean isSkipped;
 
@@ -143,17 +148,24 @@ final class ImportElement {
         commands.remove(command);
     }
 
-    /** Notes the objects that it refers to. If one of them was kept, the import continues after a refusal of this element. */
+    /** Notes the objects that it refers to. A start continues without this element if one of them was kept and refuses it, or is
+     * deleted meanwhile. */
     void refersTo(List<ObjectName> objects) {
         concernsKept |= objects.stream().anyMatch(plan::isKept);
+        expectsItsObjects = plan.startup()
+                .filter(files -> objects.stream().allMatch(one -> files.hasDeclared(one) || plan.willExist(one)))
+                .isPresent();
     }
 
     /** Reports that the catalog has refused one of its commands, and returns whether the import continues without it. */
-    boolean dispenseWith(Command command, String refusal) {
-        if (!concernsKept) {
+    boolean dispenseWith(Command command, AmqpException refusal) {
+        boolean isDeleted = expectsItsObjects && refusal.reply() == ReplyCode.NOT_FOUND;
+        if (!isDeleted && !concernsKept) {
             return false;
         }
-        String reason = "it does not fit an object that was kept: " + refusal;
+        String reason =
+                (isDeleted ? "an object was deleted during the import: " : "it does not fit an object that was kept: ")
+                        + refusal.getMessage();
         if (command.equals(definition)) {
             skip(reason);
         } else {

@@ -106,6 +106,7 @@ final class ImportPlan {
 
     void declare(ObjectName object) {
         declared.add(object);
+        startup().ifPresent(files -> files.declare(object));
     }
 
     void skip(ObjectName object) {

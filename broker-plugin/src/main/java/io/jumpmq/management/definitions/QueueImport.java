@@ -86,6 +86,7 @@ final class QueueImport {
             element.warnAfterwards(now -> DefinitionDifferences.warning(declare, now));
             if (plan.isStartup() && existing != null) {
                 element.omit(declare); // It could be refused for a value that is only spelt differently.
+                element.refersTo(List.of(queue));
             }
         }
         addState(element, fields, queue);

@@ -2,8 +2,10 @@ package io.jumpmq.management.definitions;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * What the import of one file of {@code load_definitions} must know about the other files. They are imported one after
@@ -17,6 +19,9 @@ final class StartupFiles {
 
     /** The rings that had no destinations before these files, each with its epoch after the last of them. */
     private final Map<ObjectName, Long> built = new HashMap<>();
+
+    /** The queues and exchanges that the files have declared so far. */
+    private final Set<ObjectName> declared = new HashSet<>();
 
     StartupFiles(List<JsonNode> documents, boolean skipsUnchanged) {
         this.skipsUnchanged = skipsUnchanged;
@@ -52,6 +57,14 @@ final class StartupFiles {
     /** Whether a later file binds the same source and destination. */
     boolean isBoundLater(JsonNode binding) {
         return bindingFiles.getOrDefault(ends(binding), 0) > 0;
+    }
+
+    void declare(ObjectName object) {
+        declared.add(object);
+    }
+
+    boolean hasDeclared(ObjectName object) {
+        return declared.contains(object);
     }
 
     /** Whether a ring has no destinations, or only those that earlier files have just given it. */
