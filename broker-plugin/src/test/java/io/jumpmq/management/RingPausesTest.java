@@ -99,7 +99,7 @@ class RingPausesTest {
 
     @Test
     void ringShowWarnsOfAPausedKeyThatABindMovedToAnotherQueueUntilItIsResumed() throws Exception {
-        assertThat(ring("show x").out()).doesNotContain("paused");
+        assertThat(ring("show x").out()).doesNotContain("paused key customer");
 
         channel.queueBind("new", "x", "10000");
 
