@@ -10,7 +10,7 @@
   </root>
   <logger name="io.netty" level="WARN"/>
   <logger name="io.undertow" level="WARN"/>
-  <logger name="io.microraft" level="${raft.log:-OFF}"/>
+  <logger name="io.microraft" level="${raft.log:-ERROR}"/>
   <logger name="org.jboss" level="WARN"/>
   <logger name="org.xnio" level="WARN"/>
 </configuration>

@@ -335,8 +335,11 @@ public final class OperatorChannel {
                 (Runnable task) -> {
                     try {
                         task.run();
-                    } catch (RuntimeException | Error e) {
+                    } catch (RuntimeException e) {
                         done.completeExceptionally(e);
+                    } catch (Error e) {
+                        done.completeExceptionally(e);
+                        loop.survived(e); // The caller may ignore the future, or have given up.
                     }
                 },
                 action);

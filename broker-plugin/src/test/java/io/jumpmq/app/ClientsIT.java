@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.amqp.Environment;
 import com.rabbitmq.client.amqp.impl.AmqpEnvironmentBuilder;
+import io.jumpmq.testing.ProcessLogs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -97,17 +98,14 @@ class ClientsIT {
                 anonymous_login_user = guest
                 """.formatted(server.certificate(), server.key(), client.certificate()));
         broker = new ProcessBuilder(
-                        java(),
-                        "-jar",
-                        Path.of("target", "jumpmq.jar").toAbsolutePath().toString(),
-                        "server",
+                        java(), ProcessLogs.ASSERTIONS, "-jar", Path.of("target", "jumpmq.jar").toAbsolutePath().toString(), "server",
                         "--host",
                         "127.0.0.1",
                         "--config",
                         settings.toString(),
                         "--data-dir",
                         folder.resolve("data").toString())
-                .redirectError(folder.resolve("broker.log").toFile())
+                .redirectError(ProcessLogs.appendTo(folder.resolve("broker.log")))
                 .start();
         BufferedReader banner = new BufferedReader(new InputStreamReader(broker.getInputStream(), UTF_8));
         Matcher matcher = Pattern.compile("on 127\\.0\\.0\\.1:(\\d+).* with TLS on 127\\.0\\.0\\.1:(\\d+)")

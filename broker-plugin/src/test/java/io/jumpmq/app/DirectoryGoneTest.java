@@ -11,6 +11,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.store.StoreSettings;
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** A data directory that disappears or changes while the broker runs, or that is unusable from the start. */
 @Tag("slow")
+@ExpectedLog(ExpectedLog.STORE_FAILURE)
 class DirectoryGoneTest {
     private static final StoreSettings SETTINGS =
             new StoreSettings(4 << 20, Duration.ZERO, 0, 1 << 20, StoreSettings.OnDamage.QUARANTINE);

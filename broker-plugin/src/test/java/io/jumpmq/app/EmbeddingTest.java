@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.jumpmq.management.Api;
+import io.jumpmq.testing.ProcessLogs;
 import io.jumpmq.transport.Openssl;
 import io.jumpmq.transport.Tls;
 import java.io.File;
@@ -129,13 +130,13 @@ class EmbeddingTest {
         openssl.selfSigned("server");
         Process application = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
+                        ProcessLogs.ASSERTIONS, "-cp",
                         classPathWithout(optional),
                         Application.class.getName(),
                         folder.resolve("data").toString(),
                         openssl.file("server.crt").toString(),
                         openssl.file("server.key").toString())
-                .redirectError(folder.resolve("err").toFile())
+                .redirectError(ProcessLogs.appendTo(folder.resolve("err")))
                 .start();
         String output = new String(application.getInputStream().readAllBytes(), UTF_8);
         assertThat(application.waitFor())

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.testing.ProcessLogs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -146,6 +147,7 @@ class HttpOverloadTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx256m",
                         "-XX:TieredStopAtLevel=1",
+ProcessLogs.ASSERTIONS,
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         "io.jumpmq.app.Main",
@@ -168,7 +170,7 @@ class HttpOverloadTest {
                         "log.console.level=error",
                         "--data-dir",
                         folder.resolve("data").toString())
-                .redirectError(folder.resolve("log").toFile())
+                .redirectError(ProcessLogs.appendTo(folder.resolve("log")))
                 .start();
     }
 

@@ -7,6 +7,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.testing.ProcessLogs;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.file.Files;
@@ -62,7 +63,7 @@ class LauncherIT {
 
     @Test
     void theServerServesClientsAndStopsOnSigterm() throws Exception {
-        Process server = new ProcessBuilder(
+        Process server = new ProcessBuilder("env", "JUMPMQ_JAVA_OPTS=" + ProcessLogs.ASSERTIONS,
                         LAUNCHER.toString(),
                         "server",
                         "--host",
@@ -75,7 +76,7 @@ class LauncherIT {
                         "0",
                         "--data-dir",
                         folder.resolve("data").toString())
-                .redirectError(folder.resolve("log").toFile())
+                .redirectError(ProcessLogs.appendTo(folder.resolve("log")))
                 .start();
         try (BufferedReader banner = new BufferedReader(new InputStreamReader(server.getInputStream(), UTF_8))) {
             Matcher port = Pattern.compile("on 127\\.0\\.0\\.1:(\\d+)").matcher(String.valueOf(banner.readLine()));

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.testing.ProcessLogs;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -93,7 +94,7 @@ final class NodeProcess {
                 ? ServerJar.command(javaOptions, role)
                 : new ArrayList<>(List.of(
                         "env",
-                        "JUMPMQ_JAVA_OPTS=-XX:TieredStopAtLevel=1 " + String.join(" ", javaOptions),
+                        "JUMPMQ_JAVA_OPTS=-XX:TieredStopAtLevel=1 " + ProcessLogs.ASSERTIONS + " " + String.join(" ", javaOptions),
                         launcher.toString(),
                         role));
     }
@@ -144,11 +145,9 @@ final class NodeProcess {
         command.addAll(options);
         command.addAll(0, wrapper);
 
-        Path log = folder.resolve(name + ".log");
-        NodeLogs.add(log);
         process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                .redirectOutput(ProcessLogs.appendTo(folder.resolve(name + ".log")))
                 .start();
         return this;
     }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.jumpmq.testing.ProcessLogs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.URI;
@@ -41,6 +42,7 @@ class NodeSettingsTest {
         process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
+ProcessLogs.ASSERTIONS,
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         "io.jumpmq.app.Main",
@@ -58,7 +60,7 @@ class NodeSettingsTest {
                         "--set=hipe_compile=false",
                         "--set=jumpmq.quorum_queue.default_delivery_limit=1",
                         "--data-dir=" + folder.resolve("data"))
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .redirectError(ProcessLogs.appendTo(folder.resolve("log")))
                 .start();
         try (BufferedReader out = process.inputReader(UTF_8)) {
             Matcher ready = ADDRESS.matcher(out.readLine());

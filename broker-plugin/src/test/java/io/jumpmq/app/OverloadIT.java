@@ -10,6 +10,7 @@ import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.amqp.Opening;
+import io.jumpmq.testing.ProcessLogs;
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -79,6 +80,7 @@ class OverloadIT {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         HEAP,
                         "-XX:TieredStopAtLevel=1",
+ProcessLogs.ASSERTIONS,
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         "io.jumpmq.app.Main",
@@ -93,7 +95,7 @@ class OverloadIT {
                         "none",
                         "--data-dir",
                         folder.resolve("data").toString())
-                .redirectError(folder.resolve("log").toFile())
+                .redirectError(ProcessLogs.appendTo(folder.resolve("log")))
                 .start();
         BufferedReader out = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
         String line = String.valueOf(out.readLine());

@@ -13,6 +13,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.session.PingProtocol;
 import io.jumpmq.session.Protocol;
 import io.jumpmq.session.amqp091.Amqp091;
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -247,6 +248,7 @@ class SecondProtocolTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aStoredMessageInAnUnknownFormatIsQuarantined() throws Exception {
         try (Connection connection = amqp();
                 Channel channel = connection.createChannel()) {

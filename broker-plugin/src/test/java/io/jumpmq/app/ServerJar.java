@@ -2,6 +2,7 @@ package io.jumpmq.app;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.jumpmq.testing.ProcessLogs;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.RandomAccessFile;
@@ -46,6 +47,7 @@ public final class ServerJar {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+ProcessLogs.ASSERTIONS,
                 "-XX:+UseSerialGC",
                 "-XX:MetaspaceSize=64m",
                 "-XX:-UsePerfData",

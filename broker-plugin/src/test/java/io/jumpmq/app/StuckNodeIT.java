@@ -7,6 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.plugins.PluginJars;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -208,6 +209,7 @@ class StuckNodeIT {
     }
 
     @Test
+    @ExpectedLog("The broker hangs")
     void anEmbeddedBrokerThatIsStuckReturnsFromClose() throws Exception {
         JumpMq broker = JumpMq.builder()
                 .host("127.0.0.1")

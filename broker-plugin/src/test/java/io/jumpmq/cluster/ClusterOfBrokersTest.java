@@ -20,6 +20,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.UserLimits;
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
@@ -308,6 +309,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
+    @ExpectedLog("its rings diverged")
     void aNodeWhoseRingDivergesStopsReplicatingAndRestoresTheLastAgreedRing() throws IOException {
         await(bind(first, "q1", 10));
         cluster.run(2_000);

@@ -3,10 +3,12 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.simulation.Seeds;
+import io.jumpmq.testing.ExpectedLog;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link ClusterStory} with many seeds. */
+@ExpectedLog({ExpectedLog.STORE_FAILURE, ExpectedLog.STOP_AFTER_STORE_FAILURE})
 class ClusterStoryTest {
     @Test
     void allNodesConverge() {

@@ -4,6 +4,7 @@ import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -236,6 +237,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aDamagedRecordOfTheLeaderIsFetchedFromAFollower() throws IOException {
         start(3);
         List<String> names = publishAndDamageSecond(List.of(leader));
@@ -244,6 +246,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aRecordThatOnlyOneFollowerCanReadIsFetchedFromIt() throws IOException {
         start(3);
         List<String> names = publishAndDamageSecond(List.of(leader, follower));
@@ -251,6 +254,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void theQueueWaitsForTheOnlyReplicaThatCanReadARecord() throws IOException {
         start(3);
         List<String> names = publishAndDamageSecond(List.of(leader, follower));
@@ -263,6 +267,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aNewReplicaIsNotInSyncWithoutARecordThatTheLeaderCannotRead() throws IOException {
         start(3);
         faults.crash(follower);
@@ -280,6 +285,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aRecordThatNoReplicaCanReadIsQuarantined() throws IOException {
         start(3);
         List<String> names = publishAndDamageSecond(cluster.nodes());

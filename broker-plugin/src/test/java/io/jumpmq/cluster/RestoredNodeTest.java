@@ -9,6 +9,7 @@ import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.SimulatedDisks;
 import io.jumpmq.store.SimulatedStore;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -248,6 +249,7 @@ class RestoredNodeTest extends ReplicationScenario {
     @ParameterizedTest
     @CsvSource({"false, 0, 0", "false, 150, 0", "true, 0, 0", "true, 150, 0", "true, 150, 35"})
     @Tag("slow")
+    @ExpectedLog("its log differs")
     void afterAnUnmarkedRestoreTheUpToDateNodeStopsAndKeepsItsMessages(
             boolean staleLedTheCatalog, int changes, int elections) throws IOException {
         restoreBesideAStaleNode(staleLedTheCatalog);

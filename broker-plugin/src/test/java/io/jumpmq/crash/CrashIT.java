@@ -16,6 +16,7 @@ import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.qpid.protonj2.client.exceptions.ClientException;
 import io.jumpmq.app.ServerJar;
+import io.jumpmq.testing.ProcessLogs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -274,8 +275,7 @@ class CrashIT {
                     "--set",
                     "log.console.level=warning"));
             process = new ProcessBuilder(command)
-                    .redirectError(ProcessBuilder.Redirect.appendTo(
-                            folder.resolve("log").toFile()))
+                    .redirectError(ProcessLogs.appendTo(folder.resolve("log")))
                     .start();
             BufferedReader banner = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
             String line = String.valueOf(banner.readLine());

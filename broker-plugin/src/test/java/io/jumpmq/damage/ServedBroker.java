@@ -10,6 +10,7 @@ import io.jumpmq.app.JumpMq;
 import io.jumpmq.app.ServerJar;
 import io.jumpmq.store.StoreSettings;
 import io.jumpmq.store.StoreSettings.OnDamage;
+import io.jumpmq.testing.ProcessLogs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -102,7 +103,7 @@ final class ServedBroker implements AutoCloseable {
             command.addAll(List.of("--set", setting));
         }
         Process process =
-                new ProcessBuilder(command).redirectError(log.toFile()).start();
+                new ProcessBuilder(command).redirectError(ProcessLogs.appendTo(log)).start();
         BufferedReader banner = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
         String line = String.valueOf(banner.readLine());
         Matcher ports = Pattern.compile("on 127\\.0\\.0\\.1:(\\d+), management on http://127\\.0\\.0\\.1:(\\d+)")

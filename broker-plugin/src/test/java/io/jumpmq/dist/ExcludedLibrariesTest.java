@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.testing.ProcessLogs;
 import java.io.File;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -58,6 +59,7 @@ class ExcludedLibrariesTest {
         Process application = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
+ProcessLogs.ASSERTIONS,
                         "-cp",
                         String.join(File.pathSeparator, kept),
                         Application.class.getName(),

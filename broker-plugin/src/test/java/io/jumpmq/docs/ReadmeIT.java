@@ -1,11 +1,14 @@
 package io.jumpmq.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.jumpmq.app.Ports;
+import io.jumpmq.testing.ProcessLogs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -122,7 +125,7 @@ class ReadmeIT {
         builder.environment().put("JUMPMQ_PROMETHEUS_TCP_PORT", "0");
         builder.environment().put("JUMPMQ_URI", "http://localhost:" + http);
         builder.environment().put("JUMPMQ_AMQP_URI", "amqp://localhost:" + amqp);
-        builder.environment().put("JUMPMQ_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djumpmq.interactive=true");
+        builder.environment().put("JUMPMQ_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djumpmq.interactive=true " + ProcessLogs.ASSERTIONS);
         builder.environment().put("BASE", Integer.toString(CLUSTER_PORTS));
         return builder;
     }
@@ -140,14 +143,11 @@ class ReadmeIT {
     }
 
     private Process start(Example example) throws Exception {
-        Process process = shell(example.command()).start();
-        StringBuilder seen = new StringBuilder();
-        while (!seen.toString().contains("is ready")) {
-            String line = process.inputReader().readLine();
-            assertThat(line).as("%s ended: %s", example.command(), seen).isNotNull();
-            seen.append(line).append('\n');
-        }
-        assertThat(numberless(seen.toString().lines().toList()))
+        Path log = Files.createTempFile(folder, "server", ".log");
+        Process process = shell(example.command()).redirectOutput(ProcessLogs.appendTo(log)).start();
+        await().atMost(Duration.ofSeconds(PATIENCE_SECONDS)).until(() -> !process.isAlive() || Files.readString(log).matches("(?s).*is ready.*\n"));
+        assertThat(process.isAlive()).as("%s runs", example.command()).isTrue();
+        assertThat(numberless(Files.readAllLines(log)))
                 .containsAll(numberless(
                         example.shown().stream().filter(line -> !line.isEmpty()).toList()));
         return process;

@@ -1,5 +1,6 @@
 package io.jumpmq.simulation;
 
+import io.jumpmq.testing.LogCheck;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,6 +42,7 @@ public record Seeds(long first, int count) {
             Story story = stories.apply(seed);
             try {
                 story.run();
+                LogCheck.verify();
             } catch (IOException | RuntimeException | AssertionError e) {
                 failures.put(seed, new AssertionError("-Dseed=" + seed + ": " + story.report(), e));
             }

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A deterministic scheduler with a virtual clock. It runs all simulated threads (<i>actors</i>) on the caller's thread,
@@ -16,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * and the same seed gives the same run. Without a seed, tasks run in the order of their submission.
  */
 public final class Simulation {
+    private static final Logger LOG = LoggerFactory.getLogger(Simulation.class);
+
     /** More steps than this at one moment count as an endless loop. */
     private static final int MAX_STEPS = 50_000;
 
@@ -173,7 +177,8 @@ public final class Simulation {
 
                 @Override
                 public void failed(Throwable failure) {
-                    failures.add(failure);
+                    LOG.error("Internal error on an event loop", failure);
+failures.add(failure);
                 }
             };
         }

@@ -8,6 +8,7 @@ import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.store.format.DamagedException;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.SegmentSummary;
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * while clients consume, acknowledge, purge, delete and publish, and while the store compacts.
  */
 @Tag("slow")
+@ExpectedLog(ExpectedLog.QUARANTINE)
 class DamagedNodeTest {
     private static final List<String> QUEUES = List.of("a", "b", "c");
     private static final long NOW = 1_700_000_000_000L;

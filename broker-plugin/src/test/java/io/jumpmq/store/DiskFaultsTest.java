@@ -15,6 +15,7 @@ import io.jumpmq.store.SimulatedDisk.Fault;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegmentsTest;
 import io.jumpmq.store.messages.SlotReader;
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
  * Repeats one broker workload, with a fault at a different disk call each time. The node must react as {@code
  * disk-faults.md} says, and every confirmed message must survive.
  */
+@ExpectedLog(ExpectedLog.STORE_FAILURE)
 class DiskFaultsTest {
     private static final long NOW = 1_700_000_000_000L;
     private static final int MESSAGES = 40;

@@ -33,6 +33,7 @@ import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.MessageSegmentsTest;
 import io.jumpmq.store.messages.SegmentSummary;
 import io.jumpmq.store.repair.StoreInspection;
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.testing.Timeouts;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
@@ -251,6 +252,7 @@ class DiskStoreTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.STORE_FAILURE)
     void aMessageIsNotConfirmedBeforeItsFlush() throws IOException {
         Subject subject = new Subject(disk, settings(0));
         subject.publish(0, 10, 100);
@@ -485,6 +487,7 @@ class DiskStoreTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aCheckAndTheServerReportTheSameOffsetsForDamagedMessages() throws IOException {
         damage(15);
         flip(16);
@@ -505,6 +508,7 @@ class DiskStoreTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void anUnreadableMessageIsQuarantinedAndReportedAndTheQueueContinues() throws IOException {
         damage(5);
         Subject subject = new Subject(disk, settings(0));
@@ -534,6 +538,7 @@ class DiskStoreTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aQueueThatStopsOnDamageDeliversNothingAfterAnUnreadableMessage() throws IOException {
         damage(5);
         Subject subject =
@@ -553,6 +558,7 @@ class DiskStoreTest {
     }
 
     @Test
+    @ExpectedLog("IllegalStateException: a defect")
     void anInternalErrorInAReadingThreadFailsTheStore() throws IOException {
         Subject before = new Subject(disk, settings(0));
         before.publish(0, 10, 100);

@@ -12,6 +12,7 @@ import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.repair.StoreInspection;
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
 import java.time.Duration;
@@ -98,6 +99,7 @@ class ElasticLogTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void theBucketOfAnUnreadableMessageSurvivesRestartsAndCompaction() throws IOException {
         put(0, 3, 100);
         restart(2);
@@ -149,6 +151,7 @@ class ElasticLogTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aDamagedStateRecordIsReportedAndNeverCountsAsAMessage() throws IOException {
         putState(0, "paused");
         putState(1, "intact");

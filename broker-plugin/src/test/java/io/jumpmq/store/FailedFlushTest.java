@@ -17,6 +17,7 @@ import io.jumpmq.store.format.Manifest;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;
 import io.jumpmq.store.repair.StoreInspection;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -133,6 +134,7 @@ class FailedFlushTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.STORE_FAILURE)
     void aFailedBackgroundFlushOfTheDirectoryFailsAnIdleStore() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         disk.plan(Call.CREATE, 1, Fault.LATE_ERROR, false); // Fails the background creation of the second segment file.

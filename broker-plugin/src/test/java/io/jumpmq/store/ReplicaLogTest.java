@@ -16,6 +16,7 @@ import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.messages.StoredPriorityTest;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -348,6 +349,7 @@ class ReplicaLogTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void writingAQuarantinedMessageAgainRepairsItPermanently() throws IOException {
         SteppedReplica replica = new SteppedReplica();
         put(replica, 0, 3, 100);
@@ -385,6 +387,7 @@ class ReplicaLogTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void theDailyScanFindsDamageInAnIdleReplicaAtALimitedRate() throws IOException {
         SteppedReplica replica = new SteppedReplica();
         put(replica, 0, 5000, 10);

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.jumpmq.testing.ExpectedLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,6 +78,7 @@ class CertificateWatchTest {
     }
 
     @Test
+    @ExpectedLog("Cannot reload TLS files")
     void eachBadFileIsLoggedOnceAndTheOldCertificateStaysInUse() throws Exception {
         Files.writeString(openssl.file("live.crt"), "");
         assertThat(afterPolls(4)).isEqualTo("CN=old");

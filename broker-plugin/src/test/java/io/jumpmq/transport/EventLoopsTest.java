@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.loop.SteadyClock;
+import io.jumpmq.testing.ExpectedLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -62,6 +63,7 @@ class EventLoopsTest {
     }
 
     @Test
+    @ExpectedLog("OutOfMemoryError: in a queue")
     void anOutOfMemoryErrorOnALoopShutsTheBrokerDown() throws Exception {
         CompletableFuture<Throwable> told = new CompletableFuture<>();
         try (EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), told::complete)) {

@@ -9,6 +9,7 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import io.jumpmq.config.Settings;
+import io.jumpmq.testing.ExpectedLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Operators change the level and rotate the log of a running process. */
+@ExpectedLog({"ROOT old", "ROOT new"})
 class LogControlTest {
     @TempDir
     private Path directory;

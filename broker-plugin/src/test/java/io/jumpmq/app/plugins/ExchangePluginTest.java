@@ -17,6 +17,7 @@ import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.app.startup.ProductVersion;
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.testing.Timeouts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -295,6 +296,7 @@ class ExchangePluginTest {
     }
 
     @Test
+    @ExpectedLog("ArrayIndexOutOfBoundsException")
     void aPluginsRoutingFailureAffectsOnlyThatMessage() throws Exception {
         String routing =
                 "if (routingKey.length > 0) { int[] none = {}; none[0] = 1; } else { throw new StackOverflowError(); }";

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Progress;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -203,6 +204,7 @@ class CatchUpTest extends ThreeReplicas {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void theLeaderPassesOverADamagedMessageThatTheFollowerHas() {
         a.publish("lacked 1", "lacked 2", "lacked 3", "kept");
         List<Stored> records = c.flushedRecords();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.testing.ExpectedLog;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How replicas replace messages that their disks cannot read with the copies of the others. */
+@ExpectedLog(ExpectedLog.QUARANTINE)
 class HealingTest extends ThreeReplicas {
 
     private void storeAndDamage(ReplicaUnderTest... replicas) {

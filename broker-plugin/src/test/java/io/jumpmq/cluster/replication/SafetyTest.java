@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.stored.Progress;
+import io.jumpmq.testing.ExpectedLog;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -195,6 +196,7 @@ class SafetyTest extends ThreeReplicas {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aMessageThatIsDamagedBeforeAnyFollowerHasItIsNotConfirmed() {
         Next next = next();
         next.epoch = 2;

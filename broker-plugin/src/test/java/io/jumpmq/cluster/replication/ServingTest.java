@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.testing.ExpectedLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -168,6 +169,7 @@ class ServingTest extends ThreeReplicas {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aQueueThatStartsAgainIgnoresTheLateResultOfAnEarlierRead() {
         a.publish("damaged");
         a.damage("damaged");

@@ -11,6 +11,7 @@ import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.SegmentSummary;
 import io.jumpmq.store.writer.StoreUnderTest.Log;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -140,6 +141,7 @@ class StoreMaintenanceTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void aReplicaHearsOfADamagedMessageThatTheScanFinds() throws IOException {
         queue.call(log -> log.inventory(inventory -> {}));
         queue.put(0, SMALL);
