@@ -57,6 +57,7 @@ final class CostlyInput {
         DELETE_BOUND_EXCHANGE,
         DELETE_VHOST,
         POLICY,
+        PIPELINED_DECLARATIONS,
         IMPORT
     }
 
@@ -110,6 +111,7 @@ final class CostlyInput {
             case DELETE_BOUND_EXCHANGE -> deleteBound(new Method.ExchangeDelete("x", false, false));
             case DELETE_VHOST -> deleteVhost();
             case POLICY -> policy();
+            case PIPELINED_DECLARATIONS -> pipelinedDeclarations();
             case IMPORT -> importQueues();
         };
     }
@@ -314,6 +316,14 @@ final class CostlyInput {
         return Steps.of(() -> client.administer(policy("last", "^q")));
     }
 
+    /** Each declaration is matched against the policies a fixed number of times, however many follow it. */
+    private long pipelinedDeclarations() {
+        IntStream.range(0, 20).forEach(i -> client.administer(policy("p" + i, "^other" + i)));
+        client.queue("q", NONE).send();
+        declareQueues();
+        return send(0);
+    }
+
     private Command policy(String name, String pattern) {
         return new Command.SetPolicy(
                 VHOST,
@@ -329,6 +339,25 @@ final class CostlyInput {
                     VHOST, "amq.fanout", DestinationKind.QUEUE, "q" + i, "", FieldTable.EMPTY, TestIds.CLIENT));
         });
         return Steps.of(() -> client.administer(commands.toArray(Command[]::new)));
+    }
+
+    /** The steps of 100 pipelined declarations that each wait for all nodes, beside this many policies. */
+    static long stepsOfAwaitedDeclarations(int policies, boolean isPipelined) {
+        CostlyInput input = new CostlyInput(policies, 0);
+        BatchClient client = input.client;
+        input.repeat(i -> client.administer(input.policy("p" + i, "^other" + i)));
+        client.broker.broker().commands().awaitAll(true);
+        long steps = Steps.of(() -> {
+            for (int i = 0; i < 100; i++) {
+                client.add(new Method.QueueDeclare("q" + i, false, true, false, false, false, FieldTable.EMPTY));
+                if (!isPipelined) {
+                    client.send();
+                }
+            }
+            client.send();
+        });
+        assertThat(client.ready("q99")).isZero();
+        return steps;
     }
 
     /** The steps that a new virtual host takes beside this many queues. */

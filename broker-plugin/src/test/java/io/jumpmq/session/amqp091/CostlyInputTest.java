@@ -36,6 +36,12 @@ class CostlyInputTest {
         assertThat(count("stepsOfNewVhost", GROWTH * SMALL)).isLessThan(2 * count("stepsOfNewVhost", SMALL));
     }
 
+    @Test
+    void declarationsThatWaitForAllNodesCostNoMoreWhenTheyArePipelined() throws ReflectiveOperationException {
+        assertThat(count("stepsOfAwaitedDeclarations", SMALL, true))
+                .isLessThan(2 * count("stepsOfAwaitedDeclarations", SMALL, false));
+    }
+
     private static long count(String name, Object... arguments) throws ReflectiveOperationException {
         Method method = Arrays.stream(
                         COUNTER.loadClass(CostlyInput.class.getName()).getDeclaredMethods())

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.catalog.log;
 
 import io.jumpmq.broker.catalog.Change;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -17,16 +18,30 @@ public final class VolatileCatalogLog implements CatalogLog {
 
     @Override
     public void propose(Batch batch, Consumer<Outcome> answer) {
+        answer.accept(carryOut(batch));
+    }
+
+    @Override
+    public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
+        List<Outcome> outcomes = new ArrayList<>();
+        for (Batch command : batch.each()) {
+            Outcome outcome = carryOut(command);
+            outcomes.add(outcome);
+            if (outcome.failure() != null) {
+                break;
+            }
+        }
+        answer.accept(outcomes);
+    }
+
+    private Outcome carryOut(Batch batch) {
         Machine catalog = Objects.requireNonNull(machine, "attached");
-        List<Change> changes;
         try {
             Decision decision = catalog.decide(batch);
             catalog.apply(decision.noted());
-            changes = decision.changes();
+            return new Outcome.Committed(decision.changes());
         } catch (RefusedCommandException e) {
-            answer.accept(new Outcome.Refused(e.index(), e.reason()));
-            return;
+            return new Outcome.Refused(e.index(), e.reason());
         }
-        answer.accept(new Outcome.Committed(changes));
     }
 }
