@@ -85,7 +85,7 @@ public final class AccessResources {
                 .post("/users/bulk-delete", Call::requireAdministrator, this::deleteUsers)
                 .get("/users/{user}", call -> {
                     call.requireAdministrator();
-                    return Listing.of(call, Documents.user(call.namedUser()));
+                    return Listing.of(call, userDocument(call.namedUser()));
                 })
                 .put("/users/{user}", Call::requireAdministrator, this::putUser)
                 .delete("/users/{user}", this::deleteUser)
@@ -288,7 +288,21 @@ public final class AccessResources {
 
     private Answer users(Call call, Predicate<User> which) {
         return Listing.of(
-                call, node.broker().catalog().users().stream().filter(which).toList(), User::name, Documents::user);
+                call,
+                node.broker().catalog().users().stream().filter(which).toList(),
+                User::name,
+                AccessResources::userDocument);
+    }
+
+    /** A user's document, for listings and for definitions. */
+    public static Map<String, @Nullable Object> userDocument(User user) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("name", user.name());
+        map.put("password_hash", user.password().export());
+        map.put("hashing_algorithm", user.password().algorithm());
+        map.put("tags", new TreeSet<>(user.tags()));
+        map.put("limits", UserLimitResources.value(user.limits()));
+        return map;
     }
 
     private Answer putUser(Call call) {

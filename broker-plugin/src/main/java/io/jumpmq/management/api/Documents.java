@@ -6,14 +6,12 @@ import io.jumpmq.broker.catalog.EffectiveSetting;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
-import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.security.Permission;
-import io.jumpmq.security.User;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -21,7 +19,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the catalog's objects to RabbitMQ's JSON documents, for listings and for definitions. */
@@ -70,17 +67,6 @@ public final class Documents {
 
     public static String name(Destination destination) {
         return destination.name();
-    }
-
-    public static Map<String, @Nullable Object> policy(String vhost, Policy policy) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("vhost", vhost);
-        map.put("name", policy.name());
-        map.put("pattern", policy.pattern().text());
-        map.put("apply-to", policy.target().text());
-        map.put("definition", PolicyResources.shown(policy.declared()));
-        map.put("priority", policy.priority());
-        return map;
     }
 
     /** Adds the field {@code ignored_settings} if any setting is ignored, and returns the document. */
@@ -150,16 +136,6 @@ public final class Documents {
         ignored(document, ignored);
         conflicts(document, PolicyConflict.of(queue));
         QueueWarning.allOf(queue).ifPresent(warning -> document.put("warning", warning));
-    }
-
-    public static Map<String, @Nullable Object> user(User user) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("name", user.name());
-        map.put("password_hash", user.password().export());
-        map.put("hashing_algorithm", user.password().algorithm());
-        map.put("tags", new TreeSet<>(user.tags()));
-        map.put("limits", UserLimitResources.value(user.limits()));
-        return map;
     }
 
     public static Map<String, @Nullable Object> permission(String user, String vhost, Permission permission) {

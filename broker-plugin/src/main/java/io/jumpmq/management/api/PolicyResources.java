@@ -168,8 +168,20 @@ public final class PolicyResources {
         }
     }
 
+    /** A policy's document, for listings and for definitions. */
+    public static Map<String, @Nullable Object> document(String vhost, Policy policy) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("vhost", vhost);
+        map.put("name", policy.name());
+        map.put("pattern", policy.pattern().text());
+        map.put("apply-to", policy.target().text());
+        map.put("definition", shown(policy.declared()));
+        map.put("priority", policy.priority());
+        return map;
+    }
+
     /** A policy's definition in the form in which the user gave it. */
-    static Map<String, Object> shown(Map<String, Object> definition) {
+    private static Map<String, Object> shown(Map<String, Object> definition) {
         if (!"nodes".equals(definition.get("ha-mode")) || !(definition.get(MIRRORS) instanceof String names)) {
             return definition;
         }
@@ -194,7 +206,7 @@ public final class PolicyResources {
     }
 
     private static Map<String, @Nullable Object> document(InVhost one) {
-        Map<String, @Nullable Object> document = Documents.policy(one.vhost.name(), one.policy);
+        Map<String, @Nullable Object> document = document(one.vhost.name(), one.policy);
         QueueWarning.allOf(one.vhost, one.policy).ifPresent(warning -> document.put("warning", warning));
         return Documents.conflicts(Documents.ignored(document, IgnoredSettings.of(one.policy)), one.conflicts);
     }

@@ -15,6 +15,7 @@ final class QueueClients {
 
     static final String CLIENT_NAME = "client_name";
     static final String PEER_ADDRESS = "peer_address";
+    static final String AGE = "age_milliseconds";
 
     /**
      * The connections are asked up to this long after the leader. The leader's ages are all from one moment, and so give the
@@ -65,9 +66,8 @@ final class QueueClients {
         if (held == null) {
             copy(clientOf(delivery.get("consumer_tag"), delivery.get("member")), delivery);
         } else {
-            if (!(delivery.get(RunningResources.AGE) instanceof Number known)
-                    || held.ageMillis > known.longValue() + LOOKUP_MILLIS) {
-                delivery.put(RunningResources.AGE, held.ageMillis);
+            if (!(delivery.get(AGE) instanceof Number known) || held.ageMillis > known.longValue() + LOOKUP_MILLIS) {
+                delivery.put(AGE, held.ageMillis);
             }
             delivery.put("extended", held.isExtended);
             copy(held.client, delivery);

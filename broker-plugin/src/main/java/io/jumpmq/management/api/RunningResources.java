@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * them, and the node that got the request adds what their connections know.
  */
 final class RunningResources {
-    static final String AGE = "age_milliseconds";
-
     /** Only this many of the oldest deliveries can be listed. */
     private static final int MAX_LISTED = 1_000;
 
@@ -66,7 +64,8 @@ final class RunningResources {
             }
         }
         // After a failover, only the connections know the ages.
-        Comparator<Map<String, @Nullable Object>> byAge = Comparator.comparingLong(row -> -Listing.number(row, AGE));
+        Comparator<Map<String, @Nullable Object>> byAge =
+                Comparator.comparingLong(row -> -Listing.number(row, QueueClients.AGE));
         document.put(
                 DELIVERIES,
                 rows.stream().sorted(byAge).skip(offset).limit(count).toList());
@@ -90,7 +89,9 @@ final class RunningResources {
             map.put("hex", HexFormat.of().formatHex(key));
             map.put("tenant", tenants == null ? null : tenants.tenantOf(delivery.message()));
             map.put("sequence", Sequences.of(queue, delivery.position()));
-            map.put(AGE, delivery.sinceMillis() == Running.UNKNOWN ? null : scan.nowMillis() - delivery.sinceMillis());
+            map.put(
+                    QueueClients.AGE,
+                    delivery.sinceMillis() == Running.UNKNOWN ? null : scan.nowMillis() - delivery.sinceMillis());
             map.put("extended", delivery.isExtended());
             map.put("member", delivery.member());
             map.put("consumer_tag", delivery.consumerTag());

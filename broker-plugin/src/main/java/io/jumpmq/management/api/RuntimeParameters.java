@@ -33,7 +33,7 @@ public final class RuntimeParameters {
             all.add(document(LIMITS, vhost, "limits", AccessResources.value(vhost.limits())));
         }
         vhost.policies().stream().filter(Policy::operator).forEach(policy -> {
-            Map<String, @Nullable Object> document = Documents.policy(vhost.name(), policy);
+            Map<String, @Nullable Object> document = PolicyResources.document(vhost.name(), policy);
             document.keySet().removeAll(Set.of("vhost", "name"));
             all.add(document(OPERATOR_POLICY, vhost, policy.name(), document));
         });

@@ -12,6 +12,7 @@ import io.jumpmq.management.api.AccessResources;
 import io.jumpmq.management.api.BindingResources;
 import io.jumpmq.management.api.Documents;
 import io.jumpmq.management.api.GlobalParameterResources;
+import io.jumpmq.management.api.PolicyResources;
 import io.jumpmq.management.api.RingDocuments;
 import io.jumpmq.management.api.RuntimeParameters;
 import io.jumpmq.management.api.TenantFields;
@@ -55,7 +56,7 @@ final class DefinitionExport {
             List<Map<String, @Nullable Object>> permissions = new ArrayList<>();
             List<Map<String, @Nullable Object>> topics = new ArrayList<>();
             for (User user : sorted(catalog.users(), User::name)) {
-                users.add(Documents.user(user));
+                users.add(AccessResources.userDocument(user));
                 topics.addAll(TopicPermissionResources.documents(user));
                 user.permissions()
                         .forEach((vhost, permission) ->
@@ -127,7 +128,7 @@ final class DefinitionExport {
             parameters.addAll(RuntimeParameters.of(vhost));
             vhost.policies().stream()
                     .filter(policy -> !policy.operator())
-                    .forEach(policy -> policies.add(Documents.policy(vhost.name(), policy)));
+                    .forEach(policy -> policies.add(PolicyResources.document(vhost.name(), policy)));
             sorted(vhost.queues(), QueueRecord::name).stream()
                     .filter(queue -> !isOmitted.test(queue) && !queue.isHolding())
                     .forEach(queue -> queues.add(queue(queue)));
