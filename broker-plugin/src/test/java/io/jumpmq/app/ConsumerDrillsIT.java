@@ -1,18 +1,18 @@
 package io.jumpmq.app;
 
-import static io.jumpmq.management.api.ProblemKind.BEHIND;
-import static io.jumpmq.management.api.ProblemKind.DROPPING;
-import static io.jumpmq.management.api.ProblemKind.HANGING;
-import static io.jumpmq.management.api.ProblemKind.HIGH_PREFETCH;
-import static io.jumpmq.management.api.ProblemKind.HOT_KEY;
-import static io.jumpmq.management.api.ProblemKind.KEY_MEMORY;
-import static io.jumpmq.management.api.ProblemKind.NEEDS_CONSUMERS;
-import static io.jumpmq.management.api.ProblemKind.NO_CONSUMERS;
-import static io.jumpmq.management.api.ProblemKind.NO_KEY;
-import static io.jumpmq.management.api.ProblemKind.NO_PREFETCH_LIMIT;
-import static io.jumpmq.management.api.ProblemKind.OUTAGE;
-import static io.jumpmq.management.api.ProblemKind.PAUSED;
-import static io.jumpmq.management.api.ProblemKind.SLOW_MEMBER;
+import static io.jumpmq.management.api.status.ProblemKind.BEHIND;
+import static io.jumpmq.management.api.status.ProblemKind.DROPPING;
+import static io.jumpmq.management.api.status.ProblemKind.HANGING;
+import static io.jumpmq.management.api.status.ProblemKind.HIGH_PREFETCH;
+import static io.jumpmq.management.api.status.ProblemKind.HOT_KEY;
+import static io.jumpmq.management.api.status.ProblemKind.KEY_MEMORY;
+import static io.jumpmq.management.api.status.ProblemKind.NEEDS_CONSUMERS;
+import static io.jumpmq.management.api.status.ProblemKind.NO_CONSUMERS;
+import static io.jumpmq.management.api.status.ProblemKind.NO_KEY;
+import static io.jumpmq.management.api.status.ProblemKind.NO_PREFETCH_LIMIT;
+import static io.jumpmq.management.api.status.ProblemKind.OUTAGE;
+import static io.jumpmq.management.api.status.ProblemKind.PAUSED;
+import static io.jumpmq.management.api.status.ProblemKind.SLOW_MEMBER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.Connection;

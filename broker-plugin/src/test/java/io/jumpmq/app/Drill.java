@@ -1,6 +1,6 @@
 package io.jumpmq.app;
 
-import io.jumpmq.management.api.ProblemKind;
+import io.jumpmq.management.api.status.ProblemKind;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;

@@ -2,7 +2,7 @@ package io.jumpmq.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.management.api.ProblemKind;
+import io.jumpmq.management.api.status.ProblemKind;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Files;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.Channel;
 import io.jumpmq.cli.CommandLineRun;
-import io.jumpmq.management.api.ProblemKind;
+import io.jumpmq.management.api.status.ProblemKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

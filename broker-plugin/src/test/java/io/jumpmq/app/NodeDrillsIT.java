@@ -1,15 +1,15 @@
 package io.jumpmq.app;
 
-import static io.jumpmq.management.api.ProblemKind.CERTIFICATE_EXPIRING;
-import static io.jumpmq.management.api.ProblemKind.CONNECTION_LIMIT;
-import static io.jumpmq.management.api.ProblemKind.DISK_ALARM;
-import static io.jumpmq.management.api.ProblemKind.DISK_LOW;
-import static io.jumpmq.management.api.ProblemKind.MEMORY_ALARM;
-import static io.jumpmq.management.api.ProblemKind.NODE_ABSENT;
-import static io.jumpmq.management.api.ProblemKind.NODE_UNANSWERED;
-import static io.jumpmq.management.api.ProblemKind.OUT_OF_SERVICE;
-import static io.jumpmq.management.api.ProblemKind.QUEUES_DOWN;
-import static io.jumpmq.management.api.ProblemKind.UNDER_REPLICATED;
+import static io.jumpmq.management.api.status.ProblemKind.CERTIFICATE_EXPIRING;
+import static io.jumpmq.management.api.status.ProblemKind.CONNECTION_LIMIT;
+import static io.jumpmq.management.api.status.ProblemKind.DISK_ALARM;
+import static io.jumpmq.management.api.status.ProblemKind.DISK_LOW;
+import static io.jumpmq.management.api.status.ProblemKind.MEMORY_ALARM;
+import static io.jumpmq.management.api.status.ProblemKind.NODE_ABSENT;
+import static io.jumpmq.management.api.status.ProblemKind.NODE_UNANSWERED;
+import static io.jumpmq.management.api.status.ProblemKind.OUT_OF_SERVICE;
+import static io.jumpmq.management.api.status.ProblemKind.QUEUES_DOWN;
+import static io.jumpmq.management.api.status.ProblemKind.UNDER_REPLICATED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

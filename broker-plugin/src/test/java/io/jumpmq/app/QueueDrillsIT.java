@@ -1,12 +1,12 @@
 package io.jumpmq.app;
 
-import static io.jumpmq.management.api.ProblemKind.ABANDONED;
-import static io.jumpmq.management.api.ProblemKind.NO_CONSUMERS;
-import static io.jumpmq.management.api.ProblemKind.RETIREMENT_BLOCKED;
-import static io.jumpmq.management.api.ProblemKind.SHOVEL_STOPPED;
-import static io.jumpmq.management.api.ProblemKind.STOPPED;
-import static io.jumpmq.management.api.ProblemKind.STRANDED;
-import static io.jumpmq.management.api.ProblemKind.UNBOUND;
+import static io.jumpmq.management.api.status.ProblemKind.ABANDONED;
+import static io.jumpmq.management.api.status.ProblemKind.NO_CONSUMERS;
+import static io.jumpmq.management.api.status.ProblemKind.RETIREMENT_BLOCKED;
+import static io.jumpmq.management.api.status.ProblemKind.SHOVEL_STOPPED;
+import static io.jumpmq.management.api.status.ProblemKind.STOPPED;
+import static io.jumpmq.management.api.status.ProblemKind.STRANDED;
+import static io.jumpmq.management.api.status.ProblemKind.UNBOUND;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -11,7 +11,7 @@ import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.DeliverCallback;
 import io.jumpmq.config.Settings;
 import io.jumpmq.management.ElasticScene;
-import io.jumpmq.management.api.ProblemKind;
+import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
-import io.jumpmq.management.api.ListedProblem;
+import io.jumpmq.management.api.status.ListedProblem;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Story;

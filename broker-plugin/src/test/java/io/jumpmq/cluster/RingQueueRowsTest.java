@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.QueueLeader;
-import io.jumpmq.management.api.ListedProblem;
+import io.jumpmq.management.api.status.ListedProblem;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -12,7 +12,7 @@ import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.cluster.StatusWorker.Incident;
-import io.jumpmq.management.api.ListedProblem;
+import io.jumpmq.management.api.status.ListedProblem;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Story;

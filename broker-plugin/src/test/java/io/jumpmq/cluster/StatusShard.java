@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.cluster.StatusWorker.Incident;
-import io.jumpmq.management.api.ListedProblem;
+import io.jumpmq.management.api.status.ListedProblem;
 import io.jumpmq.simulation.EventCounts;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -7,7 +7,7 @@ import io.jumpmq.broker.catalog.Retirement;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.shovel.Shovels;
-import io.jumpmq.management.api.ListedProblem;
+import io.jumpmq.management.api.status.ListedProblem;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.SimulatedNode;

@@ -9,7 +9,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
-import io.jumpmq.management.api.MissingReplicas;
+import io.jumpmq.management.api.parameters.MissingReplicas;
 import io.jumpmq.value.FieldTable;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;

@@ -10,7 +10,7 @@ import io.jumpmq.cli.common.OutputOptions.Style;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.ring.ElasticCommands;
 import io.jumpmq.cli.ring.QueueChangeCommand;
-import io.jumpmq.management.api.NextCommand;
+import io.jumpmq.management.api.common.NextCommand;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;

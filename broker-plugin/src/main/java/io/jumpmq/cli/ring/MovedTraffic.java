@@ -3,7 +3,7 @@ package io.jumpmq.cli.ring;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.jumpmq.cli.common.Json;
-import io.jumpmq.management.api.RingWarnings;
+import io.jumpmq.management.api.rings.RingWarnings;
 import io.jumpmq.ring.RingChange;
 import java.util.Map;
 import java.util.OptionalDouble;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.common.Json;
-import io.jumpmq.management.api.RingWarnings;
+import io.jumpmq.management.api.rings.RingWarnings;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingCommand;

@@ -2,7 +2,7 @@ package io.jumpmq.cli.uniformity;
 
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.ring.RingReport;
-import io.jumpmq.management.api.RingLoad;
+import io.jumpmq.management.api.rings.RingLoad;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

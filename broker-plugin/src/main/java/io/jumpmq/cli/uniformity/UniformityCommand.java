@@ -10,7 +10,7 @@ import io.jumpmq.cli.common.Keys;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.ring.RingArguments;
 import io.jumpmq.cli.ring.RingFile;
-import io.jumpmq.management.api.RingLoad;
+import io.jumpmq.management.api.rings.RingLoad;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;

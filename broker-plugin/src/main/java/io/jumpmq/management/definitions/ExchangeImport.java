@@ -6,7 +6,6 @@ import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
-import io.jumpmq.management.api.DefinitionDifferences;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.plugin.ExchangeType;

@@ -3,7 +3,7 @@ package io.jumpmq.management.definitions;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.management.api.MissingReplicas;
+import io.jumpmq.management.api.parameters.MissingReplicas;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.ObjectNames;

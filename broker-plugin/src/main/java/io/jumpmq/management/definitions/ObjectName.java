@@ -2,7 +2,7 @@ package io.jumpmq.management.definitions;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
-import io.jumpmq.management.api.Documents;
+import io.jumpmq.management.api.common.Documents;
 
 /** Identifies a queue or an exchange, which need not exist. */
 record ObjectName(String vhost, DestinationKind kind, String name) {

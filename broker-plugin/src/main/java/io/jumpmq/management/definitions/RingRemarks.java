@@ -1,7 +1,6 @@
 package io.jumpmq.management.definitions;
 
 import io.jumpmq.broker.catalog.DestinationKind;
-import io.jumpmq.management.api.DefinitionDifferences;
 import io.jumpmq.ring.RingChange;
 import java.util.List;
 import java.util.Locale;

@@ -1,8 +1,8 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.management.api.ProblemCounts;
-import io.jumpmq.management.api.ProblemKind;
-import io.jumpmq.management.api.ProblemKind.Severity;
+import io.jumpmq.management.api.problems.ProblemCounts;
+import io.jumpmq.management.api.status.ProblemKind;
+import io.jumpmq.management.api.status.ProblemKind.Severity;
 import io.jumpmq.management.node.Node;
 
 /** The number of this node's problems of each kind, and a series for each of the most serious problems of its queues. */

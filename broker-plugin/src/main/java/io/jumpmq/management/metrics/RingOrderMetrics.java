@@ -4,7 +4,7 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
-import io.jumpmq.management.api.ReportedWait;
+import io.jumpmq.management.api.status.ReportedWait;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

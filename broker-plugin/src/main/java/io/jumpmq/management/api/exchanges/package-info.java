@@ -1,0 +1,5 @@
+/** The routes for exchanges and bindings. */
+@NullMarked
+package io.jumpmq.management.api.exchanges;
+
+import org.jspecify.annotations.NullMarked;

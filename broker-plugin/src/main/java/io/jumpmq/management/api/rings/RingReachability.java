@@ -1,0 +1,168 @@
+package io.jumpmq.management.api.rings;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toSet;
+
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.ReplicaHealth;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingChange;
+import io.jumpmq.ring.RingState;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells which ring destinations this node could reach when the object was created. It asks no other node, so that
+ * lists, previews and metrics are not slowed down by the outage that they report. Not thread-safe.
+ */
+public final class RingReachability {
+    static final String DOWN = "down";
+    private static final String RUNNING = "running";
+
+    /** The state of an exchange that routes to queues of which some are down. */
+    private static final String DEGRADED = "degraded";
+
+    private final Node node;
+    private final ReplicaHealth health;
+
+    /** The bindings by virtual host and source exchange, loaded on demand. */
+    private final Map<String, Map<String, List<Change.BindingAdded>>> bindings = new HashMap<>();
+
+    private final Map<ExchangeRecord, String> exchanges = new HashMap<>();
+    private @Nullable Boolean anyQueueDown;
+
+    public RingReachability(Node node) {
+        this.node = node;
+        this.health = new ReplicaHealth(node);
+    }
+
+    /** A destination's name, type, node (null for an exchange) and state. */
+    Map<String, @Nullable Object> document(RingMember member) {
+        Map<String, @Nullable Object> map = RingDocuments.destination(member);
+        map.put(
+                "node",
+                member.destination() instanceof QueueRecord queue
+                        ? health.name(queue.leaderNode().node())
+                        : null);
+        map.put("state", state(member.destination()));
+        return map;
+    }
+
+    /** The share of all keys whose destination is down. */
+    public double downShare(RingState<RingMember> ring) {
+        int buckets = ring.weights().entrySet().stream()
+                .filter(weight -> isDown(weight.getKey()))
+                .mapToInt(Map.Entry::getValue)
+                .sum();
+        return RingDocuments.share(buckets, ring);
+    }
+
+    /** The share of all keys that a change moves to destinations that are down. */
+    double movedToDown(RingChange<RingMember> change) {
+        return change.movement().flows().stream()
+                .filter(flow -> isDown(flow.to()))
+                .mapToDouble(flow -> flow.share())
+                .sum();
+    }
+
+    private boolean isDown(@Nullable RingMember member) {
+        return member != null && state(member.destination()).equals(DOWN);
+    }
+
+    private String state(Destination destination) {
+        if (destination instanceof QueueRecord queue) {
+            return health.isDown(queue) ? DOWN : RUNNING;
+        }
+        return destination instanceof ExchangeRecord exchange && isAnyQueueDown()
+                ? exchanges.computeIfAbsent(exchange, this::stateBehind)
+                : RUNNING;
+    }
+
+    /** Whether any queue is down. If none is, the bindings need not be followed. */
+    private boolean isAnyQueueDown() {
+        if (anyQueueDown == null) {
+            anyQueueDown = node.broker().catalog().vhosts().stream()
+                    .flatMap(vhost -> vhost.queues().stream())
+                    .anyMatch(health::isDown);
+        }
+        return anyQueueDown;
+    }
+
+    private String stateBehind(ExchangeRecord exchange) {
+        VirtualHost vhost = node.broker().catalog().vhost(exchange.vhost());
+        Set<String> states = vhost == null
+                ? Set.of()
+                : queuesBehind(vhost, List.of(exchange.name())).stream()
+                        .map(this::state)
+                        .collect(toSet());
+        if (!states.contains(DOWN)) {
+            return RUNNING;
+        }
+        return states.contains(RUNNING) ? DEGRADED : DOWN;
+    }
+
+    /** The sorted names of the queues behind a ring's destination exchanges. */
+    List<String> indirectQueues(VirtualHost vhost, RingState<RingMember> ring) {
+        List<String> sources = ring.weights().keySet().stream()
+                .map(RingMember::destination)
+                .filter(destination -> !destination.isQueue())
+                .map(Destination::name)
+                .toList();
+        return sources.isEmpty()
+                ? List.of()
+                : queuesBehind(vhost, sources).stream()
+                        .map(QueueRecord::name)
+                        .sorted()
+                        .toList();
+    }
+
+    /**
+     * The queues that exchanges can route to, directly or through other exchanges, alternate ones included. A ring also
+     * routes to its retiring queues.
+     */
+    private Set<QueueRecord> queuesBehind(VirtualHost vhost, List<String> sources) {
+        Map<String, List<Change.BindingAdded>> bySource = bindings.computeIfAbsent(
+                vhost.name(),
+                unused -> Call.await(node.broker().commands().look(catalog -> catalog.bindings(vhost))).stream()
+                        .collect(groupingBy(Change.BindingAdded::source)));
+        Set<QueueRecord> queues = new HashSet<>();
+        Set<String> visited = new HashSet<>(sources);
+        Deque<String> pending = new ArrayDeque<>(visited);
+        while (!pending.isEmpty()) {
+            String source = pending.remove();
+            ExchangeRecord passed = vhost.exchange(source);
+            String alternate = passed == null ? null : passed.alternate();
+            if (alternate != null && visited.add(alternate)) {
+                pending.add(alternate);
+            }
+            vhost.retirements().of(source).stream()
+                    .flatMap(retirement -> Stream.ofNullable(vhost.queue(retirement.queue())))
+                    .forEach(queues::add);
+            for (Change.BindingAdded binding : bySource.getOrDefault(source, List.of())) {
+                if (binding.kind() == DestinationKind.QUEUE) {
+                    QueueRecord queue = vhost.queue(binding.destination());
+                    if (queue != null) {
+                        queues.add(queue);
+                    }
+                } else if (visited.add(binding.destination())) {
+                    pending.add(binding.destination());
+                }
+            }
+        }
+        return queues;
+    }
+}

@@ -1,0 +1,146 @@
+package io.jumpmq.management.api.rings;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.ring.RingChange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/**
+ * What an operator should know before a ring change. The HTTP API and the command line give the same warnings.
+ *
+ * @param <D> how the change identifies a destination
+ */
+public final class RingWarnings<D> {
+    private static final int MAX_NAMES = 5;
+
+    /**
+     * A change gets a warning if it moves more than this multiple of the smallest share of keys that must move to reach
+     * the new weights. An ordinary removal of a destination moves up to about twice that minimum.
+     */
+    private static final double USUAL_MULTIPLE = 2;
+
+    private static final double NEGLIGIBLE_SHARE = 0.01;
+
+    /** A sentence for people, with a kind that identifies it for programs. */
+    public record Warning(String kind, String message) {}
+
+    private final RingChange<D> change;
+    private final Function<D, String> names;
+
+    public RingWarnings(RingChange<D> change, Function<D, String> names) {
+        this.change = change;
+        this.names = names;
+    }
+
+    /** The share of keys that any method must move to reach the new shares: the sum of what the destinations lose. */
+    public static double minimum(RingChange<?> change) {
+        long before = change.before().bucketCount();
+        long after = change.after().bucketCount();
+        if (before == 0 || after == 0) {
+            return before == after ? 0 : 1;
+        }
+        long lost = change.weights().values().stream()
+                .mapToLong(weight -> Math.max(0, weight.before() * after - weight.after() * before))
+                .sum();
+        return (double) lost / (before * after);
+    }
+
+    /** The destinations that lose keys to another one. */
+    static <D> List<D> losing(RingChange<D> change) {
+        return change.movement().flows().stream()
+                .filter(flow -> flow.to() != null)
+                .flatMap(flow -> Stream.ofNullable(flow.from()))
+                .distinct()
+                .toList();
+    }
+
+    /** The warnings that follow from the ring's buckets alone, without a running broker. */
+    public List<Warning> ofBuckets() {
+        double avoidable = change.movement().total() - minimum(change);
+        if (change.movement().total() <= USUAL_MULTIPLE * minimum(change) + NEGLIGIBLE_SHARE) {
+            return List.of();
+        }
+        return List.of(new Warning(
+                "excess_movement",
+                String.format(
+                        Locale.ROOT,
+                        "%.1f%% of all keys move although the new shares do not require it. Every bucket that is added or removed"
+                                + " moves keys, so change few weights, and give new rings large ones, such as 100",
+                        100 * avoidable)));
+    }
+
+    /** All warnings for the ring of a running broker. */
+    List<Warning> ofExchange(Function<D, JsonNode> documents, Set<D> retiring, boolean isOrdered) {
+        List<Warning> all = new ArrayList<>();
+        Stream<D> missing = whose(weight -> weight.before() == 0)
+                .filter(one -> documents.apply(one).isMissingNode());
+        add(all, "missing", missing, "the broker refuses a destination that does not exist; first declare ");
+
+        Predicate<D> hasNoConsumers =
+                one -> documents.apply(one).path("consumers").asInt(-1) == 0;
+        Stream<D> gaining = change.movement().flows().stream()
+                .flatMap(flow -> Stream.ofNullable(flow.to()))
+                .distinct();
+        add(all, "no_consumers", gaining.filter(hasNoConsumers), "keys move to queues without consumers: ");
+
+        ToLongFunction<D> backlog = one -> documents.apply(one).path("messages").asLong();
+        Stream<D> leaving = whose(weight -> weight.after() == 0).filter(one -> !retiring.contains(one));
+        add(
+                all,
+                "stranded",
+                leaving.filter(hasNoConsumers).filter(one -> backlog.applyAsLong(one) > 0),
+                "these queues leave the ring with a backlog and without consumers: ");
+
+        if (!isOrdered) {
+            List<D> losing = losing(change).stream()
+                    .filter(one -> !retiring.contains(one))
+                    .toList();
+            String risk =
+                    "the ring is not ordered (x-ordered), so a moved key's newer messages may overtake its older ones. ";
+            add(
+                    all,
+                    "reordered",
+                    losing.stream().filter(one -> backlog.applyAsLong(one) > 0),
+                    risk
+                            + String.format(
+                                    Locale.ROOT,
+                                    "The queues that lose keys have a backlog of %,d: ",
+                                    losing.stream().mapToLong(backlog).sum()));
+            add(
+                    all,
+                    "backlog_unknown",
+                    losing.stream()
+                            .filter(one -> documents.apply(one).path("messages").isNull()),
+                    risk + "The backlog of these destinations is unknown: ");
+        }
+        Stream<D> pinned = whose(RingChange.Weight::changed)
+                .filter(one -> !retiring.contains(one)
+                        && documents.apply(one).path("pinned").asBoolean());
+        add(all, "pinned", pinned, "these destinations stay pinned, so a bind will not change their new weights: ");
+        all.addAll(ofBuckets());
+        return all;
+    }
+
+    private Stream<D> whose(Predicate<RingChange.Weight> weight) {
+        return change.weights().entrySet().stream()
+                .filter(entry -> weight.test(entry.getValue()))
+                .map(Map.Entry::getKey);
+    }
+
+    private void add(List<Warning> all, String kind, Stream<D> destinations, String text) {
+        List<String> named = destinations.map(names).sorted().toList();
+        if (!named.isEmpty()) {
+            String first = String.join(", ", named.subList(0, Math.min(named.size(), MAX_NAMES)));
+            all.add(new Warning(
+                    kind,
+                    text + first + (named.size() > MAX_NAMES ? " and " + (named.size() - MAX_NAMES) + " more" : "")));
+        }
+    }
+}

@@ -1,0 +1,159 @@
+package io.jumpmq.management.api.status;
+
+import static io.jumpmq.management.api.status.Problem.counted;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stats.HungMessage;
+import io.jumpmq.broker.queue.stats.LateMessage;
+import io.jumpmq.broker.queue.stats.Obstacle;
+import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stats.RingQueueStatus;
+import io.jumpmq.broker.queue.stats.RingQueueStatus.Hang;
+import io.jumpmq.management.api.common.Needs;
+import io.jumpmq.management.api.common.NextCommand;
+import io.jumpmq.management.api.common.Sequences;
+import io.jumpmq.management.api.status.ProblemKind.Severity;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Words the {@link RingQueueStatus} of a classic or quorum queue as rows. Such a queue keeps each key in order only while it
+ * has one consumer, so no advice adds one.
+ */
+public final class RingQueueProblems {
+    /** The field with the sequence of a message that hangs, by which {@code HangConnections} finds its holder. */
+    public static final String SEQUENCE = "sequence";
+
+    private static final String RESTART =
+            "Stop that consumer's process, by force if necessary, and start it again. Its messages"
+                    + " then return in order. Do not only close its connection or add a consumer: the handler could finish after"
+                    + " later messages of its key. If the job is only long, wait.";
+    private static final String INTERRUPTED =
+            "Its deliveries have ended without an acknowledgement. If the consumer keeps crashing or timing out, find the"
+                    + " cause in its log. Otherwise: ";
+    private static final String LONG_JOBS =
+            " If the consumer runs its messages in parallel and they only take long, let it extend each job.";
+    private static final String SKIP =
+            "A redelivered message hangs. If a restart of the consumer has not helped and its service works,"
+                    + " skip that message, and restart the consumer again. The later messages of its key then run without it.";
+    private static final String MORE_CAPACITY =
+            "Make the consumer faster, or move keys away: lower this queue's weight, or add a"
+                    + " queue to the ring. Only an ordered ring keeps the moved keys in order, and a second consumer on this queue keeps none.";
+
+    private final QueueRecord queue;
+    private final QueueLeader leader;
+    private final RingQueueStatus status;
+    private final boolean showsKeys;
+    private final long nowMillis;
+
+    RingQueueProblems(
+            QueueRecord queue, QueueLeader leader, RingQueueStatus status, boolean showsKeys, long nowMillis) {
+        this.queue = queue;
+        this.leader = leader;
+        this.status = status;
+        this.showsKeys = showsKeys;
+        this.nowMillis = nowMillis;
+    }
+
+    /** @param isHeldBack whether the queue's messages would also wait without the hang */
+    Map<String, @Nullable Object> hanging(Hang hang, boolean isHeldBack) {
+        boolean isAcute = status.standsStill() && !isHeldBack;
+        QueueFigures figures = leader.figures();
+        String holder = hang.consumerTag() == null ? "A client" : "The consumer '" + hang.consumerTag() + "'";
+        String cause = VerdictDocument.sentences(
+                holder + " has not acknowledged a message"
+                        + (showsKeys ? " of the key " + LateMessageDocument.quoted(hang.key()) : "") + ".",
+                hang.deliveries() > 1 ? "That message has had " + hang.deliveries() + " deliveries." : "",
+                hang.count() > 1 ? "In all, " + counted(hang.count(), "message") + " hang." : "",
+                isAcute
+                        ? "This queue of the ring '" + status.ring() + "' stands still, with "
+                                + counted((long) figures.ready() + figures.unacknowledged(), "message") + "."
+                        : "");
+        Problem problem = problem().is(ProblemKind.HANGING, isAcute, nowMillis - hang.sinceMillis(), cause);
+        if (showsKeys) {
+            problem.with(SEQUENCE, Sequences.of(queue, hang.position()));
+        }
+        HungMessage again = hang.again();
+        return again == null
+                ? problem.next(
+                        (hang.deliveries() > 1 ? INTERRUPTED : "") + RESTART,
+                        reading(hang.isHeld() ? "running" : "stuck"))
+                : problem.next(SKIP, showsKeys ? QueueProblems.skip(queue, again) : reading("stuck"));
+    }
+
+    /** The row for a late message that no other row explains. */
+    Map<String, @Nullable Object> late(LateMessage late, boolean isRetiring) {
+        QueueFigures figures = leader.figures();
+        String backlog = "This queue of the ring '" + status.ring() + "' has "
+                + counted((long) figures.ready() + figures.unacknowledged(), "message");
+        long unusedMillis = nowMillis - leader.unusedSinceMillis();
+        if (!isRetiring && figures.ready() > 0 && unusedMillis >= Problem.WAIT_MILLIS) { // It is behind an exchange.
+            return problem()
+                    .is(ProblemKind.NO_CONSUMERS, true, unusedMillis, backlog + " and no consumer.")
+                    .next("Start its consumer.", showRing());
+        }
+        Problem problem = problem().with("late_message", LateMessageDocument.of(late, showsKeys));
+        if (late.waitsFor() == Obstacle.QUEUE) {
+            return problem.is(ProblemKind.LIMITED, late.age().millis(), backlog + ", and is at its limit.")
+                    .next(
+                            "Wait, or raise delivery-rate or max-unacked in its policy.",
+                            new NextCommand(
+                                    "ctl list_queues", queue.vhost(), "name", "messages", "arguments", "policy"));
+        }
+        byte[] hotKey = status.standsStill() ? null : status.hotKey();
+        problem.is(
+                ProblemKind.BEHIND,
+                late.isShrinking() ? Severity.INFO : Severity.WARNING,
+                late.age().millis(),
+                VerdictDocument.sentences(
+                        backlog + (late.isShrinking() ? ", and its backlog shrinks." : "."),
+                        waited(late),
+                        status.standsStill() ? "Consumers have finished no message for 30 s." : "",
+                        hotKey == null ? "" : hot(hotKey)));
+        if (late.waitsFor() == Obstacle.DISK) {
+            return problem.next(LateMessageDocument.DISK_ADVICE, reading("running"));
+        } else if (isRetiring) {
+            return problem.next("The queue retires. Speed up the consumers of the ring's other queues.", showRing());
+        } else if (status.standsStill()) {
+            return problem.next(
+                    "Check that its consumer runs and reads its connection. If no long job explains the wait, restart it.",
+                    reading("running"));
+        }
+        return problem.next(
+                (hotKey == null
+                                ? MORE_CAPACITY
+                                : "No weight splits a key. Make the consumer faster, or publish with a finer key.")
+                        + (late.waitsFor() == Obstacle.ORDER ? LONG_JOBS : ""),
+                showRing().with("--observed"));
+    }
+
+    private String waited(LateMessage late) {
+        byte[] key = showsKeys ? late.key() : null;
+        return String.format(
+                Locale.ROOT,
+                "A message%s has %s for %,d s%s.",
+                key == null ? "" : " of the key " + LateMessageDocument.quoted(key),
+                late.waitsFor() == Obstacle.ORDER ? "been in the queue or in a consumer's buffer" : "waited",
+                late.age().millis() / 1000,
+                late.age().isSinceStart() ? " since the queue last restarted or changed its leader" : "");
+    }
+
+    private String hot(byte[] key) {
+        return (showsKeys ? "The key " + LateMessageDocument.quoted(key) : "One key")
+                + " is hot: it has over half of the oldest messages.";
+    }
+
+    private Problem problem() {
+        return new Problem("queue", queue.vhost(), queue.name()).with("exchange", status.ring());
+    }
+
+    private NextCommand reading(String verb) {
+        return new NextCommand("queues " + verb, queue.vhost(), queue.name()).needing(Needs.READ_QUEUE);
+    }
+
+    private NextCommand showRing() {
+        return new NextCommand("ring show", queue.vhost(), status.ring());
+    }
+}

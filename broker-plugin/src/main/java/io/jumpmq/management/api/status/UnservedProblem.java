@@ -1,0 +1,93 @@
+package io.jumpmq.management.api.status;
+
+import io.jumpmq.management.api.common.NextCommand;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The row of a ring's queue that has messages and no consumer. */
+public final class UnservedProblem {
+    private UnservedProblem() {}
+
+    /**
+     * Names this problem in the documents of the queues that have it. The nodes are asked only if a queue has no consumers, and
+     * its leader has not named that as its problem.
+     */
+    public static void addTo(List<Map<String, @Nullable Object>> documents, Supplier<UnservedQueues> unserved) {
+        String noConsumers = ProblemKind.NO_CONSUMERS.text();
+        Map<List<String>, Map<String, @Nullable Object>> candidates = new HashMap<>();
+        for (Map<String, @Nullable Object> document : documents) {
+            if (noConsumers.equals(document.get("verdict")) && !noConsumers.equals(document.get("problem"))) {
+                candidates.put(
+                        List.of(String.valueOf(document.get("vhost")), String.valueOf(document.get("name"))), document);
+            }
+        }
+        if (candidates.isEmpty()) {
+            return;
+        }
+        for (UnservedQueues.Queue queue : unserved.get().all()) {
+            Map<String, @Nullable Object> document = candidates.get(List.of(queue.vhost(), queue.name()));
+            if (document != null) {
+                Problem.name(document, of(queue));
+            }
+        }
+    }
+
+    public static Map<String, @Nullable Object> of(UnservedQueues.Queue queue) {
+        Problem problem = new Problem("queue", queue.vhost(), queue.name()).with("exchange", queue.exchange());
+        String backlog = " has " + Problem.counted(queue.messages(), "message") + " and no consumer";
+        String ofRing = "This queue of the ring '" + queue.exchange() + "'" + backlog;
+        String expiry = queue.isExpiryDeferred() ? " It does not expire until it is empty." : "";
+        return switch (queue.state()) {
+            case ABANDONED ->
+                problem.is(
+                                ProblemKind.ABANDONED,
+                                queue.millis(),
+                                ofRing + ", while other queues have consumers." + expiry)
+                        .next(
+                                "Start its consumer. If that is gone for good, retire the queue: its messages move"
+                                        + " to the ring's other queues, in order.",
+                                UnservedQueues.retirement(queue));
+            case RETIRED ->
+                problem.is(
+                                ProblemKind.STRANDED,
+                                queue.millis(),
+                                "The queue was retired from the ring '" + queue.exchange() + "', but" + backlog + "."
+                                        + expiry)
+                        .next("Move its messages to the ring's queues.", UnservedQueues.retirement(queue));
+            case UNBOUND ->
+                problem.is(
+                                ProblemKind.UNBOUND,
+                                queue.millis(),
+                                "The queue was unbound from the ordered ring '" + queue.exchange() + "', but" + backlog
+                                        + ". The queues that took its keys wait for these messages." + expiry)
+                        .next(
+                                "Start its consumer, or move its messages to the ring's queues.",
+                                UnservedQueues.retirement(queue));
+            case NEW_LEADER ->
+                problem.is(
+                                ProblemKind.NO_CONSUMERS,
+                                queue.millis(),
+                                "The queue" + backlog + ". It has just restarted or changed its leader." + expiry)
+                        .next(
+                                "Start its consumer, unless that is about to reconnect.",
+                                new NextCommand("ring show", queue.vhost(), queue.exchange()));
+            case RING_UNKNOWN ->
+                problem.is(
+                                ProblemKind.NO_CONSUMERS,
+                                true,
+                                queue.millis(),
+                                ofRing
+                                        + ". Whether the ring's other queues have consumers is unknown, because a node has not reported."
+                                        + expiry)
+                        .next("Start its consumer.", new NextCommand("ring show", queue.vhost(), queue.exchange()));
+            case RING_UNSERVED ->
+                problem.is(ProblemKind.NO_CONSUMERS, true, queue.millis(), ofRing + "." + expiry)
+                        .next(
+                                "Start the ring's consumers.",
+                                new NextCommand("ring show", queue.vhost(), queue.exchange()));
+        };
+    }
+}

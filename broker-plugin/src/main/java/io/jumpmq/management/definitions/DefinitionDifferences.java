@@ -1,0 +1,239 @@
+package io.jumpmq.management.definitions;
+
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueChanges;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.management.api.common.Documents;
+import io.jumpmq.management.api.common.Needs;
+import io.jumpmq.management.api.common.NextCommand;
+import io.jumpmq.management.api.rings.RingDocuments;
+import io.jumpmq.management.api.status.Problem;
+import io.jumpmq.management.api.status.ProblemKind;
+import io.jumpmq.management.node.KeptObjects;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingState;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the elements of a definitions file with existing objects. It words each difference as a problem for {@code
+ * load_definitions}, or as a warning for an import.
+ */
+final class DefinitionDifferences {
+    private static final int MAX_LISTED = 10;
+    private static final String OR_EDIT = " To keep it as it is, edit the file and restart the node.";
+
+    private DefinitionDifferences() {}
+
+    static KeptObjects.Comparison of(Command.DeclareQueue wanted) {
+        return vhost -> Optional.ofNullable(vhost.queue(wanted.name())).flatMap(queue -> compare(wanted, queue));
+    }
+
+    static KeptObjects.Comparison of(Command.DeclareExchange wanted) {
+        return vhost ->
+                Optional.ofNullable(vhost.exchange(wanted.name())).flatMap(exchange -> compare(wanted, exchange));
+    }
+
+    /** Finds what would keep a ring from being restored: another hash, or a destination that the file lacks. */
+    static KeptObjects.Comparison of(String exchange, RingDocuments.Contents wanted) {
+        return vhost -> Optional.ofNullable(vhost.exchange(exchange)).flatMap(ring -> compare(wanted, ring));
+    }
+
+    /** Says which arguments of an accepted declaration have not reached the queue, because it already existed. */
+    static Optional<String> warning(Command.DeclareQueue wanted, VirtualHost vhost) {
+        return Optional.ofNullable(vhost.queue(wanted.name())).flatMap(queue -> {
+            List<ArgumentDifference> arguments = ArgumentDifference.between(wanted.arguments(), queue.arguments());
+            return kept(arguments)
+                    .map(text -> changesInPlace(queue, wanted, arguments)
+                            ? text + ". To apply the file's, run \"" + change(queue, arguments) + "\""
+                            : text + ". That cannot be changed in place");
+        });
+    }
+
+    /** The same for an exchange. */
+    static Optional<String> warning(Command.DeclareExchange wanted, VirtualHost vhost) {
+        return Optional.ofNullable(vhost.exchange(wanted.name()))
+                .flatMap(exchange -> kept(ArgumentDifference.between(wanted.arguments(), exchange.arguments())))
+                .map(text -> text + ". An exchange cannot be changed in place");
+    }
+
+    private static Optional<String> kept(List<ArgumentDifference> arguments) {
+        return arguments.isEmpty()
+                ? Optional.empty()
+                : Optional.of("it exists, and keeps its arguments: "
+                        + listed(arguments.stream()
+                                .map(ArgumentDifference::describe)
+                                .toList()));
+    }
+
+    /** The command that takes queues off a ring. */
+    static String removal(String vhost, String exchange, List<String> queues) {
+        return removing(vhost, exchange, queues).toString();
+    }
+
+    private static NextCommand removing(String vhost, String exchange, List<String> queues) {
+        Stream<String> weights = queues.stream().map(queue -> queue + "=0");
+        return new NextCommand(
+                queues.isEmpty() ? "ring show" : "ring set",
+                vhost,
+                Stream.concat(Stream.of(exchange), weights).toArray(String[]::new));
+    }
+
+    private static Optional<Map<String, @Nullable Object>> compare(Command.DeclareQueue wanted, QueueRecord queue) {
+        List<String> differences = new ArrayList<>();
+        add(differences, "durable", wanted.durable(), queue.durable());
+        add(differences, "auto_delete", wanted.autoDelete(), queue.autoDelete());
+        add(differences, "exclusive", wanted.exclusive(), queue.isExclusive());
+        List<ArgumentDifference> arguments = ArgumentDifference.between(wanted.arguments(), queue.arguments());
+        boolean inPlace = differences.isEmpty() && changesInPlace(queue, wanted, arguments);
+        boolean isOutdated = differences.isEmpty()
+                && queue.earlierArguments().stream()
+                        .anyMatch(earlier -> ArgumentDifference.between(wanted.arguments(), earlier)
+                                .isEmpty());
+        arguments.forEach(one -> differences.add(one.describe()));
+        if (isOutdated) {
+            return problem("queue", queue.vhost(), queue.name(), differences)
+                    .map(problem -> problem.next(
+                            "The file has the arguments from before the queue was changed. Give the file the present ones, and restart the node.",
+                            new NextCommand("ctl list_queues", queue.vhost(), "name", "arguments")));
+        }
+        return problem("queue", queue.vhost(), queue.name(), differences)
+                .map(problem -> inPlace
+                        ? problem.next(
+                                "Change the queue in place." + OR_EDIT,
+                                change(queue, arguments).needing(Needs.CONFIGURE_QUEUE))
+                        : problem.next(
+                                "That cannot be changed in place: stop its publishers, let it drain, delete it, and restart the node."
+                                        + OR_EDIT,
+                                new NextCommand("ctl delete_queue", queue.vhost(), queue.name())
+                                        .with("--if-empty")
+                                        .needing(Needs.CONFIGURE_QUEUE)));
+    }
+
+    /** Whether {@code jumpmq queues change} can apply the differences, once all nodes support it. */
+    private static boolean changesInPlace(
+            QueueRecord queue, Command.DeclareQueue wanted, List<ArgumentDifference> differences) {
+        Map<String, @Nullable Object> values = new TreeMap<>();
+        List<String> removed = new ArrayList<>();
+        for (ArgumentDifference one : differences) {
+            if (!one.isPlain()) {
+                return false;
+            } else if (one.wanted() == null) {
+                removed.add(one.name());
+            } else {
+                values.put(one.name(), wanted.arguments().get(one.name()));
+            }
+        }
+        try {
+            QueueChanges.of(
+                    queue,
+                    new Command.ChangeQueue(queue.vhost(), queue.name(), FieldTable.of(values), removed, List.of()),
+                    new ClusterRecord());
+            return true;
+        } catch (AmqpException e) {
+            return false;
+        }
+    }
+
+    private static NextCommand change(QueueRecord queue, List<ArgumentDifference> arguments) {
+        Stream<String> values =
+                arguments.stream().filter(one -> one.wanted() != null).map(one -> one.name() + "=" + one.wanted());
+        NextCommand command = new NextCommand(
+                "queues change",
+                queue.vhost(),
+                Stream.concat(Stream.of(queue.name()), values).toArray(String[]::new));
+        arguments.stream().filter(one -> one.wanted() == null).forEach(one -> command.with("--remove", one.name()));
+        return command;
+    }
+
+    private static Optional<Map<String, @Nullable Object>> compare(
+            Command.DeclareExchange wanted, ExchangeRecord exchange) {
+        List<String> differences = new ArrayList<>();
+        add(differences, "type", wanted.type(), exchange.type());
+        add(differences, "durable", wanted.durable(), exchange.durable());
+        add(differences, "auto_delete", wanted.autoDelete(), exchange.autoDelete());
+        add(differences, "internal", wanted.internal(), exchange.internal());
+        ArgumentDifference.between(wanted.arguments(), exchange.arguments())
+                .forEach(one -> differences.add(one.describe()));
+        return replacement(exchange, differences);
+    }
+
+    private static Optional<Map<String, @Nullable Object>> replacement(
+            ExchangeRecord exchange, List<String> differences) {
+        return problem("exchange", exchange.vhost(), exchange.name(), differences)
+                .map(problem -> problem.next(
+                        "An exchange cannot be changed in place: note its bindings, stop its publishers, delete it on its page, and restart the node."
+                                + OR_EDIT,
+                        new NextCommand("ctl list_bindings", exchange.vhost())));
+    }
+
+    private static Optional<Map<String, @Nullable Object>> compare(
+            RingDocuments.Contents wanted, ExchangeRecord exchange) {
+        if (!(exchange.router() instanceof ConsistentHashRouter router)) {
+            return replacement(exchange, List.of("it has no ring, and has one in the file"));
+        }
+        RingState<RingMember> ring = router.state();
+        List<String> differences = new ArrayList<>();
+        add(differences, "its ring's algorithm", wanted.array().algorithm(), ring.algorithm());
+        add(differences, "its ring's seed", wanted.seed(), ring.seed());
+        if (!differences.isEmpty()) {
+            return replacement(exchange, differences);
+        }
+        List<Destination> others = othersOn(ring, wanted.array());
+        others.forEach(other -> differences.add(
+                Documents.kind(other) + " '" + other.name() + "' is on its ring, and not in the file's"));
+        List<String> queues = others.stream()
+                .filter(Destination::isQueue)
+                .map(Destination::name)
+                .toList();
+        return problem("exchange", exchange.vhost(), exchange.name(), differences)
+                .map(problem -> problem.with("exchange", exchange.name())
+                        .next(
+                                "To keep the ring as it is, export the definitions into the file again, and restart the node."
+                                        + " Otherwise take those destinations off the ring, which moves keys.",
+                                removing(exchange.vhost(), exchange.name(), queues)));
+    }
+
+    /** The destinations of a ring that another ring lacks. */
+    private static List<Destination> othersOn(RingState<RingMember> ring, Command.RingArray other) {
+        Set<List<Object>> wanted = new HashSet<>();
+        other.runs().forEach(run -> wanted.add(List.of(run.kind(), run.destination())));
+        return ring.weights().keySet().stream()
+                .map(RingMember::destination)
+                .filter(destination -> !wanted.contains(List.of(DestinationKind.of(destination), destination.name())))
+                .toList();
+    }
+
+    private static void add(List<String> differences, String property, Object wanted, Object current) {
+        if (!wanted.equals(current)) {
+            differences.add(ArgumentDifference.describe(property, wanted, current));
+        }
+    }
+
+    private static String listed(List<String> differences) {
+        return String.join("; ", differences.subList(0, Math.min(MAX_LISTED, differences.size())))
+                + (differences.size() > MAX_LISTED ? "; and " + (differences.size() - MAX_LISTED) + " more" : "");
+    }
+
+    private static Optional<Problem> problem(String type, String vhost, String name, List<String> differences) {
+        String cause = "It differs from load_definitions, and was kept: " + listed(differences) + ".";
+        return differences.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Problem(type, vhost, name).is(ProblemKind.DEFINITION_DIFFERS, null, cause));
+    }
+}
