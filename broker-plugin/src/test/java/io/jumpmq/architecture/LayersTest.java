@@ -8,10 +8,14 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.domain.JavaPackage;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -155,6 +159,33 @@ class LayersTest {
     @Test
     void thereAreNoCyclesAmongPackages() {
         slices().matching("io.jumpmq.(**)").should().beFreeOfCycles().check(CLASSES);
+    }
+
+    /** Each row has a package and all its subpackages, in the order that its {@code package-info.java} gives. */
+    @ParameterizedTest
+    @CsvSource({
+        "io.jumpmq.management, metrics definitions api stats node http",
+        "io.jumpmq.management.api, problems contents cluster nodes exchanges rings queues status connections"
+                + " parameters access common",
+        "io.jumpmq.broker.queue.elastic, diagnosis balancing members paging lines turns keys"
+    })
+    void eachSubpackageUsesOnlyThoseAfterIt(String parent, String subpackages) {
+        List<String> order = List.of(subpackages.split(" ", -1));
+        assertThat(CLASSES.getPackage(parent).getSubpackages())
+                .extracting(JavaPackage::getRelativeName)
+                .containsExactlyInAnyOrderElementsOf(order);
+        List<String> above = new ArrayList<>(List.of(parent));
+        for (String name : order) {
+            String subpackage = parent + "." + name + "..";
+            noClasses()
+                    .that()
+                    .resideInAPackage(subpackage)
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(above.toArray(String[]::new))
+                    .check(CLASSES);
+            above.add(subpackage);
+        }
     }
 
     @Test
