@@ -5,8 +5,12 @@
  * <pre>
  * queue -> ReplicatingLog -> the leader's store
  *                         -> FollowerSession -> LeaderLane ==> FollowerLane -> the follower's store
- *          Safety <- flushes of both stores
+ *          Safety &lt;- flushes of both stores
  * </pre>
+ *
+ * <p>{@link Safety} releases a confirm once all replicas in sync have flushed the message. {@link CatchUp} makes a
+ * follower equal to its leader. A {@link Leadership} is one period in which this node leads a queue. To move a queue,
+ * the cluster adds a replica, transfers the lead and drops the old replica.
  *
  * <p>The comments cite the rules of {@code docs/decisions/0012-replication.md} by their numbers.
  */

@@ -1,4 +1,8 @@
-/** The deduplication window: the ids that a queue has accepted, in memory and in its log. */
+/**
+ * The deduplication window: the ids that a queue has accepted, in memory and in its log.
+ *
+ * <p>{@link Deduplication} discards a message whose id is in the window, unless the message has an {@link Exemption}.
+ */
 @NullMarked
 package io.jumpmq.broker.queue.dedup;
 

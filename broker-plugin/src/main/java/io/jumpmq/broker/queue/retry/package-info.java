@@ -1,4 +1,14 @@
-/** Delayed retries and pauses of a queue's keys. The queue's loop owns all state. */
+/**
+ * Delayed retries and pauses of a queue's keys. The queue's loop owns all state.
+ *
+ * <ul>
+ *   <li>{@link Retries} decides when a requeued message returns. Its {@link KeyTable} parks the failing and paused
+ *       keys, and {@link Attempts} decides whether a requeue counts as a failure.
+ *   <li>{@link Suspects} finds the message or the tenant that crashes consumers.
+ *   <li>The queue and each of its tenants have an {@link Outage}. Its {@link OutageEvidence} decides whether a failure
+ *       counts, and its {@link FailureBudget} how fast messages leave.
+ * </ul>
+ */
 @NullMarked
 package io.jumpmq.broker.queue.retry;
 
