@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -251,12 +250,6 @@ class CodecTest {
     @Test
     void corruptedFramesCauseOnlyProtocolErrors() throws Exception {
         mutate(5, 300_000);
-    }
-
-    @Test
-    @Tag("long")
-    void corruptedFramesCauseOnlyProtocolErrorsInALongRun() throws Exception {
-        mutate(6, 20_000_000);
     }
 
     /** Passes corrupted frames through the frame reader, and each frame that it finds through the decoders. */

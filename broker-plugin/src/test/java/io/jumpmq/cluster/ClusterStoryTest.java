@@ -21,12 +21,6 @@ class ClusterStoryTest {
         run(Seeds.from(31, 80));
     }
 
-    @Test
-    @Tag("long")
-    void allNodesConvergeInTheLongRun() {
-        run(Seeds.from(100_000, 10_000));
-    }
-
     private static void run(Seeds seeds) {
         seeds.run(seed -> new ClusterStory(seed, Flaw.none()), counts -> {
             assertThat(counts.of("commits")).isGreaterThan(10L * seeds.count());

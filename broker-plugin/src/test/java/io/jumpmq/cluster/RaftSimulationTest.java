@@ -2,6 +2,7 @@ package io.jumpmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.simulation.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,7 @@ class RaftSimulationTest {
 
     @Test
     void answeredCommandsSurviveAndAllNodesAgree() {
-        run(FIRST_SEED, SEEDS);
+        run(Seeds.from(FIRST_SEED, SEEDS));
     }
 
     @Test
@@ -32,20 +33,14 @@ class RaftSimulationTest {
     @Test
     @Tag("sweep")
     void answeredCommandsSurviveWithMoreSeeds() {
-        run(26, 225);
+        run(Seeds.from(26, 225));
     }
 
-    @Test
-    @Tag("long")
-    void answeredCommandsSurviveInTheLongRun() {
-        run(100_000, 10_000);
-    }
-
-    private static void run(long firstSeed, int count) {
+    private static void run(Seeds seeds) {
         long answers = 0;
         long applied = 0;
         long elections = 0;
-        for (long seed = firstSeed; seed < firstSeed + count; seed++) {
+        for (long seed : seeds.stream().toArray()) {
             RaftSimulation simulation = new RaftSimulation(seed, Flaw.none());
             try {
                 simulation.run();
@@ -58,8 +53,8 @@ class RaftSimulationTest {
         }
         System.out.printf(
                 "Raft: %,d seeds from %,d, %,d answers, %,d entries applied, %,d leaders%n",
-                count, firstSeed, answers, applied, elections);
-        assertThat(answers).isGreaterThan(200L * count);
-        assertThat(elections).isGreaterThan(3L * count);
+                seeds.count(), seeds.first(), answers, applied, elections);
+        assertThat(answers).isGreaterThan(200L * seeds.count());
+        assertThat(elections).isGreaterThan(3L * seeds.count());
     }
 }

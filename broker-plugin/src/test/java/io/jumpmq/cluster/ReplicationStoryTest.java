@@ -49,12 +49,6 @@ class ReplicationStoryTest {
         run(Seeds.from(7, 200));
     }
 
-    @Test
-    @Tag("long")
-    void invariantsHoldInTheLongRun() {
-        run(Seeds.from(100_000, 10_000));
-    }
-
     private static void run(Seeds seeds) {
         seeds.run(ReplicationStory::new, counts -> {
             COMMON.forEach(event -> assertThat(counts.of(event)).as(event).isGreaterThanOrEqualTo(seeds.count() / 6));

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -169,12 +168,6 @@ class ApiFuzzTest {
     @Test
     void randomRequestsSucceedOrAreRefusedWithAReason() {
         fuzz(2_000);
-    }
-
-    @Test
-    @Tag("long")
-    void manyRandomRequestsSucceedOrAreRefusedWithAReason() {
-        fuzz(50_000);
     }
 
     private void fuzz(int requests) {

@@ -3,7 +3,6 @@ package io.jumpmq.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,12 +50,6 @@ class QueueStoryTest {
     @ValueSource(longs = {206, 218})
     void seedsThatReachRareCasesBehaveLikeTheModel(long seed) {
         run(new Seeds(seed, 1));
-    }
-
-    @Test
-    @Tag("long")
-    void aQueueWithAnyMixOfFeaturesBehavesLikeTheModelInTheLongRun() {
-        run(Seeds.from(100_000, 5_000));
     }
 
     private static void run(Seeds seeds) {

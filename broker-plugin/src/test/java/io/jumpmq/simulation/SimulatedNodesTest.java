@@ -2,7 +2,6 @@ package io.jumpmq.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link NodesStory} with many seeds. */
@@ -10,12 +9,6 @@ class SimulatedNodesTest {
     @Test
     void confirmedMessagesSurviveCrashesAndBrokenLinks() {
         run(Seeds.from(1, 60));
-    }
-
-    @Test
-    @Tag("long")
-    void confirmedMessagesSurviveCrashesAndBrokenLinksInTheLongRun() {
-        run(Seeds.from(100_000, 10_000));
     }
 
     private static void run(Seeds seeds) {

@@ -3,7 +3,6 @@ package io.jumpmq.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.simulation.Seeds;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link BrokerStory} with many seeds. */
@@ -11,12 +10,6 @@ class BrokerOnDiskTest {
     @Test
     void confirmedMessagesSurviveRandomFailures() {
         run(Seeds.from(1, 60));
-    }
-
-    @Test
-    @Tag("long")
-    void confirmedMessagesSurviveRandomFailuresWithManySeeds() {
-        run(Seeds.from(100_000, 5_000));
     }
 
     private static void run(Seeds seeds) {

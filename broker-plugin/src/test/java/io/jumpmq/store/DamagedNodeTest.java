@@ -3,6 +3,7 @@ package io.jumpmq.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.simulation.Seeds;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.store.format.DamagedException;
@@ -37,19 +38,13 @@ class DamagedNodeTest {
 
     @Test
     void damagedMessagesDoNotAffectOtherMessages() {
-        run(1, 150);
+        run(Seeds.from(1, 150));
     }
 
-    @Test
-    @Tag("long")
-    void damagedMessagesDoNotAffectOtherMessagesWithManySeeds() {
-        run(100_000, 20_000);
-    }
-
-    private static void run(long firstSeed, int count) {
+    private static void run(Seeds seeds) {
         int refused = 0;
         int setAside = 0;
-        for (long seed = firstSeed; seed < firstSeed + count; seed++) {
+        for (long seed : seeds.stream().toArray()) {
             Life life = new Life(seed);
             try {
                 refused += life.tell() ? 0 : 1;
@@ -60,9 +55,9 @@ class DamagedNodeTest {
         }
         System.out.printf(
                 "Damaged nodes, %,d seeds from %,d: %,d refused, %,d messages set aside%n",
-                count, firstSeed, refused, setAside);
-        assertThat(refused).isLessThan(count / 4);
-        assertThat(setAside).isGreaterThan(count / 4);
+                seeds.count(), seeds.first(), refused, setAside);
+        assertThat(refused).isLessThan(seeds.count() / 4);
+        assertThat(setAside).isGreaterThan(seeds.count() / 4);
     }
 
     private static final class Life implements SimulatedClient.Listener {

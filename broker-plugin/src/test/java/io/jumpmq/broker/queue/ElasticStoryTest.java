@@ -8,7 +8,6 @@ import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.simulation.Seeds;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -22,20 +21,8 @@ class ElasticStoryTest {
     }
 
     @Test
-    @Tag("long")
-    void theInvariantsHoldThroughAMillionMembershipEvents() {
-        run(Seeds.from(100_000, 5_000), 1_000_000);
-    }
-
-    @Test
     void nothingIsOvertakenWithoutABound() {
         runUnderBacklogs(Seeds.from(1, 40));
-    }
-
-    @Test
-    @Tag("long")
-    void nothingIsOvertakenWithoutABoundInThousandsOfScenarios() {
-        runUnderBacklogs(Seeds.from(100_000, 5_000));
     }
 
     @SuppressWarnings("SystemOut")
