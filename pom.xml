@@ -36,8 +36,11 @@
 
     <!-- JUnit tag expressions. The profiles at the end of this file choose other tests. -->
     <included.tests />
-    <excluded.tests>slow | sweep | long</excluded.tests>
+    <excluded.tests>slow | sweep | long | timed</excluded.tests>
     <slow.skip>true</slow.skip>
+    <failsafe.forks>3</failsafe.forks>
+    <!-- The build warns of each test that takes longer. The profiles for slow tests have no such limit. -->
+    <test.warning.seconds>30</test.warning.seconds>
     <!-- These two only end a hang. The second also ends a loop that ignores interrupts. -->
     <test.timeout>15m</test.timeout>
     <fork.timeout.seconds>3600</fork.timeout.seconds>
@@ -534,7 +537,7 @@
           <version>${failsafe-plugin.version}</version>
           <configuration>
             <!-- Most of them wait for processes that were killed or cut off. In this order no long one comes last. -->
-            <forkCount>3</forkCount>
+            <forkCount>${failsafe.forks}</forkCount>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <groups>${included.tests}</groups>
@@ -744,8 +747,18 @@
       <id>slow</id>
       <properties>
         <included.tests>slow</included.tests>
-        <excluded.tests>sweep | long</excluded.tests>
+        <excluded.tests>sweep | long | timed</excluded.tests>
         <slow.skip>false</slow.skip>
+        <test.warning.seconds>none</test.warning.seconds>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Ptimed: the tests tagged "timed", which bound real time. They run one after the other. -->
+      <id>timed</id>
+      <properties>
+        <included.tests>timed</included.tests>
+        <excluded.tests>sweep | long</excluded.tests>
+        <test.warning.seconds>none</test.warning.seconds>
       </properties>
     </profile>
     <profile>
@@ -753,18 +766,20 @@
       <id>sweeps</id>
       <properties>
         <included.tests>sweep</included.tests>
-        <excluded.tests>long</excluded.tests>
+        <excluded.tests>long | timed</excluded.tests>
+        <test.warning.seconds>none</test.warning.seconds>
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Plong: the nightly run. Every test, including those tagged "slow", "sweep" and "long". -->
+      <!-- mvn verify -Plong: every test, including those tagged "slow", "sweep" and "long". -->
       <id>long</id>
       <properties>
         <excluded.tests />
         <slow.skip>false</slow.skip>
         <short.tests.tier>4</short.tests.tier>
-        <test.timeout>12h</test.timeout>
+        <test.timeout>1h</test.timeout>
         <fork.timeout.seconds>0</fork.timeout.seconds>
+        <test.warning.seconds>none</test.warning.seconds>
       </properties>
     </profile>
   </profiles>

@@ -18,6 +18,9 @@
     <!-- Most tests wait for sockets and processes, and run much code a few times: the second compiler would take half of the CPU. -->
     <forkCount>4</forkCount>
     <test.compiler>-XX:TieredStopAtLevel=${short.tests.tier}</test.compiler>
+    <!-- Whether the conformance and HTTP tests run again on three nodes, and a tag expression that selects among them. -->
+    <cluster.skip>${slow.skip}</cluster.skip>
+    <cluster.tests />
   </properties>
 
   <!-- What only the command line needs is optional: an application that embeds the broker is spared it. -->
@@ -322,28 +325,8 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>slowest-tests</id>
-            <phase>post-integration-test</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>${java.home}/bin/java</executable>
-              <arguments>
-                <argument>src/build/java/SlowestTests.java</argument>
-                <argument>${maven.build.timestamp}</argument>
-                <argument>${project.build.directory}</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- Programs that were built against a release still link and compile. The jars hold each release's public API. -->
+        <!-- Programs that were built against a release still link and compile. The newest release's API includes those of
+             the earlier ones, because each release has passed this check. -->
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
         <version>${japicmp-plugin.version}</version>
@@ -368,7 +351,7 @@
         </configuration>
         <executions>
           <execution>
-            <id>api-0.6.0</id>
+            <id>released-api</id>
             <phase>verify</phase>
             <goals>
               <goal>cmp</goal>
@@ -379,119 +362,6 @@
                   <path>${project.basedir}/src/test/resources/releases/0.6.0-api.jar</path>
                 </file>
               </oldVersion>
-            </configuration>
-          </execution>
-          <execution>
-            <id>api-0.5.0</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${project.basedir}/src/test/resources/releases/0.5.0-api.jar</path>
-                </file>
-              </oldVersion>
-            </configuration>
-          </execution>
-          <execution>
-            <id>api-0.4.0</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${project.basedir}/src/test/resources/releases/0.4.0-api.jar</path>
-                </file>
-              </oldVersion>
-            </configuration>
-          </execution>
-          <execution>
-            <id>api-0.3.0</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${project.basedir}/src/test/resources/releases/0.3.0-api.jar</path>
-                </file>
-              </oldVersion>
-            </configuration>
-          </execution>
-          <execution>
-            <id>api-0.2.0</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${project.basedir}/src/test/resources/releases/0.2.0-api.jar</path>
-                </file>
-              </oldVersion>
-            </configuration>
-          </execution>
-          <execution>
-            <id>api-d75d6c42</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${project.basedir}/src/test/resources/releases/d75d6c42-api.jar</path>
-                </file>
-              </oldVersion>
-            </configuration>
-          </execution>
-          <execution>
-            <id>api-0e52d9b</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${project.basedir}/src/test/resources/releases/0e52d9b-api.jar</path>
-                </file>
-              </oldVersion>
-            </configuration>
-          </execution>
-          <execution>
-            <id>api-755b374</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${project.basedir}/src/test/resources/releases/755b374-api.jar</path>
-                </file>
-              </oldVersion>
-              <!-- The breaks that CHANGELOG.md announces: Message and RingChange are no longer records, and routers only read messages. -->
-              <parameter>
-                <excludes>
-                  <exclude>io.jumpmq.amqp.BasicProperties</exclude>
-                  <exclude>io.jumpmq.broker.message.Message#Message(java.lang.String,byte[],byte[],byte[])</exclude>
-                </excludes>
-                <overrideCompatibilityChangeParameters>
-                  <overrideCompatibilityChangeParameter>
-                    <compatibilityChange>SUPERCLASS_REMOVED</compatibilityChange>
-                    <binaryCompatible>true</binaryCompatible>
-                    <sourceCompatible>true</sourceCompatible>
-                    <semanticVersionLevel>PATCH</semanticVersionLevel>
-                  </overrideCompatibilityChangeParameter>
-                </overrideCompatibilityChangeParameters>
-              </parameter>
             </configuration>
           </execution>
         </executions>
@@ -841,7 +711,8 @@
       </build>
     </profile>
     <profile>
-      <!-- The cores, the sessions and the settings, without their longest randomized tests; the layers, the stories and the release guards. -->
+      <!-- The cores, the sessions and the settings, without their longest randomized tests; the unit tests of the store,
+           replication, the watchdog and management; the layers, the stories and the release guards. -->
       <id>quick</id>
       <build>
         <plugins>
@@ -855,12 +726,11 @@
             </executions>
           </plugin>
           <plugin>
-            <!-- The newest release's API includes those of the others. -->
             <groupId>com.github.siom79.japicmp</groupId>
             <artifactId>japicmp-maven-plugin</artifactId>
             <executions>
               <execution>
-                <id>api-0.6.0</id>
+                <id>released-api</id>
                 <phase>${quick.api.phase}</phase>
               </execution>
             </executions>
@@ -873,13 +743,18 @@
               </systemPropertyVariables>
               <includes>
                 <include>io/jumpmq/architecture/*Test.java</include>
+                <include>io/jumpmq/app/cluster/*Test.java</include>
+                <include>io/jumpmq/app/watchdog/*Test.java</include>
                 <include>io/jumpmq/broker/**/*Test.java</include>
+                <include>io/jumpmq/cluster/replication/*Test.java</include>
                 <include>io/jumpmq/config/**/*Test.java</include>
+                <include>io/jumpmq/management/*/**/*Test.java</include>
                 <include>io/jumpmq/metrics/**/*Test.java</include>
                 <include>io/jumpmq/plugin/**/*Test.java</include>
                 <include>io/jumpmq/release/*Test.java</include>
                 <include>io/jumpmq/security/**/*Test.java</include>
                 <include>io/jumpmq/session/**/*Test.java</include>
+                <include>io/jumpmq/store/*/*Test.java</include>
                 <include>io/jumpmq/value/**/*Test.java</include>
                 <include>**/*StoryTest.java</include>
                 <include>**/BrokerOnDiskTest.java</include>
@@ -934,6 +809,15 @@
       </build>
     </profile>
     <profile>
+      <id>timed</id>
+      <properties>
+        <forkCount>1</forkCount>
+        <failsafe.forks>1</failsafe.forks>
+        <cluster.skip>false</cluster.skip>
+        <cluster.tests>timed</cluster.tests>
+      </properties>
+    </profile>
+    <profile>
       <!-- Tests that run a second time in another setting. -->
       <id>repeated-tests</id>
       <activation>
@@ -973,8 +857,8 @@
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
-                  <skipITs>${slow.skip}</skipITs>
-                  <groups combine.self="override" />
+                  <skipITs>${cluster.skip}</skipITs>
+                  <groups combine.self="override">${cluster.tests}</groups>
                   <reportNameSuffix>three-nodes</reportNameSuffix>
                   <includes>
                     <include>io/jumpmq/conformance/*Test.java</include>

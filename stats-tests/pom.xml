@@ -12,6 +12,11 @@
   <name>JumpMQ statistics</name>
   <description>Simulations of the broker's cores, benchmarks and race tests</description>
 
+  <properties>
+    <!-- Whether a build fails if no test has run. -->
+    <tests.required>false</tests.required>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.jumpmq</groupId>
@@ -45,6 +50,34 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <!-- This module is built last, so it reports on the tests of all modules. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>slowest-tests</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>-Dtests.required=${tests.required}</argument>
+                <argument>-Dwarning.seconds=${test.warning.seconds}</argument>
+                <argument>../broker-plugin/src/build/java/SlowestTests.java</argument>
+                <argument>${maven.build.timestamp}</argument>
+                <argument>../exchange-core/target</argument>
+                <argument>../broker-plugin/target</argument>
+                <argument>chi-squared/target</argument>
+                <argument>target</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -52,6 +85,9 @@
     <profile>
       <!-- It runs a simulation only if -Dtest names it. This module comes last, so it checks that a test has run. -->
       <id>quick</id>
+      <properties>
+        <tests.required>true</tests.required>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -69,21 +105,6 @@
               <execution>
                 <id>slowest-tests</id>
                 <phase>test</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>${java.home}/bin/java</executable>
-                  <arguments>
-                    <argument>-XX:TieredStopAtLevel=1</argument>
-                    <argument>-Dtests.required=true</argument>
-                    <argument>../broker-plugin/src/build/java/SlowestTests.java</argument>
-                    <argument>${maven.build.timestamp}</argument>
-                    <argument>../exchange-core/target</argument>
-                    <argument>../broker-plugin/target</argument>
-                    <argument>target</argument>
-                  </arguments>
-                </configuration>
               </execution>
             </executions>
           </plugin>

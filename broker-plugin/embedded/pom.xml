@@ -166,6 +166,8 @@
           <skipInvocation>${slow.skip}</skipInvocation>
           <cloneProjectsTo>${project.build.directory}/it</cloneProjectsTo>
           <mavenOpts>@../../../../../.mvn/jvm.config</mavenOpts>
+          <!-- Otherwise maven.test.failure.ignore would turn a failure into a warning. -->
+          <ignoreFailures>false</ignoreFailures>
           <streamLogsOnFailures>true</streamLogsOnFailures>
           <timeoutInSeconds>900</timeoutInSeconds>
         </configuration>

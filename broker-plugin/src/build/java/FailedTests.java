@@ -1,6 +1,5 @@
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -10,7 +9,7 @@ import org.w3c.dom.NodeList;
 
 /**
  * Prints each failed test with its causes and the end of its logs, briefly enough for the tail of CI's output.
- * Arguments: the instant when the run began, and the directories of the modules.
+ * Its argument is a directory with the tests' reports, at any depth. It exits with code 1 if a test has failed.
  */
 public final class FailedTests {
     private static final int SHOWN_IN_FULL = 3;
@@ -21,17 +20,14 @@ public final class FailedTests {
     private FailedTests() {}
 
     public static void main(String[] arguments) throws Exception {
-        Instant began = Instant.parse(arguments[0]);
         List<Element> failures = new ArrayList<>();
-        for (int i = 1; i < arguments.length; i++) {
-            for (Path report : reportsSince(began, Path.of(arguments[i]))) {
-                Element suite = DocumentBuilderFactory.newInstance()
-                        .newDocumentBuilder()
-                        .parse(report.toFile())
-                        .getDocumentElement();
-                failures.addAll(descendants(suite, "failure"));
-                failures.addAll(descendants(suite, "error"));
-            }
+        for (Path report : reportsIn(Path.of(arguments[0]))) {
+            Element suite = DocumentBuilderFactory.newInstance()
+                    .newDocumentBuilder()
+                    .parse(report.toFile())
+                    .getDocumentElement();
+            failures.addAll(descendants(suite, "failure"));
+            failures.addAll(descendants(suite, "error"));
         }
         for (int i = 0; i < failures.size(); i++) {
             Element test = (Element) failures.get(i).getParentNode();
@@ -41,6 +37,7 @@ public final class FailedTests {
                 printThrowables(failures.get(i).getTextContent());
             }
         }
+        System.exit(failures.isEmpty() ? 0 : 1);
     }
 
     /** Prints the message of the failure, of each cause and of each suppressed exception, and where it was thrown. */
@@ -81,13 +78,11 @@ public final class FailedTests {
         return elements;
     }
 
-    private static List<Path> reportsSince(Instant began, Path module) throws Exception {
-        try (Stream<Path> reports = Files.find(
-                module,
-                3,
-                (file, attributes) -> file.getFileName().toString().matches("TEST-.*\\.xml")
-                        && !attributes.lastModifiedTime().toInstant().isBefore(began))) {
-            return reports.sorted().toList();
+    private static List<Path> reportsIn(Path directory) throws Exception {
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.filter(file -> file.getFileName().toString().matches("TEST-.*\\.xml"))
+                    .sorted()
+                    .toList();
         }
     }
 }

@@ -294,6 +294,7 @@ class ClusterIT {
     }
 
     @Test
+    @Tag("timed")
     void aMinorityRefusesChangesAtOnceAndTheClusterRecoversFromAKillOfAllNodes() throws Exception {
         bind(NODES.get(0), NODES.get(1));
         bind(NODES.get(1), NODES.get(2));

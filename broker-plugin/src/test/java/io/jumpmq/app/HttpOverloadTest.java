@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * served throughout, without failures and with hardly any delay. Clients that are too slow are disconnected.
  */
 @Tag("long")
+@Tag("timed")
 class HttpOverloadTest {
     private static final int OF_EACH_KIND = 30;
     private static final int FLOOD = 1_500;

@@ -129,6 +129,7 @@ ProcessLogs.ASSERTIONS,
     }
 
     @Test
+    @Tag("timed")
     void halfSentMessagesOfManyConnectionsDoNotHarmOtherClients() throws Exception {
         during("RESOURCE_ERROR - this connection holds", () -> {
             attack(14, out -> {
@@ -140,6 +141,7 @@ ProcessLogs.ASSERTIONS,
 
     @Test
     @Tag("sweep")
+    @Tag("timed")
     void halfSentMessagesOnManyChannelsDoNotHarmOtherClients() throws Exception {
         during(
                 "CONTENT_TOO_LARGE - partially received and uncommitted messages of this connection",
@@ -156,6 +158,7 @@ ProcessLogs.ASSERTIONS,
 
     @Test
     @Tag("sweep")
+    @Tag("timed")
     void halfSentFramesDoNotHarmOtherClients() throws Exception {
         during("RESOURCE_ERROR - this connection holds", () -> {
             attack(1_000, out -> {
@@ -169,6 +172,7 @@ ProcessLogs.ASSERTIONS,
     }
 
     @Test
+    @Tag("timed")
     void uncommittedTransactionsDoNotHarmOtherClients() throws Exception {
         during("RESOURCE_ERROR - this connection holds", () -> {
             attack(10, out -> {
@@ -182,6 +186,7 @@ ProcessLogs.ASSERTIONS,
     }
 
     @Test
+    @Tag("timed")
     void unreadDeliveriesAndReturnsDoNotHarmOtherClients() throws Exception {
         during("", () -> {
             for (int i = 0; i < 8; i++) {

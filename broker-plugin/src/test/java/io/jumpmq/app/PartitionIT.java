@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes whose links fail, or that are suspended, while clients record a {@link CatalogHistory}. */
 @Tag("sweep")
+@Tag("timed")
 class PartitionIT {
     private static final int PARTITION_SECONDS = 30;
     private static final String SPARE_BINDINGS = "bindings/%2F/e/orders/q/spare";

@@ -85,6 +85,7 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
 
     @Test
     @Tag("slow")
+    @Tag("timed")
     void individualObjectsReportTheirSampleHistories() throws Exception {
         String queue = queue();
         String ages =

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Links through a proxy that injects faults. */
 @Tag("slow")
+@Tag("timed")
 class FaultProxyTest {
     /**
      * The node that is cut off cannot say goodbye. The others continue, and it returns soon after the cut is mended.
