@@ -49,7 +49,49 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Wires a running broker into its cluster: the links, the replicated catalog, and the queues of other nodes. */
+/**
+ * Wires a running broker into its cluster: the links, the replicated catalog, and the queues of other nodes.
+ *
+ * <h2>States</h2>
+ *
+ * <ol>
+ *   <li><b>Listening</b>, after the constructor. The cluster port is bound, but the node names no cluster and knows no
+ *       member, so it accepts no peer. {@link #requireOwnPlace} applies the {@link DirectoryRule} for the first time.
+ *   <li><b>Begun</b>, during {@link #begin}. Links open, and the node resumes its Raft log, founds a cluster or joins
+ *       one. When its catalog has caught up, the node applies the rule again, and then records its start in the
+ *       catalog. It repeats these steps until they succeed.
+ *   <li><b>Caught up</b>, when the start is recorded. {@code begin} normally returns now. A restarted member that
+ *       reaches no quorum returns earlier, and serves clients while the attempts continue.
+ *   <li><b>Excluded</b>, at any time after the links have opened: the cluster has forgotten the node, or its directory
+ *       has proved to be a copy or outdated. {@code begin} then fails, or else {@link #whenExcluded} reports the cause.
+ *   <li><b>Closed</b>, after {@link #close}, which may follow any other state.
+ * </ol>
+ *
+ * <h2>Threads</h2>
+ *
+ * <p>The thread that starts the broker calls the constructor, {@code requireOwnPlace} and {@code begin}. These, {@link
+ * #handOver} and {@code close} may block, so no loop may call them. The {@link ClusterNode} belongs to the catalog
+ * loop: other threads hand their changes to that loop, or use the node's thread-safe methods. The attempts to record
+ * the start are chains of futures that never wait for another thread. The links call {@code clusterId} and {@code
+ * member} on their event loops, and the watchdog calls {@link #fitness}, {@link #isInMinority} and {@link #setStall}
+ * on its own thread. This class has no lock: each field is final or volatile, and futures announce the states.
+ *
+ * <h2>Races</h2>
+ *
+ * <ul>
+ *   <li>A peer can address this node's queues as soon as it is linked. So {@code begun}, which opens the links in both
+ *       directions, completes only when the queues are served.
+ *   <li>Recording this start replaces the start with which the rule compares the directory. So the node first catches
+ *       up, applies the rule, and clears the {@link PendingStart}. Later attempts skip the rule, which would otherwise
+ *       take this very start for another directory's.
+ *   <li>A copy reaches no quorum, because the peers refuse it. So {@code begin} does not give up waiting while peers
+ *       refuse this process as a duplicate. Otherwise the copy would serve clients from its local catalog.
+ *   <li>An exclusion can happen before {@code whenExcluded} is called. Each cause is a future, so a late listener still
+ *       learns of it.
+ *   <li>A stop request must end a wait for other nodes that has no timeout. So {@code givenUp} ends each such wait, and
+ *       {@code begin} then checks whether the start is still wanted.
+ * </ul>
+ */
 public final class ClusterMembership implements Membership {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
@@ -146,22 +188,16 @@ public final class ClusterMembership implements Membership {
      * @throws ExcludedException if the directory is a backup at another address, and no operator has allowed that
      */
     public void requireOwnPlace(ClusterRecord cluster) throws IOException {
-        Member original = cluster.member(self.id());
-        if (original == null || cluster.size() == 1) {
-            return;
-        }
-        boolean hasMoved = isElsewhere(original);
-        boolean isBackup = store.isBackupForItsAddress();
-        if (hasMoved && isBackup) {
-            throw ExcludedException.backupElsewhere(directory.toString(), original, self);
-        }
-        if (hasMoved || isBackup) {
+        DirectoryRule.Verdict verdict = judge(cluster, new DirectoryRule.BeforeLinks(store.isBackupForItsAddress()));
+        if (verdict instanceof DirectoryRule.BackupElsewhere backup) {
+            throw ExcludedException.backupElsewhere(directory.toString(), backup.original(), self);
+        } else if (verdict instanceof DirectoryRule.PossibleCopy) {
             links.expectCopy();
         }
     }
 
-    private boolean isElsewhere(Member recorded) {
-        return !recorded.host().equals(self.host()) || recorded.port() != self.port();
+    private DirectoryRule.Verdict judge(ClusterRecord cluster, DirectoryRule.Stage stage) {
+        return DirectoryRule.decide(new DirectoryRule.Facts(self, cluster.member(self.id()), cluster.size(), stage));
     }
 
     private @Nullable UUID clusterId() {
@@ -389,11 +425,7 @@ public final class ClusterMembership implements Membership {
                 });
     }
 
-    /**
-     * Fails if the node has run at another address since it last ran on this directory, unless an operator has marked this one
-     * as restored. It also fails if it must be retried. A directory that was set back in place has replaced the newer one, and is
-     * trusted.
-     */
+    /** Fails if the {@link DirectoryRule} finds the directory outdated, or if the call must be retried. */
     private CompletableFuture<?> requireNewestDirectory(Broker broker, PendingStart start) {
         if (!start.isSet()) {
             return CompletableFuture.completedFuture(null);
@@ -401,27 +433,24 @@ public final class ClusterMembership implements Membership {
         return CatalogBarrier.catchUp(broker.commands())
                 .thenCompose(unused ->
                         broker.commands().look(catalog -> Optional.ofNullable(catalog.incarnation(self.id()))))
-                .thenAccept(recorded -> {
-                    ClusterRecord cluster = broker.catalog().cluster();
-                    Member member = cluster.member(self.id());
-                    // The only member has its own log, which includes its starts as a standalone node.
-                    if (member != null
-                            && cluster.size() > 1
-                            && recorded.filter(start::isOutdatedBy).isPresent()) {
-                        Instant started =
-                                Instant.ofEpochSecond(recorded.orElseThrow().number());
-                        if (isElsewhere(member)) {
-                            outdated.complete(started);
-                            throw new IllegalStateException("the data directory is outdated");
-                        }
-                        LOG.warn(
-                                "{} is older than this node's start at {}. {}",
-                                directory,
-                                started,
-                                ExcludedException.keepOther());
-                    }
-                    start.admit();
-                });
+                .thenApply(lastStart -> judge(
+                        broker.catalog().cluster(),
+                        new DirectoryRule.AfterCatchUp(start.isRestored(), start.admitted(), lastStart.orElse(null))))
+                .thenAccept(verdict -> admitUnlessOutdated(start, verdict));
+    }
+
+    private void admitUnlessOutdated(PendingStart start, DirectoryRule.Verdict verdict) {
+        if (verdict instanceof DirectoryRule.Outdated refused) {
+            outdated.complete(refused.missedStart());
+            throw new IllegalStateException("the data directory is outdated");
+        } else if (verdict instanceof DirectoryRule.SetBackInPlace setBack) {
+            LOG.warn(
+                    "{} is older than this node's start at {}. {}",
+                    directory,
+                    setBack.missedStart(),
+                    ExcludedException.keepOther());
+        }
+        start.admit();
     }
 
     /** Leaves the cluster cleanly: other nodes take over at once whatever this node leads. */

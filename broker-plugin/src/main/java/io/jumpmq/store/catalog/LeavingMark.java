@@ -26,20 +26,18 @@ public final class LeavingMark extends MarkFile {
      * @param identity the one that the node gets
      */
     public static void set(Disk disk, String advice, NodeId identity) throws IOException {
-        disk.replace(NAME, content(advice + "\n" + identity + "\nThe repair of this directory is not finished."));
+        write(disk, NAME, advice + "\n" + identity + "\nThe repair of this directory is not finished.");
     }
 
     /** The new identity in a mark that is set; a random one if the mark is from 0.5.0 or earlier. */
     public static NodeId identity(Disk disk) throws IOException {
-        return lines(disk, NAME)
-                .filter(line -> line.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"))
+        return value(disk, NAME, "\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")
                 .map(line -> new NodeId(UUID.fromString(line)))
-                .findFirst()
                 .orElseGet(NodeId::random);
     }
 
     /** The advice of a mark that is set. */
     public static String advice(Disk disk) throws IOException {
-        return lines(disk, NAME).findFirst().orElse("");
+        return value(disk, NAME, ".*").orElse("");
     }
 }

@@ -18,6 +18,6 @@ public final class LostDataMark extends MarkFile {
 
     /** Sets the mark durably. */
     public static void set(Disk disk) throws IOException {
-        disk.replace(NAME, content("This directory was repaired."));
+        write(disk, NAME, "This directory was repaired.");
     }
 }

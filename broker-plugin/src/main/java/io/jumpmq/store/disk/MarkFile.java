@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.stream.Stream;
+import java.util.Optional;
 
 /**
  * A durable flag, which is set while a file exists and is not empty. The file's text explains the flag to
@@ -26,8 +26,18 @@ public class MarkFile {
         return US_ASCII.encode(reason + " Do not delete this file.\n");
     }
 
-    protected static Stream<String> lines(Disk disk, String name) throws IOException {
-        return US_ASCII.decode(disk.read(name)).toString().lines();
+    /** Sets the flag durably, with this text in its file. */
+    protected static void write(Disk disk, String name, String text) throws IOException {
+        disk.replace(name, content(text));
+    }
+
+    /** Reads a value from the file of a flag that is set: the first line that matches a regular expression. */
+    protected static Optional<String> value(Disk disk, String name, String pattern) throws IOException {
+        return US_ASCII.decode(disk.read(name))
+                .toString()
+                .lines()
+                .filter(line -> line.matches(pattern))
+                .findFirst();
     }
 
     /** Whether the flag is set. Any thread may call it. */

@@ -14,6 +14,6 @@ public final class NewAddressMark extends MarkFile {
 
     /** Sets the mark durably. It stays as long as the {@link RestoreMark}. */
     public static void set(Disk disk) throws IOException {
-        disk.replace(NAME, content("This backup may replace its node at another address."));
+        write(disk, NAME, "This backup may replace its node at another address.");
     }
 }

@@ -1,12 +1,11 @@
 package io.jumpmq.store.raft;
 
-import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.MarkFile;
 import io.jumpmq.store.disk.NotWrittenException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.OptionalLong;
+import java.util.Optional;
 
 /**
  * Says that the cluster has not admitted this start of the directory yet, and which was the last that it has admitted. If the
@@ -22,14 +21,11 @@ public final class PendingStart {
         }
 
         static void set(Disk disk, long admitted) throws IOException {
-            disk.replace(NAME, content(admitted + "\nThe cluster has admitted no later start of this directory."));
+            write(disk, NAME, admitted + "\nThe cluster has admitted no later start of this directory.");
         }
 
-        static OptionalLong admitted(Disk disk) throws IOException {
-            return lines(disk, NAME)
-                    .filter(line -> line.matches("\\d{1,18}"))
-                    .mapToLong(Long::parseLong)
-                    .findFirst();
+        static Optional<Long> admitted(Disk disk) throws IOException {
+            return value(disk, NAME, "\\d{1,18}").map(Long::valueOf);
         }
     }
 
@@ -62,9 +58,14 @@ public final class PendingStart {
         return isSet;
     }
 
-    /** Whether a start that the cluster has recorded was another directory's. That is expected of a restored backup. */
-    public boolean isOutdatedBy(Incarnation recorded) {
-        return recorded.number() > admitted && !isRestored;
+    /** The number of the directory's last start that the cluster has admitted. */
+    public long admitted() {
+        return admitted;
+    }
+
+    /** Whether the directory had a {@link RestoreMark} when this start began. */
+    public boolean isRestored() {
+        return isRestored;
     }
 
     /** Clears the mark. Call it before the cluster records this start. */

@@ -12,17 +12,19 @@ import java.nio.ByteBuffer;
 public final class RestoreMark extends MarkFile {
     public static final String NAME = "restored";
 
+    private static final String TEXT = "This directory is a backup of a cluster node.";
+
     /** Reads the mark in the Raft log's directory. */
     RestoreMark(Disk disk) throws IOException {
         super(disk, NAME);
     }
 
     public static ByteBuffer content() {
-        return content("This directory is a backup of a cluster node.");
+        return content(TEXT);
     }
 
     /** Sets the mark durably. */
     public static void set(Disk disk) throws IOException {
-        disk.replace(NAME, content());
+        write(disk, NAME, TEXT);
     }
 }
