@@ -12,11 +12,17 @@ import java.util.function.Predicate;
 public final class StartWatchdog {
 
     private final Consumer<String> onHang;
-    private final ScheduledExecutorService timer = DaemonThreads.timer("jumpmq-watchdog");
+    private final ScheduledExecutorService timer;
+    private final long hungMillis = WatchdogLimits.current().hungMillis();
 
     /** @param onHang receives the reason, at most once */
     public StartWatchdog(Consumer<String> onHang) {
+        this(onHang, DaemonThreads.timer(Watchdog.THREAD_NAME));
+    }
+
+    StartWatchdog(Consumer<String> onHang, ScheduledExecutorService timer) {
         this.onHang = onHang;
+        this.timer = timer;
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The task ends with the timer.
@@ -31,7 +37,7 @@ public final class StartWatchdog {
             return;
         }
         threads.check(Watchdog.PERIOD_MILLIS);
-        String hang = Watchdog.describe(threads.stuckFor(StuckThreads.HUNG_MILLIS), StuckThreads.HUNG_MILLIS);
+        String hang = Watchdog.describe(threads.stuckFor(hungMillis), hungMillis);
         if (!hang.isEmpty()) {
             timer.shutdown();
             onHang.accept("the start cannot finish, because the " + hang

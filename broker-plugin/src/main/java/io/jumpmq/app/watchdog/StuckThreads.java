@@ -16,12 +16,6 @@ final class StuckThreads {
     /** After this long, the thread's stack is logged. */
     static final long SLOW_MILLIS = 1_000;
 
-    /** After this long, the node is out of service. */
-    static final long STALLED_MILLIS = 10_000;
-
-    /** After this long, only a restart is likely to help. */
-    static final long HUNG_MILLIS = 60_000;
-
     /** A thread's stack is logged at most once in this time. */
     private static final long QUIET_MILLIS = 60_000;
 

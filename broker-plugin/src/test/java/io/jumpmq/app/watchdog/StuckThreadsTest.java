@@ -11,39 +11,11 @@ import org.junit.jupiter.api.Test;
 
 class StuckThreadsTest {
     private static final long PERIOD_MILLIS = 250;
+    private static final long STALLED_MILLIS = 10_000;
+    private static final long HUNG_MILLIS = 60_000;
 
-    private static final class Watched implements WatchedThread {
-        final String name;
-        boolean isStuck;
-        String serving = "";
-
-        Watched(String name) {
-            this.name = name;
-        }
-
-        @Override
-        public String name() {
-            return name;
-        }
-
-        @Override
-        public Thread thread() {
-            return Thread.currentThread();
-        }
-
-        @Override
-        public boolean hasProgressed() {
-            return !isStuck;
-        }
-
-        @Override
-        public String serving() {
-            return serving;
-        }
-    }
-
-    private final Watched catalog = new Watched("catalog loop");
-    private final Watched loop = new Watched("event loop 0");
+    private final StickingThread catalog = new StickingThread("catalog loop", Thread.currentThread());
+    private final StickingThread loop = new StickingThread("event loop 0", Thread.currentThread());
     private final List<String> logged = new ArrayList<>();
     private final List<Throwable> stacks = new ArrayList<>();
     private final StuckThreads threads = new StuckThreads(List.of(timer(catalog), timer(loop)), (text, stack) -> {
@@ -57,7 +29,7 @@ class StuckThreadsTest {
     private long cpuNanos;
     private boolean isDiskBusy;
 
-    private TurnTimer timer(Watched watched) {
+    private TurnTimer timer(WatchedThread watched) {
         return new TurnTimer(watched, thread -> new ThreadSample(cpuNanos, cpuPercent > 0), thread -> isDiskBusy);
     }
 
@@ -84,6 +56,7 @@ class StuckThreadsTest {
         pass(60_000);
         assertThat(logged).containsExactly("The event loop 0 has finished no turn for 1 s, while it serves queue 'q'");
         assertThat(stacks.get(0)).hasStackTraceContaining("aSlowTurnIsLoggedWithItsStackAtMostOnceAMinute");
+        assertThat(stacks.get(0).getStackTrace()[0].getClassName()).isEqualTo(Thread.class.getName());
 
         pass(250);
         assertThat(logged).hasSize(2);
@@ -98,7 +71,7 @@ class StuckThreadsTest {
         pass(10_000);
 
         assertThat(logged).singleElement().asString().startsWith("The event loop 0");
-        assertThat(threads.stuckFor(StuckThreads.STALLED_MILLIS)).containsExactly(loop, catalog);
+        assertThat(threads.stuckFor(STALLED_MILLIS)).containsExactly(loop, catalog);
     }
 
     @Test
@@ -109,10 +82,10 @@ class StuckThreadsTest {
         pass(250);
         loop.isStuck = true;
         pass(9_750);
-        assertThat(threads.stuckFor(StuckThreads.STALLED_MILLIS)).isEmpty();
+        assertThat(threads.stuckFor(STALLED_MILLIS)).isEmpty();
 
         pass(250);
-        assertThat(threads.stuckFor(StuckThreads.STALLED_MILLIS)).containsExactly(loop);
+        assertThat(threads.stuckFor(STALLED_MILLIS)).containsExactly(loop);
     }
 
     @Test
@@ -120,11 +93,11 @@ class StuckThreadsTest {
         loop.isStuck = true;
         cpuPercent = 10;
         pass(90_000);
-        assertThat(threads.stuckFor(StuckThreads.STALLED_MILLIS)).isEmpty();
+        assertThat(threads.stuckFor(STALLED_MILLIS)).isEmpty();
 
         cpuPercent = 100;
         pass(1_000);
-        assertThat(threads.stuckFor(StuckThreads.STALLED_MILLIS)).containsExactly(loop);
+        assertThat(threads.stuckFor(STALLED_MILLIS)).containsExactly(loop);
     }
 
     @Test
@@ -133,11 +106,40 @@ class StuckThreadsTest {
         isDiskBusy = true;
         pass(100_000);
         assertThat(logged).isNotEmpty();
-        assertThat(threads.stuckFor(StuckThreads.STALLED_MILLIS)).isEmpty();
+        assertThat(threads.stuckFor(STALLED_MILLIS)).isEmpty();
 
         cpuPercent = 100;
         pass(60_000);
-        assertThat(threads.stuckFor(StuckThreads.HUNG_MILLIS)).containsExactly(loop);
+        assertThat(threads.stuckFor(HUNG_MILLIS)).containsExactly(loop);
+    }
+
+    @Test
+    void theWaitsForTheDiskOfOneTurnDoNotExcuseTheNext() {
+        loop.isStuck = true;
+        isDiskBusy = true;
+        pass(5_000);
+        loop.isStuck = false;
+        isDiskBusy = false;
+        pass(250);
+
+        loop.isStuck = true;
+        pass(10_000);
+
+        assertThat(threads.stuckFor(STALLED_MILLIS)).containsExactly(loop);
+    }
+
+    @Test
+    void theFirstPeriodOfEachTurnCountsInFull() {
+        cpuPercent = 10;
+        loop.isStuck = true;
+        pass(500);
+        loop.isStuck = false;
+        pass(250);
+
+        loop.isStuck = true;
+        pass(750);
+
+        assertThat(longestTurnMillis()).isEqualTo(250 + 25 + 25);
     }
 
     @Test
@@ -146,9 +148,9 @@ class StuckThreadsTest {
         pass(3_000);
         loop.isStuck = false;
 
-        pass(60_000);
+        pass(116_750);
         assertThat(longestTurnMillis()).isEqualTo(3_000);
-        pass(60_000);
+        pass(250);
         assertThat(longestTurnMillis()).isZero();
     }
 }
