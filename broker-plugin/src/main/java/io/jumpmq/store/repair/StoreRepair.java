@@ -381,8 +381,14 @@ final class StoreRepair {
 
     /** The ids of queues whose deletion the catalog has recorded, even if the message log has lost it. */
     private Set<Long> deletedQueues() {
+        // SiteIds reads snapshots, and would overlook a deletion among the recorded changes.
+        CatalogReplay replay = new CatalogReplay(found.catalog().changes());
+        replay.restore(List.of());
+        List<Change> discarded =
+                replay.refused().keySet().stream().map(Recorded::change).toList();
         Set<Long> deleted = new HashSet<>(found.catalog().queues());
-        deleted.removeAll(SiteIds.in(found.catalog().plain()));
+        deleted.removeAll(SiteIds.in(replay.catalog().snapshot()));
+        deleted.removeAll(SiteIds.in(discarded));
         return deleted;
     }
 
