@@ -8,6 +8,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.plugins.PluginJars;
 import io.jumpmq.testing.ExpectedLog;
+import io.jumpmq.app.watchdog.WatchdogLimits;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -32,18 +33,25 @@ import org.junit.jupiter.api.io.TempDir;
 class StuckNodeIT {
     private static final String TYPE = "x-stuck";
 
-    /** Spins, or sleeps, for as many seconds as the routing key says. */
+    /** Spins for ever if the routing key says so, and otherwise sleeps while the file at the given path exists. */
     private static final String ROUTING = """
-            String[] order = new String(routingKey).split(" ");
-            long end = System.nanoTime() + Long.parseLong(order[1]) * 1_000_000_000L;
-            while (System.nanoTime() < end) {
-                if (order[0].equals("sleep")) {
+            boolean spins = new String(routingKey).equals("spin");
+            while (spins || new java.io.File("%s").exists()) {
+                if (!spins) {
                     java.util.concurrent.locks.LockSupport.parkNanos(100_000_000);
                 }
             }
             """;
 
-    private static final String STALL = "has made no progress for over 10 s";
+    /** Well above the longest turn of a healthy node on a busy machine. */
+    private static final int STALLED_SECONDS = 3;
+
+    /** Leaves the test several seconds in which to inspect a node that is out of service, but has not exited. */
+    private static final int HUNG_SECONDS = 12;
+
+    private static final String STALLS_SOON = "-D" + WatchdogLimits.STALLED_PROPERTY + "=" + STALLED_SECONDS;
+    private static final String HANGS_SOON = "-D" + WatchdogLimits.HUNG_PROPERTY + "=" + HUNG_SECONDS;
+    private static final String STALL = "has made no progress for over " + STALLED_SECONDS + " s";
     private static final int EXIT_CODE = 5;
     private static final Pattern LONGEST_TURN =
             Pattern.compile("jumpmq_longest_turn_seconds\\{thread=\"event loop 0\"} (\\d+)");
@@ -56,11 +64,15 @@ class StuckNodeIT {
 
     private Path plugins;
 
+    /** The plugin sleeps until this file is deleted. */
+    private Path sleeping;
+
     @BeforeEach
     void buildPlugin() throws IOException {
         plugins = Files.createDirectory(folder.resolve("plugins"));
+        sleeping = Files.createFile(folder.resolve("sleeping"));
         new PluginJars(Files.createDirectory(folder.resolve("work")))
-                .routing(plugins.resolve("stuck.jar"), TYPE, ROUTING);
+                .routing(plugins.resolve("stuck.jar"), TYPE, ROUTING.formatted(sleeping));
     }
 
     @AfterEach
@@ -71,8 +83,8 @@ class StuckNodeIT {
         }
     }
 
-    private NodeProcess add(String name) {
-        nodes.add(new NodeProcess(name, folder).withMetrics());
+    private NodeProcess add(String name, String... javaOptions) {
+        nodes.add(new NodeProcess(name, folder, "127.0.0.1", javaOptions).withMetrics());
         return nodes.get(nodes.size() - 1);
     }
 
@@ -133,34 +145,30 @@ class StuckNodeIT {
 
     @Test
     void aNodeThatSpinsLeavesServiceAndThenExitsWithoutLoss() throws Exception {
-        NodeProcess node = startAlone(add("alone"));
+        NodeProcess node = startAlone(add("alone", STALLS_SOON, HANGS_SOON));
         declare(node, "classic");
         Ledger ledger = new Ledger(node, "work");
         ledger.awaitConfirms();
 
-        trigger(node.connect(), "spin 3600");
+        trigger(node.connect(), "spin");
 
         awaitReadiness(node, 503);
         assertThat(probe(node, "ready").body()).contains(STALL);
         assertThat(probe(node, "live").statusCode()).isEqualTo(200);
         assertThat(node.get("problems").toString()).contains(STALL);
-        assertThat(longestTurnSeconds(node)).isGreaterThanOrEqualTo(10);
+        assertThat(longestTurnSeconds(node)).isGreaterThanOrEqualTo(STALLED_SECONDS);
         assertThat(node.log())
                 .containsOnlyOnce("has finished no turn for 1 s, while it serves connection")
                 .contains("com.example.Routing");
         ledger.awaitDisconnect();
-        // The node counts the spin in CPU time. On a busy machine, a minute of that takes longer than one wait may.
-        for (int seconds : List.of(25, 40)) {
-            NodeProcess.await("a turn of " + seconds + " s", () -> longestTurnSeconds(node) >= seconds);
-        }
         assertThat(node.awaitEnd()).isEqualTo(EXIT_CODE);
-        assertThat(node.log()).contains("has made no progress for over 60 s");
+        assertThat(node.log()).contains("has made no progress for over " + HUNG_SECONDS + " s");
         Ledger.check(List.of(ledger), startAlone(node), List.of("q"));
     }
 
     @Test
     void aSuspendedProcessIsNotStuckAndSigtermEndsAStuckOne() throws Exception {
-        NodeProcess node = startAlone(add("alone"));
+        NodeProcess node = startAlone(add("alone", STALLS_SOON));
         declare(node, "classic");
         Ledger ledger = new Ledger(node, "work");
         ledger.awaitConfirms();
@@ -168,12 +176,13 @@ class StuckNodeIT {
         node.signal("STOP");
         long stopped = System.nanoTime();
         NodeProcess.await(
-                "the pause is longer than the limit", () -> System.nanoTime() - stopped > SECONDS.toNanos(12));
+                "the pause is longer than the limit",
+                () -> System.nanoTime() - stopped > SECONDS.toNanos(STALLED_SECONDS + 2));
         node.signal("CONT");
         ledger.awaitConfirms();
         assertThat(node.log()).doesNotContain(STALL);
 
-        trigger(node.connect(), "sleep 3600");
+        trigger(node.connect(), "sleep");
         NodeProcess.await("the turn is logged", () -> node.log().contains("com.example.Routing"));
         node.signal("TERM");
 
@@ -185,7 +194,7 @@ class StuckNodeIT {
 
     @Test
     void theOtherNodesTakeOverFromOneThatSleepsAndItReturns() throws Exception {
-        NodeProcess stuck = add("n1").start(options()).awaitReady();
+        NodeProcess stuck = add("n1", STALLS_SOON).start(options()).awaitReady();
         String[] joining = options("--join", "127.0.0.1:" + stuck.clusterPort);
         NodeProcess other = add("n2").start(joining);
         add("n3").start(joining).awaitReady();
@@ -196,31 +205,41 @@ class StuckNodeIT {
         List<Ledger> ledgers = List.of(new Ledger(stuck, "work"), new Ledger(other, "work"));
         ledgers.forEach(Ledger::awaitConfirms);
 
-        trigger(stuck.connect(), "sleep 30");
+        trigger(stuck.connect(), "sleep");
 
         awaitReadiness(stuck, 503);
         ledgers.get(0).awaitDisconnect();
         ledgers.get(1).awaitConfirms();
         assertThat(other.get("problems").toString()).contains(STALL);
         assertThat(probe(stuck, "ready").body()).as("the node is still stuck").contains(STALL);
+        Files.delete(sleeping);
         awaitReadiness(stuck, 200);
         ledgers.get(1).stop();
         Ledger.check(ledgers, stuck, List.of("q"));
     }
 
+    private JumpMq startEmbedded() throws IOException {
+        System.setProperty(WatchdogLimits.STALLED_PROPERTY, Integer.toString(STALLED_SECONDS));
+        try {
+            return JumpMq.builder()
+                    .host("127.0.0.1")
+                    .port(0)
+                    .pluginsDirectory(plugins)
+                    .start();
+        } finally {
+            System.clearProperty(WatchdogLimits.STALLED_PROPERTY);
+        }
+    }
+
     @Test
     @ExpectedLog("The broker hangs")
     void anEmbeddedBrokerThatIsStuckReturnsFromClose() throws Exception {
-        JumpMq broker = JumpMq.builder()
-                .host("127.0.0.1")
-                .port(0)
-                .pluginsDirectory(plugins)
-                .start();
+        JumpMq broker = startEmbedded();
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(broker.uri());
         factory.setAutomaticRecoveryEnabled(false);
         try (CapturedLog log = new CapturedLog("jumpmq.server")) {
-            trigger(factory.newConnection(), "sleep 30");
+            trigger(factory.newConnection(), "sleep");
             NodeProcess.await("the turn is logged", () -> log.lines().toString().contains("has finished no turn"));
 
             broker.close();
