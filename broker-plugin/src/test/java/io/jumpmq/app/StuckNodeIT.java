@@ -144,6 +144,7 @@ class StuckNodeIT {
     }
 
     @Test
+    @ExpectedLog("Exiting with code 5")
     void aNodeThatSpinsLeavesServiceAndThenExitsWithoutLoss() throws Exception {
         NodeProcess node = startAlone(add("alone", STALLS_SOON, HANGS_SOON));
         declare(node, "classic");
@@ -167,6 +168,7 @@ class StuckNodeIT {
     }
 
     @Test
+    @ExpectedLog("Exiting with code 5")
     void aSuspendedProcessIsNotStuckAndSigtermEndsAStuckOne() throws Exception {
         NodeProcess node = startAlone(add("alone", STALLS_SOON));
         declare(node, "classic");

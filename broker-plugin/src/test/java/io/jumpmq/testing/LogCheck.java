@@ -31,6 +31,10 @@ public final class LogCheck
                 TestExecutionExceptionHandler,
                 LifecycleMethodExecutionExceptionHandler {
     private static final int SHOWN = 5;
+
+    /** The watchdog warns of a slow turn with the thread's stack. That is no exception, and a busy machine causes it. */
+    private static final String SLOW_TURN = "java.lang.Throwable: the stack of thread";
+
     private static final InProcessLog IN_PROCESS = InProcessLog.install();
 
     /** What the running test expects. The tests of one JVM run one after the other. */
@@ -43,6 +47,7 @@ public final class LogCheck
     public static void verify() {
         List<LoggedFailure> failures = IN_PROCESS.takeFailures();
         failures.addAll(ProcessLogs.takeFailures());
+        failures.removeIf(failure -> failure.subject().startsWith(SLOW_TURN));
         failures.removeIf(failure -> expected.stream().anyMatch(failure.subject()::contains));
         if (failures.isEmpty()) {
             return;
