@@ -10,10 +10,7 @@ import java.util.Map;
  * and occupies one of its {@link Handlers}. While earlier, extended deliveries occupy all of them, the time of a later one
  * does not run, because it may be waiting in the client's buffer.
  */
-public final class Extensions {
-    /** The due time of a delivery whose time does not run. */
-    public static final long NEVER = Long.MAX_VALUE;
-
+final class Extensions {
     private record Extension(long millis, long dueMillis) {}
 
     private final Map<Long, Extension> byTag = new HashMap<>(0);
@@ -25,7 +22,7 @@ public final class Extensions {
      *     timeouts of later deliveries
      * @return when the delivery times out
      */
-    public long extend(long tag, QueueRecord queue, long millis, long nowMillis, Runnable ifFirst) {
+    long extend(long tag, QueueRecord queue, long millis, long nowMillis, Runnable ifFirst) {
         long boundedMillis = ConsumerTimeout.bounded(millis, queue);
         Extension extension = new Extension(boundedMillis, nowMillis + boundedMillis);
         if (byTag.put(tag, extension) == null) {
@@ -34,32 +31,32 @@ public final class Extensions {
         return extension.dueMillis;
     }
 
-    public boolean isEmpty() {
+    boolean isEmpty() {
         return byTag.isEmpty();
     }
 
-    public boolean has(long tag) {
+    boolean has(long tag) {
         return !byTag.isEmpty() && byTag.containsKey(tag);
     }
 
     /** The duration of a delivery's extension, or the consumer timeout if it has none. */
-    public long timeoutMillis(long tag, long consumerTimeoutMillis) {
+    long timeoutMillis(long tag, long consumerTimeoutMillis) {
         Extension extension = byTag.get(tag);
         return extension == null ? consumerTimeoutMillis : extension.millis;
     }
 
     /** Frees the handler of an extended delivery that is settled or taken back. */
-    public void end(long tag, Handlers handlers, long nowMillis, long consumerTimeoutMillis) {
+    void end(long tag, Handlers handlers, long nowMillis, long consumerTimeoutMillis) {
         byTag.remove(tag);
         handlers.afterExtensions.settled(tag, nowMillis, consumerTimeoutMillis);
     }
 
-    public Review review() {
+    Review review() {
         return new Review();
     }
 
     /** One pass over the unsettled deliveries, in the order of their tags. */
-    public final class Review {
+    final class Review {
         private final Map<Handlers, Integer> occupied = new HashMap<>(0);
 
         private Review() {}
@@ -70,13 +67,15 @@ public final class Extensions {
          * @param isPassed whether the client has reached a later delivery, so that this one is not in its buffer
          * @param usualMillis when it would time out if there were no extensions
          */
-        public long dueMillis(long tag, Handlers handlers, boolean isPassed, long usualMillis) {
+        long dueMillis(long tag, Handlers handlers, boolean isPassed, long usualMillis) {
             Extension extension = byTag.get(tag);
             if (extension != null) {
                 occupied.merge(handlers, 1, Integer::sum);
                 return extension.dueMillis;
             }
-            return isPassed || occupied.getOrDefault(handlers, 0) < handlers.count ? usualMillis : NEVER;
+            return isPassed || occupied.getOrDefault(handlers, 0) < handlers.count
+                    ? usualMillis
+                    : DeliveryTimeouts.NEVER;
         }
     }
 }

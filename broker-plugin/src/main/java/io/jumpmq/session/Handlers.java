@@ -15,7 +15,7 @@ public final class Handlers {
     }
 
     /** The time from which no extended delivery has kept this one from a handler. */
-    public long startOf(long tag, long deliveredMillis) {
+    long startOf(long tag, long deliveredMillis) {
         return afterExtensions.startOf(tag, deliveredMillis);
     }
 }

@@ -76,13 +76,11 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     /** Whether it gets no deliveries while the channel holds back its rejects. */
     private boolean isPaused;
 
-    final ConsumerProgress progress = new ConsumerProgress();
-
-    /** The same by the times of the deliveries, among which a task with a countdown takes its place when it is due. */
-    final ConsumerProgress progressInTime = new ConsumerProgress();
+    private final ConsumerProgress progress = new ConsumerProgress();
+    private final ConsumerProgress progressInTime = new ConsumerProgress();
 
     /** Null unless it states a concurrency above 1. */
-    final @Nullable Handlers ownHandlers;
+    private final @Nullable Handlers ownHandlers;
 
     /** Bytes written to the socket and not yet reported to the queue. */
     private int writtenBytes;
@@ -134,6 +132,21 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     @Override
     public long timeoutMillis(ConnectionContext context) {
         return context.consumerTimeoutMillis(queueRecord, ownTimeoutMillis);
+    }
+
+    @Override
+    public ConsumerProgress progress() {
+        return progress;
+    }
+
+    @Override
+    public ConsumerProgress progressInTime() {
+        return progressInTime;
+    }
+
+    @Override
+    public @Nullable Handlers ownHandlers() {
+        return ownHandlers;
     }
 
     long number() {

@@ -242,12 +242,12 @@ final class ChannelMachine {
 
     void onTick(long nowMillis) {
         if (isOpen()) {
-            settling.timeouts().onTick(nowMillis);
+            settling.overdue().onTick(nowMillis);
         }
     }
 
     Optional<CurrentDelivery> currentDelivery() {
-        return settling.timeouts().currentDelivery();
+        return settling.overdue().currentDelivery();
     }
 
     List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {

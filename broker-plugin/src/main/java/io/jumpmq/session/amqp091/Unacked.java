@@ -3,26 +3,20 @@ package io.jumpmq.session.amqp091;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
-import io.jumpmq.session.ConnectionContext;
+import io.jumpmq.session.DeliveryTimeouts;
 import io.jumpmq.session.HeldDeliveries;
 import org.jspecify.annotations.Nullable;
 
 /** A delivery that waits for its acknowledgement. */
-record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliveries.Hold hold) {
+record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliveries.Hold hold)
+        implements DeliveryTimeouts.Timed {
     /** The recipient of a delivery: a consumer, or a basic.get. */
-    interface Source {
-        QueueRecord queueRecord();
-
+    interface Source extends DeliveryTimeouts.Recipient {
         /**
          * The handle through which the queue was reached when it made the delivery. The settlement must use the same
          * one.
          */
         QueuePort queue();
-
-        /** How long the client may take to acknowledge a delivery; 0 for no limit. */
-        default long timeoutMillis(ConnectionContext context) {
-            return context.consumerTimeoutMillis(queueRecord());
-        }
     }
 
     /** The source of a basic.get delivery. */

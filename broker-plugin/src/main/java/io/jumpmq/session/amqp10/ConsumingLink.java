@@ -19,12 +19,16 @@ import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Permission.Operation;
+import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConsumerInfo;
+import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.DeliveryInfo;
 import io.jumpmq.session.DeliveryTimeoutException;
+import io.jumpmq.session.DeliveryTimeouts;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.HandBack;
+import io.jumpmq.session.Handlers;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -36,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.qpid.proton.amqp.Binary;
 import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.messaging.Accepted;
@@ -54,12 +59,15 @@ import org.apache.qpid.proton.engine.Sender;
 import org.jspecify.annotations.Nullable;
 
 /** A link over which a client consumes from a queue. */
-final class ConsumingLink implements LinkMachine, Subscriber {
+final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.Recipient {
     /**
      * A queue limits how many bytes it has sent to a consumer without hearing that they reached the socket. The link
      * reports written bytes in batches of this size, not for each message.
      */
     private static final int RETURN_AT_BYTES = QueuePort.WINDOW_BYTES / 4;
+
+    /** A link still allows a settlement in the millisecond in which the consumer timeout ends. */
+    private static final long GRACE_MILLIS = 1;
 
     /** The outcomes with which a client may settle a delivery. */
     private static final Symbol[] OUTCOMES = {
@@ -75,7 +83,10 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private final Subscription terms;
     private final LinkCredit credit;
     private final MaxMessageSize maxMessageSize;
-    private final LinkTimeouts timeouts;
+    private final OptionalLong ownTimeoutMillis;
+    private final Handlers handlers;
+    private final ConsumerProgress progress = new ConsumerProgress();
+    private final DeliveryTimeouts<Unsettled> timeouts;
     private final LinkRequests requests;
     private final UnackedDeliveries<Unsettled> held = new UnackedDeliveries<>();
 
@@ -159,8 +170,11 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 true,
                 ConsumerProperties.priority(link),
                 ConsumerProperties.member(link, record));
-        this.timeouts = new LinkTimeouts(
-                link, session.connection().context(), record, terms.member().concurrency());
+        this.ownTimeoutMillis = ConsumerProperties.timeoutMillis(link, record);
+        this.handlers = new Handlers(Math.max(1, terms.member().concurrency()));
+        // A link reviews its deliveries at every tick, so it ignores the times that the timeouts propose.
+        this.timeouts =
+                new DeliveryTimeouts<>(session.connection().context(), unused -> this, GRACE_MILLIS, unused -> {});
         this.requests = new LinkRequests(this, record, queue, wantedReceipts, held, timeouts);
         session.connection().context().broker().consuming(record, FieldTable.EMPTY, presettled);
         this.subscribed = session.connection().awaited(() -> {});
@@ -176,6 +190,26 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     @Override
     public Sender link() {
         return link;
+    }
+
+    @Override
+    public QueueRecord queueRecord() {
+        return record;
+    }
+
+    @Override
+    public long timeoutMillis(ConnectionContext context) {
+        return context.consumerTimeoutMillis(record, ownTimeoutMillis);
+    }
+
+    @Override
+    public ConsumerProgress progress() {
+        return progress;
+    }
+
+    @Override
+    public Handlers ownHandlers() {
+        return handlers;
     }
 
     int unsettled() {
@@ -248,7 +282,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     private void onSettled(Unsettled unsettled, Settlement how, @Nullable DeliveryRequest backOff) {
-        timeouts.reached(unsettled);
+        timeouts.reached(unsettled.tag(), unsettled);
         if (backOff != null) {
             requests.backOff(unsettled, backOff);
             return;
@@ -274,12 +308,12 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private Settlement departureOf(Unsettled one) {
         return session.connection()
                 .deliveryMix()
-                .departure(record, one.delivery(), one.sinceMillis(), loop.nowMillis());
+                .departure(record, one.delivery(), one.deliveredMillis(), loop.nowMillis());
     }
 
     /** Stops counting a delivery that has ended. */
     void release(Unsettled unsettled) {
-        timeouts.ended(unsettled);
+        timeouts.ended(unsettled.tag(), unsettled);
         session.connection().deliveryMix().ended(record, unsettled.delivery());
         unsettled.hold().release();
     }
@@ -478,19 +512,33 @@ final class ConsumingLink implements LinkMachine, Subscriber {
      */
     @Override
     public void onTick(long nowMillis) {
-        for (LinkTimeouts.Overdue overdue : timeouts.overdue(nowMillis)) {
-            Unsettled late = overdue.unsettled();
+        for (Unsettled late : overdue(nowMillis)) {
             session.connection().context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
-            if (!timeouts.isPassed(late)) {
+            if (!timeouts.isPassed(late.tag(), late)) {
                 throw new DeliveryTimeoutException(
                         late.delivery(),
-                        "a message from " + record + " has not been settled within " + overdue.millis()
+                        "a message from " + record + " has not been settled within "
+                                + timeouts.allowedMillis(late.tag(), late)
                                 + " ms; to allow more time, raise consumer_timeout or the queue's x-consumer-timeout");
             }
             takeBack(late);
             settle(late, Settlement.TIMEOUT);
             session.settled();
         }
+    }
+
+    /** The deliveries that have timed out, the oldest first. */
+    private List<Unsettled> overdue(long nowMillis) {
+        List<Unsettled> found = new ArrayList<>(0);
+        DeliveryTimeouts.Review<Unsettled> review = timeouts.review();
+        for (var next = link.head(); next != null && next.getContext() instanceof Unsettled one; next = next.next()) {
+            if (review.dueMillis(one.tag(), one) <= nowMillis) {
+                found.add(one);
+            } else if (!timeouts.hasExtensions()) {
+                break; // The later ones are not due either.
+            }
+        }
+        return found;
     }
 
     /** Settles a delivery in the client's place. The client's own outcome is then ignored. */
@@ -502,7 +550,13 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     Optional<CurrentDelivery> currentDelivery() {
-        return timeouts.currentDelivery();
+        Optional<CurrentDelivery> current = Optional.empty();
+        for (var next = link.head(); next != null && current.isEmpty(); next = next.next()) {
+            if (next.getContext() instanceof Unsettled one) {
+                current = timeouts.asCurrent(one.tag(), one);
+            }
+        }
+        return current;
     }
 
     List<DeliveryInfo> unsettled(DeliveryInfo.Selection selection) {
@@ -511,7 +565,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         held.forEach((tag, ours) -> {
             if (!closed && selection.includes(record, ours.delivery())) {
                 found.add(new DeliveryInfo(
-                        ours.delivery().position(), nowMillis - ours.sinceMillis(), timeouts.isExtended(ours)));
+                        ours.delivery().position(), nowMillis - ours.deliveredMillis(), timeouts.isExtended(tag)));
             }
         });
         return found;
@@ -560,7 +614,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 presettled,
                 terms.exclusive(),
                 terms.prefetch(),
-                timeouts.millis(),
+                timeoutMillis(session.connection().context()),
                 queue.serves(number),
                 FieldTable.EMPTY);
     }

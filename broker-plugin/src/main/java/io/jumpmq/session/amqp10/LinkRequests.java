@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.broker.request.RequestResult;
 import io.jumpmq.session.DeliveryRequests;
+import io.jumpmq.session.DeliveryTimeouts;
 import io.jumpmq.session.ReceiptIssuer;
 import org.apache.qpid.proton.amqp.messaging.Modified;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ final class LinkRequests {
     private final QueuePort queue;
     private final ConsumerReceipts wantedReceipts;
     private final UnackedDeliveries<Unsettled> held;
-    private final LinkTimeouts timeouts;
+    private final DeliveryTimeouts<Unsettled> timeouts;
     private final ReceiptIssuer receipts;
 
     LinkRequests(
@@ -30,7 +31,7 @@ final class LinkRequests {
             QueuePort queue,
             ConsumerReceipts wantedReceipts,
             UnackedDeliveries<Unsettled> held,
-            LinkTimeouts timeouts) {
+            DeliveryTimeouts<Unsettled> timeouts) {
         this.link = link;
         this.session = link.session();
         this.record = record;
@@ -76,10 +77,10 @@ final class LinkRequests {
         }
         if (asked.endsDelivery()) {
             link.takeBack(one);
-            timeouts.reached(one);
+            timeouts.reached(tag, one);
             release(one);
         } else {
-            timeouts.extend(one, asked.millis());
+            timeouts.extend(tag, one, asked.millis());
         }
         queue.request(session.loop(), one.delivery(), asked, reply -> done.receive(DeliveryRequests.resultOf(reply)));
     }

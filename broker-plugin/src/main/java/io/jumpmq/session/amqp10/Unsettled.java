@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.session.DeliveryTimeouts;
 import io.jumpmq.session.HeldDeliveries;
 
 /**
@@ -13,6 +14,7 @@ record Unsettled(
         long tag,
         org.apache.qpid.proton.engine.Delivery transfer,
         Delivery delivery,
-        long sinceMillis,
+        long deliveredMillis,
         long parkedBefore,
-        HeldDeliveries.Hold hold) {}
+        HeldDeliveries.Hold hold)
+        implements DeliveryTimeouts.Timed {}

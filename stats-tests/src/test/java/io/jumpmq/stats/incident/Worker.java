@@ -16,7 +16,7 @@ import java.util.Map;
 
 /**
  * One process of a worker from its start to its exit, together with the broker's session for it. The session applies
- * the consumer timeout as {@code AcknowledgementTimeouts} does.
+ * the consumer timeout as {@code OverdueDeliveries} does.
  */
 final class Worker implements ConsumerEndpoint {
     private static final int SESSION_TICK_MILLIS = 100;

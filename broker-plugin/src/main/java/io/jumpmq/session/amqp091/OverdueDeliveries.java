@@ -1,11 +1,12 @@
 package io.jumpmq.session.amqp091;
 
+import static io.jumpmq.session.DeliveryTimeouts.NEVER;
+
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.DeliveryTimeoutException;
+import io.jumpmq.session.DeliveryTimeouts;
 import io.jumpmq.session.Departure;
-import io.jumpmq.session.Extensions;
-import io.jumpmq.session.Handlers;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
@@ -13,12 +14,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 
-/** Enforces the consumer timeout for the unacknowledged deliveries of one channel. */
-final class AcknowledgementTimeouts {
+/** Checks the {@link DeliveryTimeouts} of one channel, and acts on each delivery that has timed out. */
+final class OverdueDeliveries {
     private static final long LOOK_MILLIS = 60_000;
-    private static final long NEVER = Long.MAX_VALUE;
 
     /** How long a client has to subscribe again after a timeout has cancelled its consumer. */
     private static final long RESUBSCRIBE_MILLIS = 10_000;
@@ -26,53 +25,31 @@ final class AcknowledgementTimeouts {
     private final ChannelMachine channel;
     private final OpenConnection connection;
     private final ChannelSettling settling;
-
-    private final Extensions extensions = new Extensions();
-    private final Handlers sharedHandler = new Handlers(1);
+    private final DeliveryTimeouts<Unacked> timeouts;
 
     private long nextLookMillis = NEVER;
 
     /** When the channel closes if it has no consumer, because its client has ignored a cancel. */
     private long resubscribeByMillis = NEVER;
 
-    AcknowledgementTimeouts(ChannelMachine channel, OpenConnection connection, ChannelSettling settling) {
+    OverdueDeliveries(ChannelMachine channel, OpenConnection connection, ChannelSettling settling) {
         this.channel = channel;
         this.connection = connection;
         this.settling = settling;
+        this.timeouts = new DeliveryTimeouts<>(connection.context(), Unacked::source, 0, this::lookBy);
+    }
+
+    DeliveryTimeouts<Unacked> timeouts() {
+        return timeouts;
     }
 
     /** Starts the timeout of a new delivery. */
     void delivered(Unacked.Source source, long nowMillis) {
-        nextLookMillis = Math.min(nextLookMillis, Math.min(nowMillis + LOOK_MILLIS, due(nowMillis, source)));
+        lookBy(Math.min(nowMillis + LOOK_MILLIS, timeouts.dueMillis(source, nowMillis)));
     }
 
-    /** Notes that the client has settled or extended a delivery, and so has not stopped at an earlier one. */
-    void reached(long tag, Unacked held) {
-        ChannelConsumer consumer = held.consumer();
-        if (consumer != null && held.queue().settings().retry().incidents().timesOutMessages()) {
-            long timeoutMillis = consumer.timeoutMillis(connection.context());
-            consumer.progress.settled(tag, connection.nowMillis(), timeoutMillis);
-            consumer.progressInTime.settled(held.deliveredMillis(), connection.nowMillis(), timeoutMillis);
-        }
-    }
-
-    /** See {@link Extensions#extend}. */
-    void extend(long tag, Unacked held, long millis) {
-        long dueMillis = extensions.extend(tag, held.queue(), millis, connection.nowMillis(), () -> reached(tag, held));
-        nextLookMillis = Math.min(nextLookMillis, dueMillis);
-    }
-
-    boolean isExtended(long tag) {
-        return extensions.has(tag);
-    }
-
-    /** Notes that a delivery is settled or taken back. */
-    void ended(long tag, Unacked held) {
-        if (extensions.has(tag)) {
-            long nowMillis = connection.nowMillis();
-            extensions.end(tag, handlersOf(held), nowMillis, held.source().timeoutMillis(connection.context()));
-            nextLookMillis = Math.min(nextLookMillis, nowMillis);
-        }
+    private void lookBy(long millis) {
+        nextLookMillis = Math.min(nextLookMillis, millis);
     }
 
     /** Notes that the client has subscribed, and so has not ignored an earlier cancel. */
@@ -80,55 +57,14 @@ final class AcknowledgementTimeouts {
         resubscribeByMillis = NEVER;
     }
 
-    /** The time from which a delivery's timeout runs. A task with a countdown counts as delivered when it is due. */
-    private long startOf(long tag, Unacked held) {
-        ChannelConsumer consumer = held.consumer();
-        long freeMillis = handlersOf(held).startOf(tag, held.deliveredMillis());
-        if (consumer == null || !held.queue().settings().retry().incidents().timesOutMessages()) {
-            return freeMillis;
-        }
-        long startMillis = consumer.progress.startOf(tag, freeMillis);
-        OptionalLong eta = CeleryEta.of(held.delivery().message());
-        if (eta.isEmpty()) {
-            return startMillis;
-        }
-        long dueMillis =
-                connection.nowMillis() + eta.getAsLong() - channel.loop().wallMillis();
-        return Math.max(startMillis, consumer.progressInTime.startOf(dueMillis, dueMillis));
-    }
-
-    private Handlers handlersOf(Unacked delivery) {
-        ChannelConsumer consumer = delivery.consumer();
-        return consumer == null || consumer.ownHandlers == null ? sharedHandler : consumer.ownHandlers;
-    }
-
-    private static boolean isPassed(long tag, Unacked delivery) {
-        ChannelConsumer consumer = delivery.consumer();
-        return consumer != null && consumer.progress.hasPassed(tag);
-    }
-
-    /** Empty while the client has an extension, because it then does not count as hanging. */
     Optional<CurrentDelivery> currentDelivery() {
-        if (!extensions.isEmpty()) {
-            return Optional.empty();
-        }
         List<CurrentDelivery> first = new ArrayList<>(1);
         settling.forEach((tag, held) -> {
-            if (first.isEmpty()
-                    && !held.isTakenBack()
-                    && !isPassed(tag, held)
-                    && startOf(tag, held) <= connection.nowMillis()) {
-                long timeout = held.source().timeoutMillis(connection.context());
-                first.add(new CurrentDelivery(
-                        held.queue(), held.delivery(), held.deliveredMillis(), startOf(tag, held), timeout));
+            if (first.isEmpty() && !held.isTakenBack()) {
+                timeouts.asCurrent(tag, held).ifPresent(first::add);
             }
         });
         return first.stream().findFirst();
-    }
-
-    private long due(long startMillis, Unacked.Source source) {
-        long timeout = source.timeoutMillis(connection.context());
-        return timeout == 0 ? NEVER : startMillis + timeout;
     }
 
     void onTick(long nowMillis) {
@@ -164,17 +100,16 @@ final class AcknowledgementTimeouts {
     private void look(long nowMillis) {
         nextLookMillis = settling.outstanding() == 0 ? NEVER : nowMillis + LOOK_MILLIS;
         Map<Long, Unacked> late = new LinkedHashMap<>();
-        Extensions.Review review = extensions.review();
+        DeliveryTimeouts.Review<Unacked> review = timeouts.review();
         settling.forEach((tag, delivery) -> {
             if (delivery.isTakenBack()) {
                 return;
             }
-            long usualMillis = due(startOf(tag, delivery), delivery.source());
-            long due = review.dueMillis(tag, handlersOf(delivery), isPassed(tag, delivery), usualMillis);
+            long due = review.dueMillis(tag, delivery);
             if (due <= nowMillis) {
                 late.put(tag, delivery);
             }
-            nextLookMillis = Math.min(nextLookMillis, Math.max(due, nowMillis + 1));
+            lookBy(Math.max(due, nowMillis + 1));
         });
         late.forEach(this::timeOut);
     }
@@ -189,10 +124,10 @@ final class AcknowledgementTimeouts {
             return;
         }
         ChannelConsumer consumer = delivery.consumer();
-        long timeout = extensions.timeoutMillis(tag, delivery.source().timeoutMillis(connection.context()));
+        long timeout = timeouts.allowedMillis(tag, delivery);
         connection.context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
         boolean isTransactional = channel.mode() instanceof TransactionMode;
-        if (isPassed(tag, delivery) && !isTransactional) {
+        if (timeouts.isPassed(tag, delivery) && !isTransactional) {
             settling.takeBack(tag, delivery);
             return;
         }

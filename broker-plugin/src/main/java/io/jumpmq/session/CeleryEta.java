@@ -1,4 +1,4 @@
-package io.jumpmq.session.amqp091;
+package io.jumpmq.session;
 
 import io.jumpmq.broker.message.Message;
 import java.time.OffsetDateTime;
