@@ -127,6 +127,16 @@ class ChannelRequestsTest {
         assertThat(after(2_000)).singleElement().asString().contains("timed out");
     }
 
+    @Test
+    void theNextDeliveryTimesOutPromptlyIfAnExtendedJobEndsEarly() {
+        consume(ELASTIC, "long", "prefetched");
+        request("extend", 1, 600_000);
+        after(15_000);
+        ack(1);
+        assertThat(after(9_000)).isEmpty();
+        assertThat(after(2_000)).singleElement().asString().contains("timed out");
+    }
+
     /** Declares an elastic queue whose key is a header, and consumes from it. A concurrency of 0 is not stated. */
     private void subscribe(String queue, int concurrency) {
         FieldTable arguments = FieldTable.of(ELASTIC).with("x-hash-header", "key");

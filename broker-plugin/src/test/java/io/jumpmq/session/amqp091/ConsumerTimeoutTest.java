@@ -161,6 +161,16 @@ class ConsumerTimeoutTest {
     }
 
     @Test
+    void aClassicQueueClosesTheChannelAlthoughTheConsumerHasAcknowledgedALaterDelivery() {
+        declare(Map.of("x-consumer-timeout", 10_000));
+        heard(client, ConsumerTimeoutTest::consume);
+        publish(2);
+        heard(client, out -> acknowledge(out, 2));
+        broker.advance(11_000);
+        assertThat(heard(client)).containsExactly(LATE.formatted(10_000));
+    }
+
+    @Test
     void theTimeoutAlsoAppliesToBasicGet() {
         declare(Map.of("x-consumer-timeout", 10_000));
         publish(1);

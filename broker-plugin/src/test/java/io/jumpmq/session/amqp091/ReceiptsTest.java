@@ -43,6 +43,8 @@ class ReceiptsTest {
         /** The headers of its deliveries. */
         final List<FieldTable> headers = new ArrayList<>();
 
+        long lastConfirmed;
+
         Peer() {
             client.receive(ByteBufUtil.getBytes(SteppedClient.opening()));
             client.written().clear();
@@ -87,6 +89,9 @@ class ReceiptsTest {
                 if (reader.type() == FrameReader.METHOD) {
                     last = Method.read(payload);
                     heard.add(describe(last));
+                    if (last instanceof Method.BasicAck ack) {
+                        lastConfirmed = Math.max(lastConfirmed, ack.deliveryTag());
+                    }
                 } else if (reader.type() == FrameReader.HEADER && !(last instanceof Method.BasicReturn)) {
                     assertThat(reader.payloadLength()).isLessThanOrEqualTo(MAX_PAYLOAD);
                     headers.add(EncodedProperties.headers(ByteBufUtil.getBytes(payload.skipBytes(12))));
@@ -216,6 +221,78 @@ class ReceiptsTest {
         assertThat(sender.request("extend", worker.receipt(0), 60_000)).containsExactly(CONFIRMED);
         assertThat(after(59_000)).isEmpty();
         assertThat(after(2_000)).singleElement().asString().contains("timed out");
+    }
+
+    /** Afterwards the worker still holds its deliveries, and each request that reaches the queue is returned. */
+    private void deleteQueue() {
+        sender.send(1, new Method.QueueDelete("q", false, false, false));
+        worker.heard();
+    }
+
+    @Test
+    void eachExtensionReachesTheQueueOnceThePreviousOneIsAnswered() {
+        declare(ELASTIC, "a");
+        worker.consume(false, Map.of());
+        assertThat(sender.request("extend", worker.receipt(0), 60_000)).containsExactly(CONFIRMED);
+        deleteQueue();
+
+        for (int i = 0; i < 2; i++) {
+            assertThat(sender.request("extend", worker.receipt(0), 60_000))
+                    .containsExactly("NO_ROUTE - " + RequestResult.TAKEN_BACK.cause(), CONFIRMED);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"extend, 0, 1", "extend, 1, 2", "postpone, 0, 2", "back-off, 0, 2"})
+    void anUnansweredExtensionKeepsOnlyItsOwnRepeatFromTheQueue(String verb, int delivery, int reachingTheQueue) {
+        declare(ELASTIC, "a", "b");
+        worker.consume(false, Map.of());
+        deleteQueue();
+
+        assertThat(requestAtOnce(1_000, verb, delivery, 1_000))
+                .filteredOn(heard -> heard.startsWith("NO_ROUTE - the queue"))
+                .hasSize(reachingTheQueue);
+    }
+
+    /** Extends the first delivery, and sends a second request before the queue can answer. */
+    private List<String> requestAtOnce(long firstMillis, String verb, int delivery, long millis) {
+        return worker.send(Unpooled.wrappedBuffer(
+                publishing(2, "amq.delivery", "extend", Map.of("receipt", worker.receipt(0), "ms", firstMillis)),
+                publishing(2, "amq.delivery", verb, Map.of("receipt", worker.receipt(delivery), "ms", millis))));
+    }
+
+    @Test
+    void aRepeatThatIsKeptFromTheQueueIsConfirmedAndStillReplacesTheTimeout() {
+        declare(ELASTIC, "a");
+        worker.consume(false, Map.of());
+
+        assertThat(requestAtOnce(20_000, "extend", 0, 60_000)).containsOnly(CONFIRMED);
+        assertThat(worker.lastConfirmed).isEqualTo(2);
+        assertThat(after(59_000)).isEmpty();
+        assertThat(after(2_000)).singleElement().asString().contains("timed out", "60000 ms");
+    }
+
+    @Test
+    void aPostponementFreesItsPlaceUnderAGlobalPrefetchLimit() {
+        declare(Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 1_000), "a", "b");
+        worker.send(1, new Method.BasicQos(0, 1, true));
+        FieldTable withReceipts = FieldTable.of(Map.of("x-receipts", true));
+        assertThat(worker.send(1, new Method.BasicConsume("q", "", false, false, false, false, withReceipts)))
+                .containsExactly("basic.consume-ok", "a");
+
+        sender.request("postpone", worker.receipt(0), 60_000);
+
+        assertThat(worker.heard()).containsExactly("b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"extend", "postpone"})
+    void aRequestShowsThatTheWorkerHasPassedAnEarlierDelivery(String verb) {
+        declare(ELASTIC, "hangs", "reached");
+        worker.consume(false, Map.of());
+        sender.request(verb, worker.receipt(1), 60_000);
+
+        assertThat(after(13_000)).containsExactly("hangs");
     }
 
     @Test

@@ -186,6 +186,35 @@ class SilentWorkerTest {
         assertThat(timeouts()).isZero();
     }
 
+    @Test
+    void aDeliveryThatTheWorkerHasPassedIsNotToBlame() {
+        declare("jobs", Map.of());
+        publish("jobs", "passed", "done");
+        Worker worker = new Worker(HEARTBEAT_SECONDS).consume("jobs");
+        worker.call(new Method.BasicAck(2, false));
+        broker.advance(30_000);
+
+        assertThat(worker.client.isClosed()).isTrue();
+        assertThat(timeouts()).isZero();
+    }
+
+    @Test
+    void anExtendedDeliveryIsNotToBlame() {
+        declare("jobs", Map.of());
+        publish("jobs", "long");
+        Worker worker = new Worker(HEARTBEAT_SECONDS).consume("jobs");
+        ByteBuf properties = Unpooled.buffer().writeShort(ONLY_HEADERS);
+        FieldTable.of(Map.of("tag", 1, "ms", 600_000)).write(properties);
+        worker.send(out -> {
+            FrameWriter.method(out, 1, new Method.BasicPublish("amq.delivery", "extend", false, false));
+            FrameWriter.content(out, 1, ByteBufUtil.getBytes(properties), new byte[0], 0);
+        });
+        broker.advance(30_000);
+
+        assertThat(worker.client.isClosed()).isTrue();
+        assertThat(timeouts()).isZero();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"x-delivery-limit", "x-consumer-timeout"})
     void silenceIsOnlyADepartureIfTheQueueAllowsNoFailureOrHasNoTimeout(String argument) {

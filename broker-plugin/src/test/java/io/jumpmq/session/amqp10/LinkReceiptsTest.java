@@ -3,6 +3,8 @@ package io.jumpmq.session.amqp10;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.security.Permission;
@@ -15,6 +17,7 @@ import org.apache.qpid.proton.amqp.UnsignedLong;
 import org.apache.qpid.proton.amqp.messaging.Accepted;
 import org.apache.qpid.proton.amqp.messaging.ApplicationProperties;
 import org.apache.qpid.proton.amqp.messaging.MessageAnnotations;
+import org.apache.qpid.proton.amqp.messaging.Modified;
 import org.apache.qpid.proton.amqp.messaging.Rejected;
 import org.apache.qpid.proton.amqp.messaging.Released;
 import org.apache.qpid.proton.amqp.transport.Attach;
@@ -25,6 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Receipts and requests over AMQP 1.0. */
 class LinkReceiptsTest {
@@ -38,15 +42,17 @@ class LinkReceiptsTest {
     void declare() throws IOException {
         sender = new Conversation();
         worker = new Conversation(sender.node, 2);
-        FieldTable arguments =
-                FieldTable.of(Map.of("x-queue-type", "elastic", "x-bucket-prefetch", 0, "x-consumer-timeout", 10_000));
+        declare("work", Map.of("x-queue-type", "elastic", "x-bucket-prefetch", 0, "x-consumer-timeout", 10_000));
+    }
+
+    private void declare(String queue, Map<String, Object> arguments) {
         sender.administer(new Command.DeclareQueue(
                 SimulatedNode.VHOST,
-                "work",
+                queue,
                 true,
                 false,
                 false,
-                arguments,
+                FieldTable.of(arguments),
                 sender.node.broker().operator()));
     }
 
@@ -73,6 +79,11 @@ class LinkReceiptsTest {
     }
 
     private DeliveryState request(String verb, Object receipt, Object millis) {
+        send(verb, receipt, millis);
+        return sender.last(Disposition.class).getState();
+    }
+
+    private void send(String verb, Object receipt, Object millis) {
         sender.say(FrameClient.publisher(++links, "/exchanges/amq.delivery/" + verb));
         sender.publish(
                 links,
@@ -80,7 +91,6 @@ class LinkReceiptsTest {
                         "",
                         message -> message.setApplicationProperties(
                                 new ApplicationProperties(Map.of("receipt", receipt, "ms", millis)))));
-        return sender.last(Disposition.class).getState();
     }
 
     /** Whether the worker's link has timed out by then. */
@@ -122,6 +132,89 @@ class LinkReceiptsTest {
         assertThat(hasTimedOutAfter(1_000)).isFalse();
         assertThat(annotation(1, Symbol.valueOf("x-postponed-count"))).isEqualTo(1);
         assertThat(cause(request("postpone", annotation(0, RECEIPT), 0))).contains("already settled");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"extend", "postpone", "back-off"})
+    void aRequestAfterAnExtensionIsAnsweredByTheQueue(String verb) {
+        declare("other", Map.of("x-queue-type", "elastic")); // Unlike "work", it does not run on the connections' loop.
+        consume("other", 1, Map.of(), Map.of());
+        assertThat(request("extend", annotation(0, RECEIPT), 60_000)).isInstanceOf(Accepted.class);
+        QueueRecord queue = sender.node.vhost().requireQueue("other");
+        Loop queuesLoop = sender.node.broker().queues().loopOf(queue);
+        sender.node.pause(queuesLoop, true);
+
+        send(verb, annotation(0, RECEIPT), 60_000);
+        assertThat(sender.heard(Disposition.class)).isEmpty();
+        sender.node.broker().queues().localQueue(queue.id()).resign();
+        sender.node.pause(queuesLoop, false);
+        sender.pause();
+
+        assertThat(cause(sender.last(Disposition.class).getState())).contains("the queue");
+    }
+
+    @Test
+    void aRepeatedExtensionReplacesTheEarlierOne() {
+        consume("work", 1, Map.of(), Map.of());
+        request("extend", annotation(0, RECEIPT), 20_000);
+        assertThat(hasTimedOutAfter(19_000)).isFalse();
+        request("extend", annotation(0, RECEIPT), 30_000);
+        assertThat(hasTimedOutAfter(29_000)).isFalse();
+        assertThat(hasTimedOutAfter(1_000)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"extend", "postpone"})
+    void aRequestShowsThatTheWorkerHasPassedAnEarlierDelivery(String verb) {
+        consume("work", 2, Map.of(), Map.of());
+        request(verb, annotation(1, RECEIPT), 60_000);
+
+        assertThat(hasTimedOutAfter(11_000)).isFalse();
+        assertThat(cause(request("extend", annotation(0, RECEIPT), 5))).contains("already settled");
+    }
+
+    @Test
+    void aShortExtensionEndsAlthoughAnEarlierDeliveryHasALongOne() {
+        consume("work", 2, Map.of(), Map.of());
+        request("extend", annotation(0, RECEIPT), 60_000);
+        request("extend", annotation(1, RECEIPT), 2_000);
+
+        assertThat(hasTimedOutAfter(2_000)).isTrue();
+    }
+
+    @Test
+    void aDeliveryThatWaitedForAnExtendedOneGetsItsWholeTimeoutAfterThePostponement() {
+        Map<String, Object> retrying =
+                Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 1_000, "x-consumer-timeout", 10_000);
+        declare("plain", retrying);
+        consume("plain", 2, Map.of(Symbol.valueOf("x-receipts"), true), Map.of());
+        request("extend", annotation(0, RECEIPT), 60_000);
+        assertThat(hasTimedOutAfter(30_000)).isFalse();
+
+        request("postpone", annotation(0, RECEIPT), 60_000);
+
+        assertThat(hasTimedOutAfter(9_000)).isFalse();
+        assertThat(hasTimedOutAfter(2_000)).isTrue();
+    }
+
+    @Test
+    void aQueueWithoutDelayedRetryRefusesAPostponementAndTheWorkerKeepsItsDelivery() {
+        consume(Conversation.QUEUE, 1, Map.of(Symbol.valueOf("x-receipts"), true), Map.of());
+
+        assertThat(cause(request("postpone", annotation(0, RECEIPT), 0))).contains("need delayed retry");
+        assertThat(request("extend", annotation(0, RECEIPT), 5_000)).isInstanceOf(Accepted.class);
+    }
+
+    @Test
+    void aBackOffInAnOutcomeClosesTheLinkOfAQueueWithoutDelayedRetry() {
+        consume(Conversation.QUEUE, 1, Map.of(), Map.of());
+        Modified outcome = new Modified();
+        outcome.setMessageAnnotations(Map.of(Symbol.valueOf("x-opt-back-off"), 30_000));
+
+        worker.settle(0, 0, outcome);
+
+        assertThat(worker.last(Detach.class).getError().getDescription()).contains("'back-off' needs delayed retry");
+        assertThat(worker.queue().ready()).isOne();
     }
 
     @Test
