@@ -279,14 +279,104 @@ class EditedRingImportTest extends BrokerScene {
         assertThat(get("rings/%2F/x").path("waits").toString()).contains("\"a\"", "\"d\"");
     }
 
-    @Test
-    void anImportDoesNotCancelARetirement() {
+    /** Begins the retirement of the queue c, which lasts until the queue is resumed. */
+    private void retireC() {
         api.post(
                         "exchanges/%2F/amq.default/publish",
                         json("{'routing_key':'c','payload':'','payload_encoding':'string','properties':{}}"))
                 .expect(200);
         run("queues pause c --all");
         api.post("rings/%2F/x/retirements", json("{'queues':['c']}")).expect(200);
+    }
+
+    private static List<String> skipped(JsonNode report) {
+        return report.path("skipped").findValuesAsText("reason");
+    }
+
+    @Test
+    void theEditedRingAndNotTheWrittenOneDecidesWhetherARetirementIsInTheWay() {
+        retireC();
+        remove("bindings", "destination", "c");
+
+        assertThat(skipped(importInto("%2F"))).as("only the buckets have c").isEmpty();
+        assertThat(get("rings/%2F/x/retirements")).hasSize(1);
+
+        file = (ObjectNode) get("definitions/%2F");
+        assertThat(file.path("rings").toString()).doesNotContain("\"c\"");
+        addBinding("c", 10);
+
+        assertThat(skipped(importInto("%2F")))
+                .as("only the bindings have c")
+                .singleElement()
+                .asString()
+                .contains("queue 'c' is retiring");
+        assertThat(get("rings/%2F/x/retirements")).hasSize(1);
+        assertThat(buckets("%2F")).doesNotContain("'c'");
+    }
+
+    @Test
+    void aPinKeepsTheFilesBucketsOutUnlessTheBucketsOrTheBindingAgreeWithIt() {
+        run("ring set x a=3 --pin --yes");
+        JsonNode pinned = ring("%2F");
+
+        JsonNode report = importInto("%2F");
+
+        assertThat(skipped(report)).singleElement().asString().startsWith("the weight of 'a' is pinned at 3");
+        assertThat(warnings(report)).containsExactly("its weight is pinned at 3; 'jumpmq ring unpin' ends that");
+        assertThat(ring("%2F")).isEqualTo(pinned);
+
+        binding("a").put("routing_key", "3");
+        report = importInto("%2F");
+
+        assertThat(skipped(report)).isEmpty();
+        assertThat(warnings(report)).noneMatch(warning -> warning.contains("is pinned"));
+
+        run("ring set x a=10 --pin --yes");
+        assertThat(skipped(importInto("%2F"))).isEmpty();
+        assertThat(buckets("%2F")).isEqualTo("[['c',10],['a',10],['b',10]]");
+    }
+
+    @Test
+    void aQueueThatWasBoundAfterTheExportNeedsABindingInTheFile() {
+        bind("x", "d", 10);
+
+        assertThat(api.post("definitions/%2F", file.toString()).expect(400).text())
+                .contains("queue 'd' is bound to the exchange now and is not on this ring");
+
+        addBinding("d", 10);
+        assertThat(skipped(importInto("%2F"))).isEmpty();
+    }
+
+    @Test
+    void aMissingQueueLosesItsBucketsAndItsPinAlsoInAFileWithoutBindings() {
+        run("ring set x c=10 --pin --yes");
+        file = (ObjectNode) get("definitions/%2F");
+        file.remove("bindings");
+        remove("queues", "name", "c");
+
+        assertThat(warnings(importInto("fresh")))
+                .contains("the pin of queue 'c' is left out, because that does not exist");
+        assertThat(buckets("fresh")).isEqualTo("[['b',10],['a',10]]");
+    }
+
+    @Test
+    void theBucketsAreSkippedWithTheirExchangeOrWithOneOfTheirDestinations() {
+        api.put("exchanges/%2F/e", json("{'type':'fanout','durable':true}")).expect(201);
+        api.post("bindings/%2F/e/x/e/e", json("{'routing_key':'10'}")).expect(201);
+        String exported = get("definitions/%2F").toString();
+
+        file = (ObjectNode) Api.json(exported.replace("fanout", "x-unknown"));
+        assertThat(skipped(importInto("one")))
+                .contains("one of its destinations was skipped, so the ring is built from the other bindings");
+        assertThat(buckets("one")).contains("'a'", "'b'", "'c'").doesNotContain("'e'");
+
+        file = (ObjectNode) Api.json(exported.replace("x-consistent-hash", "x-unknown"));
+        assertThat(skipped(importInto("two"))).contains("its exchange was skipped");
+    }
+
+    @Test
+    void anImportDoesNotCancelARetirement() {
+        retireC();
         addShard("d", 10);
 
         JsonNode report = importInto("%2F");
