@@ -31,7 +31,7 @@ run_all_tests() {
 stage_lint() {
     install_debian shellcheck
     install_promtool
-    install_conda "$tools/actionlint" actionlint actionlint=ACTIONLINT
+    install_conda "$tools/actionlint" actionlint actionlint=1.7.12
     install_npm "$tools/eslint" eslint@10.17.0 @eslint/js@10.0.1 globals@17.15.1
     local file shell=() javascript=()
     while IFS= read -r file; do

@@ -77,5 +77,4 @@ jobs:
           retention-days: 14
           path: |
             target/ci/logs
-            target/ci/tree/*/target/*-reports
-            target/ci/tree/stats-tests/*/target/*-reports
+            target/ci/reports

@@ -24,7 +24,7 @@ class DocumentsTest {
 
     static Stream<Path> documents() throws IOException {
         List<Path> all = new ArrayList<>();
-        for (String folder : List.of("", "docs", "exchange-core", "stats-tests")) {
+        for (String folder : List.of("", ".github", "docs", "exchange-core", "stats-tests")) {
             try (Stream<Path> files = Files.walk(ROOT.resolve(folder), folder.equals("docs") ? 2 : 1)) {
                 files.filter(file -> file.toString().endsWith(".md")).forEach(all::add);
             }
