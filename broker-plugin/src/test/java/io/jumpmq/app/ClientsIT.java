@@ -98,7 +98,11 @@ class ClientsIT {
                 anonymous_login_user = guest
                 """.formatted(server.certificate(), server.key(), client.certificate()));
         broker = new ProcessBuilder(
-                        java(), ProcessLogs.ASSERTIONS, "-jar", Path.of("target", "jumpmq.jar").toAbsolutePath().toString(), "server",
+                        java(),
+                        ProcessLogs.ASSERTIONS,
+                        "-jar",
+                        Path.of("target", "jumpmq.jar").toAbsolutePath().toString(),
+                        "server",
                         "--host",
                         "127.0.0.1",
                         "--config",

@@ -130,7 +130,8 @@ class EmbeddingTest {
         openssl.selfSigned("server");
         Process application = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        ProcessLogs.ASSERTIONS, "-cp",
+                        ProcessLogs.ASSERTIONS,
+                        "-cp",
                         classPathWithout(optional),
                         Application.class.getName(),
                         folder.resolve("data").toString(),

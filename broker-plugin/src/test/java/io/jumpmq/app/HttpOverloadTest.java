@@ -148,7 +148,7 @@ class HttpOverloadTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx256m",
                         "-XX:TieredStopAtLevel=1",
-ProcessLogs.ASSERTIONS,
+                        ProcessLogs.ASSERTIONS,
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         "io.jumpmq.app.Main",

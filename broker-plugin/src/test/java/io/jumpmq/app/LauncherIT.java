@@ -63,7 +63,9 @@ class LauncherIT {
 
     @Test
     void theServerServesClientsAndStopsOnSigterm() throws Exception {
-        Process server = new ProcessBuilder("env", "JUMPMQ_JAVA_OPTS=" + ProcessLogs.ASSERTIONS,
+        Process server = new ProcessBuilder(
+                        "env",
+                        "JUMPMQ_JAVA_OPTS=" + ProcessLogs.ASSERTIONS,
                         LAUNCHER.toString(),
                         "server",
                         "--host",

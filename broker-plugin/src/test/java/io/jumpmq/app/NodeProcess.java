@@ -94,7 +94,8 @@ final class NodeProcess {
                 ? ServerJar.command(javaOptions, role)
                 : new ArrayList<>(List.of(
                         "env",
-                        "JUMPMQ_JAVA_OPTS=-XX:TieredStopAtLevel=1 " + ProcessLogs.ASSERTIONS + " " + String.join(" ", javaOptions),
+                        "JUMPMQ_JAVA_OPTS=-XX:TieredStopAtLevel=1 " + ProcessLogs.ASSERTIONS + " "
+                                + String.join(" ", javaOptions),
                         launcher.toString(),
                         role));
     }

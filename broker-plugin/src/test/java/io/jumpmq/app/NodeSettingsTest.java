@@ -42,7 +42,7 @@ class NodeSettingsTest {
         process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
-ProcessLogs.ASSERTIONS,
+                        ProcessLogs.ASSERTIONS,
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         "io.jumpmq.app.Main",

@@ -80,7 +80,7 @@ class OverloadIT {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         HEAP,
                         "-XX:TieredStopAtLevel=1",
-ProcessLogs.ASSERTIONS,
+                        ProcessLogs.ASSERTIONS,
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         "io.jumpmq.app.Main",

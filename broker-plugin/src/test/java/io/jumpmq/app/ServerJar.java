@@ -47,7 +47,7 @@ public final class ServerJar {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
-ProcessLogs.ASSERTIONS,
+                ProcessLogs.ASSERTIONS,
                 "-XX:+UseSerialGC",
                 "-XX:MetaspaceSize=64m",
                 "-XX:-UsePerfData",

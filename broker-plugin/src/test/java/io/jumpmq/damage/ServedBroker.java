@@ -102,8 +102,9 @@ final class ServedBroker implements AutoCloseable {
         for (String setting : settings) {
             command.addAll(List.of("--set", setting));
         }
-        Process process =
-                new ProcessBuilder(command).redirectError(ProcessLogs.appendTo(log)).start();
+        Process process = new ProcessBuilder(command)
+                .redirectError(ProcessLogs.appendTo(log))
+                .start();
         BufferedReader banner = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
         String line = String.valueOf(banner.readLine());
         Matcher ports = Pattern.compile("on 127\\.0\\.0\\.1:(\\d+), management on http://127\\.0\\.0\\.1:(\\d+)")

@@ -59,7 +59,7 @@ class ExcludedLibrariesTest {
         Process application = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
-ProcessLogs.ASSERTIONS,
+                        ProcessLogs.ASSERTIONS,
                         "-cp",
                         String.join(File.pathSeparator, kept),
                         Application.class.getName(),

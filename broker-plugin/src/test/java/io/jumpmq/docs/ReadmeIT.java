@@ -125,7 +125,8 @@ class ReadmeIT {
         builder.environment().put("JUMPMQ_PROMETHEUS_TCP_PORT", "0");
         builder.environment().put("JUMPMQ_URI", "http://localhost:" + http);
         builder.environment().put("JUMPMQ_AMQP_URI", "amqp://localhost:" + amqp);
-        builder.environment().put("JUMPMQ_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djumpmq.interactive=true " + ProcessLogs.ASSERTIONS);
+        builder.environment()
+                .put("JUMPMQ_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djumpmq.interactive=true " + ProcessLogs.ASSERTIONS);
         builder.environment().put("BASE", Integer.toString(CLUSTER_PORTS));
         return builder;
     }
@@ -144,8 +145,11 @@ class ReadmeIT {
 
     private Process start(Example example) throws Exception {
         Path log = Files.createTempFile(folder, "server", ".log");
-        Process process = shell(example.command()).redirectOutput(ProcessLogs.appendTo(log)).start();
-        await().atMost(Duration.ofSeconds(PATIENCE_SECONDS)).until(() -> !process.isAlive() || Files.readString(log).matches("(?s).*is ready.*\n"));
+        Process process = shell(example.command())
+                .redirectOutput(ProcessLogs.appendTo(log))
+                .start();
+        await().atMost(Duration.ofSeconds(PATIENCE_SECONDS))
+                .until(() -> !process.isAlive() || Files.readString(log).matches("(?s).*is ready.*\n"));
         assertThat(process.isAlive()).as("%s runs", example.command()).isTrue();
         assertThat(numberless(Files.readAllLines(log)))
                 .containsAll(numberless(

@@ -178,7 +178,7 @@ public final class Simulation {
                 @Override
                 public void failed(Throwable failure) {
                     LOG.error("Internal error on an event loop", failure);
-failures.add(failure);
+                    failures.add(failure);
                 }
             };
         }

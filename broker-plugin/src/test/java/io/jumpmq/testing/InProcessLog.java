@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
 /** Collects the failures that brokers log in the tests' own JVM, and the exceptions that end a thread. Thread-safe. */
 final class InProcessLog extends UnsynchronizedAppenderBase<ILoggingEvent> implements LoggerContextListener {
     /** The clients that tests use. Their errors are not the broker's. */
-    private static final List<String> CLIENTS = List.of("com.rabbitmq.", "org.apache.qpid.jms.", "org.springframework.");
+    private static final List<String> CLIENTS =
+            List.of("com.rabbitmq.", "org.apache.qpid.jms.", "org.springframework.");
 
     /**
      * A simulated crash abandons its node's buffers, and Netty reports that during whichever later test collects them.

@@ -101,7 +101,8 @@ class LogCheckTest {
 
         assertThat(ProcessLogs.addLastLines(new AssertionError()).getSuppressed())
                 .singleElement()
-                .satisfies(lines -> assertThat(lines.getMessage()).hasLineCount(31).endsWith("last"));
+                .satisfies(
+                        lines -> assertThat(lines.getMessage()).hasLineCount(31).endsWith("last"));
     }
 
     private static void append(Path log, String text) throws IOException {

@@ -59,6 +59,7 @@ record LoggedFailure(String subject, String text) {
         }
         return exception == null && !ERROR.matcher(entry.get(0)).matches()
                 ? Optional.empty()
-                : Optional.of(new LoggedFailure(exception == null ? entry.get(0) : exception, String.join("\n", entry)));
+                : Optional.of(
+                        new LoggedFailure(exception == null ? entry.get(0) : exception, String.join("\n", entry)));
     }
 }

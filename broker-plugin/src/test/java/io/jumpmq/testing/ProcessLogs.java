@@ -58,8 +58,8 @@ public final class ProcessLogs {
     static synchronized Throwable addLastLines(Throwable failure) {
         for (Path log : existing()) {
             List<String> lines = completeLines(log);
-            failure.addSuppressed(
-                    new LastLines(log, lines.subList(Math.max(0, lines.size() - LAST_LINES), lines.size())));
+            failure.addSuppressed(new LastLines(
+                    log, lines.subList(Math.max(0, lines.size() - LAST_LINES), lines.size())));
         }
         return failure;
     }

@@ -42,7 +42,7 @@ public final class SteppedThread implements LoopThread {
     @Override
     public void failed(Throwable failure) {
         LOG.error("Internal error on an event loop", failure);
-failures.add(failure);
+        failures.add(failure);
     }
 
     public void runTasks() {

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.catalog.log;
 
-import io.jumpmq.broker.catalog.Change;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

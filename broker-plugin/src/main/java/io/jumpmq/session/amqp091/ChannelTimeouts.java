@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Checks the {@link DeliveryTimeouts} of one channel, and acts on each delivery that has timed out. */
-final class OverdueDeliveries {
+final class ChannelTimeouts {
     private static final long LOOK_MILLIS = 60_000;
 
     /** How long a client has to subscribe again after a timeout has cancelled its consumer. */
@@ -32,7 +32,7 @@ final class OverdueDeliveries {
     /** When the channel closes if it has no consumer, because its client has ignored a cancel. */
     private long resubscribeByMillis = NEVER;
 
-    OverdueDeliveries(ChannelMachine channel, OpenConnection connection, ChannelSettling settling) {
+    ChannelTimeouts(ChannelMachine channel, OpenConnection connection, ChannelSettling settling) {
         this.channel = channel;
         this.connection = connection;
         this.settling = settling;
