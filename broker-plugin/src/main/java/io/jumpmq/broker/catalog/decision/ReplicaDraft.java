@@ -55,6 +55,7 @@ final class ReplicaDraft {
     private @Nullable NodeId leaving;
     private boolean isMove;
     private @Nullable NodeId preferred;
+    private boolean isForced;
 
     ReplicaDraft(ReplicaPlan plan, QueueRecord queue, ReplicaSet before) {
         this.plan = plan;
@@ -267,12 +268,10 @@ final class ReplicaDraft {
         dismiss(node);
     }
 
-    /**
-     * Drops the replica of a node that has left the cluster, or a replica that an operator removes. The queue must have
-     * another replica.
-     */
+    /** Drops the replica of a node that has left the cluster, or a replica that an operator removes. */
     void forgotten(NodeId node) {
         drop(node);
+        assert !replicas.isEmpty() : queue + " loses its only replica, on " + node;
         if (!leads(node) || !inSync.isEmpty()) {
             return;
         }
@@ -329,6 +328,7 @@ final class ReplicaDraft {
     }
 
     void force(NodeId node) {
+        isForced = true;
         candidates.clear();
         inSync.clear();
         inSync.add(node);
@@ -356,7 +356,14 @@ final class ReplicaDraft {
         int wanted = isQuorum ? majority(staying()) : 1;
         minimum = Math.min(wanted, Math.max(minimum, inSync.size()));
         ReplicaSet same = build(before.version());
-        return same.equals(before) ? before : build(before.version() + 1);
+        if (same.equals(before)) {
+            return before;
+        }
+        ReplicaSet after = build(before.version() + 1);
+        assert ReplicaSetRules.violations(before, after, isForced).isEmpty()
+                : queue + ": " + ReplicaSetRules.violations(before, after, isForced) + " from " + before + " to "
+                        + after;
+        return after;
     }
 
     private void continueHandOver() {
