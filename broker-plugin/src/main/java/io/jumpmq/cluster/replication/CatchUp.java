@@ -16,8 +16,36 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * Brings a follower's replica up to date while the queue keeps serving. It deletes the messages that the leader lacks,
  * and then sends those that the follower lacks from the leader's store, lowest position first.
  *
- * <p>A read returns the store's content as of the moment at which it was requested. So while a read is in progress, the
- * queue's new records are held back, and are sent after the result of the read.
+ * <pre>
+ * (new)     -> comparing   the follower has accepted the session, and has listed its messages
+ * (new)     -> waiting     the follower was up to date, but the lane has no capacity for a new message
+ * comparing -> waiting     the follower lacks messages
+ * waiting   -> reading     the lane's CatchUpQueue gives this catch-up a turn
+ * reading   -> waiting     the follower may lack further messages
+ * reading   -> healing     the leader cannot read a message that the follower lacks
+ * healing   -> waiting     a follower has supplied that message, or no replica has it and the catch-up skips it
+ * comparing -> over        the follower lacks nothing
+ * reading   -> over        the catch-up has passed the highest position that the follower lacked
+ * any       -> over        the session ends
+ * </pre>
+ *
+ * <p><b>Threads.</b> A catch-up belongs to the queue's loop, on which the store also answers. Other threads call only
+ * {@link #bytesLeft}, and may get a stale value.
+ *
+ * <p><b>Races.</b> The queue changes its log while the catch-up reads that log:
+ *
+ * <ul>
+ *   <li>A read returns the store's content as of the moment at which it was requested. If a later deletion overtook
+ *       the result, the follower would keep a deleted message. So while the catch-up compares or reads, it holds the
+ *       queue's new records back, and handles them in their order after the result.
+ *   <li>A new message that a later read will find is not sent at once, so it cannot overtake the messages that the
+ *       follower still lacks. Between reads, deletions and changes are sent at once. The follower ignores those for a
+ *       message that it lacks, and the later read returns the message's current state.
+ *   <li>The store may answer after the session has ended. The catch-up then drops the answer, because it {@linkplain
+ *       #isOver is over}. The next session begins a new catch-up with a new comparison.
+ *   <li>The follower is sent no {@link Safety.Mark} and no progress until it has been sent all that it lacked. So a
+ *       flush of half a catch-up counts neither for a confirm nor in an election.
+ * </ul>
  */
 final class CatchUp {
 
@@ -43,7 +71,7 @@ final class CatchUp {
 
     /** Starts a catch-up by comparing the list of the follower's messages with that of the leader's. */
     void compareWith(Inventory theirs) {
-        held = new ArrayList<>();
+        beginHolding();
         leadership.localLog().inventory(own -> {
             if (follower.isCatchingUpBy(this)) {
                 apply(Difference.of(own, theirs), own);
@@ -71,9 +99,16 @@ final class CatchUp {
 
     /** Starts a catch-up at a position, for a follower that has been sent everything below it. */
     void resumeAt(long position) {
+        assert !follower.isAwaited() : follower + " stops being sent new messages at position " + position;
         tail = position;
         cursor = position;
         follower.lane().catchUp().add(this);
+    }
+
+    private void beginHolding() {
+        assert held == null : "two reads are in progress for " + follower;
+        assert !isOver() : "a catch-up that is over reads for " + follower;
+        held = new ArrayList<>();
     }
 
     boolean isHolding() {
@@ -145,7 +180,7 @@ final class CatchUp {
         long next = missing.next(cursor);
         long from = next >= 0 && next < tail ? next : Math.max(cursor, tail);
         long end = highest;
-        held = new ArrayList<>();
+        beginHolding();
         leadership
                 .localLog()
                 .read(
@@ -175,9 +210,9 @@ final class CatchUp {
         }
         List<Runnable> records = release();
         if (damaged != Long.MAX_VALUE) {
-            cursor = damaged;
+            advanceTo(damaged);
             leadership.healing().heal(List.of(damaged), healed -> {
-                cursor = healed.isEmpty() ? damaged + 1 : damaged;
+                advanceTo(healed.isEmpty() ? damaged + 1 : damaged);
                 if (healed.isEmpty()) {
                     leadership.lost(damaged);
                 }
@@ -195,7 +230,13 @@ final class CatchUp {
         return bytes;
     }
 
+    private void advanceTo(long position) {
+        assert position >= cursor : "the catch-up of " + follower + " goes back from " + cursor + " to " + position;
+        cursor = position;
+    }
+
     private void proceed(boolean isComplete, List<Runnable> records) {
+        assert !isOver() : "a catch-up that is over proceeds for " + follower;
         if (isComplete) {
             follower.caughtUp();
         }

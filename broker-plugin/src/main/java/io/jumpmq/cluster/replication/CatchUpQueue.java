@@ -63,6 +63,7 @@ final class CatchUpQueue {
         while (!inFlight.isEmpty() && inFlight.element().offset <= offset) {
             inFlightBytes -= inFlight.remove().bytes;
         }
+        assert inFlight.isEmpty() == (inFlightBytes == 0) : inFlightBytes + " bytes are counted for " + inFlight;
         advance();
     }
 
@@ -102,6 +103,7 @@ final class CatchUpQueue {
     }
 
     private void sent(long bytes, long growthBytes, long readNanos) {
+        assert reads > 0 : "a read of " + bytes + " bytes ends although none is in progress";
         reads--;
         if (bytes > 0) {
             shared.catchUpRate.sent(bytes, growthBytes, readNanos, shared.loop.nowMillis());

@@ -35,13 +35,19 @@ final class FollowerLane implements LaneHandler {
         private final long queue;
         private final long epoch;
         private final Replica replica;
-        private @Nullable ReplicaLog log;
+
+        /** The replica that has accepted this session; null while the session waits. */
+        private @Nullable LocalReplica acceptedBy;
 
         Session(int id, ByteBuf in) {
             this.id = id;
             this.queue = in.readLong();
             this.epoch = in.readLong();
             this.replica = new Replica(shared.node.incarnation().node(), in.readLong(), in.readInt());
+        }
+
+        long epoch() {
+            return epoch;
         }
 
         /**
@@ -164,7 +170,7 @@ final class FollowerLane implements LaneHandler {
             return;
         }
         waiting.remove(session.queue);
-        session.log = replica.log();
+        session.acceptedBy = replica;
         replica.log().inventory(inventory -> {
             if (sessions.containsKey(session.id)) {
                 Protocol.write(Protocol.begin(out, Protocol.Response.INVENTORY, session.id), inventory);
@@ -176,7 +182,7 @@ final class FollowerLane implements LaneHandler {
     /** Reads a record, and applies it if its session is still open. */
     private void write(Protocol.Request type, int id, ByteBuf in) {
         Session session = sessions.get(id);
-        ReplicaLog log = session == null ? null : session.log;
+        ReplicaLog log = session == null || session.acceptedBy == null ? null : session.acceptedBy.logFor(session);
         if (type == Protocol.Request.PUT || type == Protocol.Request.REPLACE) {
             Stored message = Protocol.readStored(in, reader);
             if (log != null && type == Protocol.Request.PUT) {

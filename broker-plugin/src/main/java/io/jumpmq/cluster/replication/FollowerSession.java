@@ -16,8 +16,28 @@ import org.jspecify.annotations.Nullable;
  * disconnected -> catching up   the follower accepts the session, and lists the messages that it has
  * catching up  -> following     the follower has been sent all that it lacked
  * following    -> catching up   no confirm waits for it, and its disk is full or it is far behind
- * any          -> disconnected  the lane closes, or either end begins a new epoch
+ * any          -> disconnected  the lane closes, or either end ends the session
  * </pre>
+ *
+ * <p>The follower ends the session when it learns of a new epoch or generation, finds a damaged message, or has no disk
+ * space for its catch-up. The leader then begins another session at once, with a new id. When the leader itself adopts
+ * a new epoch or generation, it replaces this object. Whether confirms {@linkplain #isAwaited wait} for the follower is
+ * not part of these states: {@link InSyncPolicy} decides that, and may wait for a disconnected follower too.
+ *
+ * <p><b>Threads.</b> This object belongs to the queue's loop. Other threads only read it, through {@link #status}
+ * and {@link #isAwaited}. The statistics in the status may be stale.
+ *
+ * <p><b>Races.</b> A follower's report may be outdated when it arrives:
+ *
+ * <ul>
+ *   <li>Answers and pending marks carry the session's id, and the {@link LeaderLane} drops those of an ended session.
+ *   <li>A follower may fall back to catching up while marks are in flight, and keeps its id then. So a report counts
+ *       only while the follower is following, and only for a mark that was sent since it last caught up.
+ *   <li>A follower ignores the records of a session that it has ended, but still reports flushes for the whole lane. It
+ *       reports the end first, so the leader never takes such a flush to cover the ignored records.
+ *   <li>While a {@link CatchUp} reads the store, it holds this follower's new records back, so that they cannot
+ *       overtake the result of the read.
+ * </ul>
  */
 final class FollowerSession {
     private static final long NOT_BEHIND = Long.MIN_VALUE;
@@ -197,6 +217,7 @@ final class FollowerSession {
     }
 
     private CatchUp beginCatchUp() {
+        assert id != 0 : this + " catches up without a session";
         CatchUp begun = new CatchUp(leadership, this);
         catchUp = begun;
         flushed = 0;
@@ -217,6 +238,8 @@ final class FollowerSession {
     }
 
     void caughtUp() {
+        assert state == ReplicationStatus.State.CATCHING_UP && !isHolding() && flushed == 0
+                : this + " cannot begin to follow";
         catchUp = null;
         state = ReplicationStatus.State.FOLLOWING;
         firstMark = lastMark + 1;
@@ -230,6 +253,8 @@ final class FollowerSession {
             beginCatchUp().resumeAt(message.position());
         }
         CatchUp current = catchUp;
+        assert (current != null) == (state == ReplicationStatus.State.CATCHING_UP)
+                : this + (current == null ? " has no catch-up" : " still has a catch-up");
         if (current == null) {
             send(message);
         } else {
@@ -271,6 +296,7 @@ final class FollowerSession {
 
     /** Sends the deletion of a range. Unlike single deletions, ranges reach the follower's disk in the order sent. */
     void deleteRange(long first, long last) {
+        assert isAccepted() && first <= last : this + " is sent the deletion of " + first + " to " + last;
         lane.send(Protocol.Request.DELETE_RANGE, id, first, last);
     }
 
@@ -300,6 +326,7 @@ final class FollowerSession {
     }
 
     void fetch(long position) {
+        assert isAccepted() : this + " is asked for position " + position;
         lane.send(Protocol.Request.FETCH, id, position);
     }
 
@@ -320,6 +347,7 @@ final class FollowerSession {
     // Flushes.
 
     void mark(Safety.Mark mark) {
+        assert mark.number() > lastMark : this + " is sent mark " + mark.number() + " after " + lastMark;
         lastMark = mark.number();
         if (behindSinceNanos == NOT_BEHIND) {
             behindSinceNanos = mark.nanos();
@@ -333,6 +361,8 @@ final class FollowerSession {
         if (state != ReplicationStatus.State.FOLLOWING || mark.number() < firstMark) {
             return;
         }
+        assert mark.number() > flushed && mark.number() <= lastMark
+                : this + " flushes mark " + mark.number() + " of " + lastMark;
         boolean isFirst = flushed == 0;
         flushed = mark.number();
         flushedBytes = mark.bytes();
@@ -352,5 +382,11 @@ final class FollowerSession {
                 Math.max(0, leadership.safety().bytes() - flushedBytes),
                 lagMillis(),
                 current == null ? 0 : current.bytesLeft());
+    }
+
+    @Override
+    public String toString() {
+        return "the follower of " + leadership + " on " + node() + " (" + state + ", flushed mark " + flushed
+                + (isAwaited ? ", awaited)" : ", not awaited)");
     }
 }

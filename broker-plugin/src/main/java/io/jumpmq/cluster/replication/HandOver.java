@@ -151,6 +151,7 @@ final class HandOver {
         leadership.reviewSoon();
         boolean isWanted = current.successor.equals(successor(set)) && isReady(set, current.successor);
         if (current.proposedFor == set.version() || (isWanted && current.isSafe)) {
+            assert current.isSafe : leadership + " is handed to " + current.successor + " before its records are safe";
             current.proposedFor = set.version();
             leadership.proposals().propose(set, Kind.HAND_OVER, current.successor, current.seen, () -> abort(current));
         } else if (!isWanted || shared.runningMillis() >= current.deadlineMillis) {

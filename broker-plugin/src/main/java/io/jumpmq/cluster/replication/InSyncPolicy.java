@@ -116,6 +116,9 @@ final class InSyncPolicy {
                 removedAsSlow = isGone(follower) || !follower.isFollowing() ? removedAsSlow : follower.node();
                 leadership.proposals().propose(set, Kind.REMOVE_IN_SYNC, follower.node());
             }
+            assert follower.isAwaited()
+                            || !(set.inSync().contains(follower.node()) || proposed.contains(follower.node()))
+                    : follower + " may be in sync: the set has " + set.inSync() + ", and " + proposed + " are proposed";
         }
     }
 

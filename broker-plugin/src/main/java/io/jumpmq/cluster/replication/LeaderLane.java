@@ -25,6 +25,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * Carries the records of all queues that one loop leads to one loop of a follower. It reconnects while any queue needs
  * it.
+ *
+ * <pre>
+ * idle       -> connecting   a queue adds a follower
+ * connecting -> connected    the link has opened the lane
+ * connected  -> open         the follower has reported its number of loops; each queue begins a session
+ * any        -> connecting   the lane closes or cannot be opened; it counts as down until it is open again
+ * any        -> idle         the same, but no queue needs the lane
+ * </pre>
+ *
+ * <p>The lane counts the approximate size of its records as an <i>offset</i>, which keeps growing across connections.
+ * It asks the follower to flush up to an offset, and the follower repeats that offset once it has flushed. One such
+ * answer covers the marks of all queues on the lane, and returns credit to flow control.
+ *
+ * <p><b>Threads.</b> Only the leader's loop uses this object, and the link delivers its events there.
+ *
+ * <p><b>Races.</b> The link delivers records in order or closes the lane, so only these cases remain:
+ *
+ * <ul>
+ *   <li>A mark may follow an earlier request to flush without any record between them. {@link #requestFlush} advances
+ *       the offset, so the answer to the earlier request cannot count for the mark.
+ *   <li>An answer may arrive for a session that has ended. Each session has a new id, so the answer finds no session.
+ *   <li>When the lane closes, the fate of the unflushed records is unknown. The lane drops its sessions and pending
+ *       marks before it returns their credit, so none of those marks counts as flushed.
+ * </ul>
  */
 final class LeaderLane implements LaneHandler {
 
@@ -169,6 +193,7 @@ final class LeaderLane implements LaneHandler {
 
     /** Asks the follower to accept a session, and returns its id. */
     int begin(FollowerSession follower, long queue, long epoch, Replica replica) {
+        assert isOpen : follower + " begins a session on a lane that is not open";
         lastSession = lastSession == Integer.MAX_VALUE ? 1 : lastSession + 1;
         sessions.put(lastSession, follower);
         ByteBuf out = begin(Protocol.Request.BEGIN, lastSession);
@@ -249,7 +274,11 @@ final class LeaderLane implements LaneHandler {
      * session as flushed.
      */
     void mark(int session, Safety.Mark mark) {
-        pending.add(new Pending(requestFlush(), session, mark));
+        long offset = requestFlush();
+        assert offset > marked && (pending.isEmpty() || offset > pending.getLast().offset)
+                : "offset " + offset + " of the lane to " + node + " is not above " + marked + " and "
+                        + pending.peekLast();
+        pending.add(new Pending(offset, session, mark));
     }
 
     /**
@@ -283,6 +312,8 @@ final class LeaderLane implements LaneHandler {
 
     @Override
     public void opened(Lane lane) {
+        assert isConnecting && connection == null && sessions.isEmpty() && pending.isEmpty()
+                : "the lane to " + node + " opens with the sessions " + sessions + " of an earlier connection";
         BatchWriter out = new BatchWriter(shared.loop, true, this::endRound);
         connection = new Connection(
                 lane,

@@ -14,6 +14,36 @@ import org.jspecify.annotations.Nullable;
  * One period in which this node leads a queue, over one or more leader epochs. It owns a {@link FollowerSession} for
  * each follower, and the components that serve, replicate and transfer the queue. Rule numbers refer to {@code
  * docs/decisions/0012-replication.md}.
+ *
+ * <pre>
+ * (new)        -> unreplicated   the queue has no replica set (epoch 0), and runs on this node
+ * (new)        -> replicated     the catalog has flushed a replica set in which this node leads
+ * unreplicated -> replicated     the queue gets its first replica set, for a move or after an upgrade
+ * replicated   -> replicated     a later version of the set, perhaps with a later epoch, keeps this node as the leader
+ * any          -> ended          this node no longer leads, or its replica is dropped
+ * </pre>
+ *
+ * <p>The end is final: {@link LocalReplica} creates a new object if this node leads again. Leading does not imply
+ * serving. {@link Serving} stops and restarts the queue within one leadership, for example while too few followers are
+ * reachable. Most events only change a field and call {@link #review}, in which each component decides anew from the
+ * current state. So the components need no handler for each order of events.
+ *
+ * <p><b>Threads.</b> This object belongs to the queue's loop. The catalog's loop only creates an unreplicated
+ * leadership and calls {@link #serveUnreplicated}. Any thread may call {@link #sessions}, {@link #alarm}, {@link
+ * #followers} and {@link #batches}.
+ *
+ * <p><b>Races.</b> The catalog decides on another loop, so the leader's replica set may be out of date:
+ *
+ * <ul>
+ *   <li>A node stops leading as soon as its catalog has applied a replica set that says so. It begins to lead, or
+ *       adopts a later set, only once that set is flushed. So a crash cannot undo a set on which it has acted (rule 6).
+ *   <li>Each request to the catalog names the version of the set, and the catalog skips a request for another version.
+ *       So a request that rests on an outdated set has no effect: see {@link Proposals}.
+ *   <li>A new epoch replaces all sessions, and a follower's new generation replaces that follower's session. So a flush
+ *       that a follower reported before does not count afterwards (rules 7 and 8).
+ *   <li>The store's flushes and the timer of {@link #reviewSoon} may arrive after the end. They have no effect on the
+ *       queue, because {@link #review} then returns at once, and {@link #mayConfirm} is false.
+ * </ul>
  */
 final class Leadership {
     private static final FollowerSession[] NO_SESSIONS = {};
@@ -55,12 +85,19 @@ final class Leadership {
 
     /** Runs a queue that is not replicated (epoch 0). Call it on the catalog's loop. */
     void serveUnreplicated() {
+        assert set == null && !hasEnded : this + " starts unreplicated after " + set;
         serving.startUnreplicated();
     }
 
-    /** Applies a replica set that names this node as the leader. */
+    /** Applies the first or a later version of the replica set. */
     void adopt(ReplicaSet next) {
         ReplicaSet before = set;
+        assert !hasEnded : this + " adopts " + next + " after this node has stopped leading it";
+        assert next.hasLeader()
+                        && next.leader().node().equals(shared.node.incarnation().node())
+                : shared.node.incarnation() + " leads " + this + " without being the leader in sync of " + next;
+        assert before == null || (next.epoch() >= before.epoch() && next.version() >= before.version())
+                : this + " goes back from " + before + " to " + next;
         set = next;
         boolean isNewEpoch = before == null || before.epoch() != next.epoch();
         if (isNewEpoch || removesAny(Objects.requireNonNull(before), next)) {
@@ -102,6 +139,7 @@ final class Leadership {
      * never run.
      */
     void end() {
+        assert !hasEnded : "this node stops leading " + this + " twice";
         hasEnded = true;
         shared.transfers.release(this);
         serving.stop();
@@ -208,7 +246,17 @@ final class Leadership {
     }
 
     long epoch() {
-        return Objects.requireNonNull(set).epoch();
+        return adopted().epoch();
+    }
+
+    /** The replica set on which this leader acts. */
+    ReplicaSet adopted() {
+        return Objects.requireNonNull(set);
+    }
+
+    /** The replica set in this node's catalog, which may be newer than the {@linkplain #adopted adopted} one. */
+    @Nullable ReplicaSet decided() {
+        return replica.queue().replicas();
     }
 
     /**

@@ -65,6 +65,15 @@ final class LocalReplica implements LogListener {
         return log;
     }
 
+    /** The log, for a record that has arrived in a leader's session. */
+    ReplicaLog logFor(FollowerLane.Session session) {
+        assert session.epoch() == newestEpoch
+                : queue + " takes a record of epoch " + session.epoch() + " in epoch " + newestEpoch;
+        assert session.equals(following) && leadership == null && !isDropped
+                : queue + " takes a record of a leader that it does not follow, in " + set;
+        return log;
+    }
+
     /** A new id for a read of messages from the store. It is unique across this replica's periods as leader. */
     int nextTicket() {
         lastTicket = (lastTicket + 1) & Integer.MAX_VALUE;
@@ -90,6 +99,8 @@ final class LocalReplica implements LogListener {
         if (isDropped || flushed.epoch() < newestEpoch) {
             return;
         }
+        assert set == null || (flushed.epoch() >= set.epoch() && flushed.version() >= set.version())
+                : queue + " goes back from " + set + " to " + flushed;
         set = flushed;
         hasNodeStarted = hasStarted;
         shared.add(this);
@@ -103,6 +114,7 @@ final class LocalReplica implements LogListener {
             List.copyOf(shared.incoming).forEach(lane -> lane.offer(this));
             return;
         }
+        assert following == null : queue + " still follows a leader, although it leads in " + flushed;
         Leadership current = leadership;
         if (current == null) {
             current = new Leadership(shared, this);

@@ -33,6 +33,8 @@ final class MissingMessages {
 
     /** The lowest position from this one on; -1 if there is none. */
     long next(long from) {
+        assert count == positions.getLongCardinality()
+                : count + " messages are counted, but " + positions.getLongCardinality() + " are missing";
         long rank = from == 0 ? 0 : positions.rankLong(from - 1);
         return rank < count ? positions.select(rank) : -1;
     }

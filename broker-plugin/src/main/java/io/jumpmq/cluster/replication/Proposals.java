@@ -50,6 +50,8 @@ final class Proposals {
      *     the set may still be granted
      */
     void propose(ReplicaSet set, Kind kind, NodeId node, long seen, Runnable refused) {
+        assert set.version() >= version
+                : queue + " proposes " + kind + " for version " + set.version() + " after version " + version;
         leadership.reviewSoon();
         if ((version == set.version() && shared.loop.nowMillis() < retryAtMillis)
                 || shared.node.commands().isCutOff()) {

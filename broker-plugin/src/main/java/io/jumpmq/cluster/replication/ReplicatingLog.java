@@ -58,6 +58,8 @@ final class ReplicatingLog implements MessageLog {
     /** Handles the local flush of the messages up to a position. Without replication, that makes them safe. */
     void flushed(long position) {
         if (!isReplicating) {
+            assert leadership.sessions().length == 0
+                    : leadership + " confirms position " + position + " without waiting for its followers";
             safe(position);
         }
     }
@@ -71,6 +73,8 @@ final class ReplicatingLog implements MessageLog {
     @Override
     public boolean append(QueueEntry entry, boolean persistent) {
         if (!isReplicating) {
+            assert !persistent || entry.position() > lastPersistent
+                    : leadership + " appends position " + entry.position() + " after " + lastPersistent;
             lastPersistent = persistent ? entry.position() : lastPersistent;
             return local.append(entry, persistent);
         }

@@ -59,6 +59,7 @@ final class Serving {
     }
 
     private QueueLeader create() {
+        assert queue == null && !hasStarted && !hasResigned : leadership + " starts again without having stopped";
         QueueLeader created = shared.node.queues().lead(replica.queue(), replica.storeId(), leadership.log());
         queue = created;
         leadership.log().serve(created);
@@ -88,6 +89,9 @@ final class Serving {
         if (hasResigned) {
             return;
         }
+        assert queue == null || !hasStarted || queue.nextPosition() >= current.firstPosition()
+                : leadership + " would assign position " + queue.nextPosition() + ", which is below the range of epoch "
+                        + current.epoch();
         long positionsLeft =
                 current.lastPosition() - (queue != null && hasStarted ? queue.nextPosition() : nextPosition);
         boolean isFenced = current.epoch() <= fencedEpoch;
@@ -198,6 +202,7 @@ final class Serving {
      * confirms are still sent.
      */
     long resign() {
+        assert isRunning() : leadership + " resigns although it does not run";
         hasResigned = true;
         return Objects.requireNonNull(queue).resign();
     }
@@ -220,6 +225,8 @@ final class Serving {
         }
         running.abandon();
         if (hasStarted) {
+            assert running.nextPosition() >= nextPosition
+                    : leadership + " has gone back from position " + nextPosition + " to " + running.nextPosition();
             nextPosition = running.nextPosition();
             seen = Long.MAX_VALUE;
         }

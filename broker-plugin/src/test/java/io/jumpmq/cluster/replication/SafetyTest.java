@@ -2,7 +2,6 @@ package io.jumpmq.cluster.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.stored.Progress;
@@ -188,8 +187,11 @@ class SafetyTest extends ThreeReplicas {
 
     @Test
     void anOnlyReplicaConfirmsAfterItsFlushAlsoBeforeItsRestartIsRecorded() {
-        QueueSite earlier = new QueueSite(new Incarnation(a.id, 0), a.replica.storeId());
-        adopt(ReplicaSet.of(earlier, 1), a);
+        Next alone = next();
+        alone.leader = new Incarnation(a.id, 0);
+        alone.replicas = List.of(a);
+        alone.minimum = 1;
+        adopt(alone.withInSync(a), a);
         a.store.holdFlushes(true);
 
         expectConfirmOnlyAfter(200, () -> a.store.holdFlushes(false));
