@@ -32,6 +32,12 @@ public final class Ring<D> {
     /** The largest {@linkplain RingState#seed seed}. */
     public static final long MAX_SEED = 0xffff_ffffL;
 
+    /**
+     * Up to this many buckets, an assertion compares the whole index with the array after each change. For a larger
+     * ring, assertions check only the buckets that a change touches, so that the change stays cheap.
+     */
+    private static final int MAX_FULLY_CHECKED_BUCKETS = 256;
+
     /** Each destination's buckets. This index is derived from the array, so that freeing a bucket needs no search. */
     private final Map<D, BucketSet> owned = new HashMap<>();
 
@@ -158,6 +164,9 @@ public final class Ring<D> {
     private void grow(D destination, int count, Buckets.Edit<D> edit) {
         owned.computeIfAbsent(destination, unused -> new BucketSet()).append(edit.size(), count);
         edit.append(destination, count);
+        assert edit.get(edit.size() - 1).equals(destination)
+                        && ownedBy(destination).get(weight(destination) - 1) == edit.size() - 1
+                : "the index or the array does not give the last of " + edit.size() + " buckets to " + destination;
     }
 
     private RingChange<D> free(D destination, int count) {
@@ -170,12 +179,16 @@ public final class Ring<D> {
         BucketSet buckets = ownedBy(destination);
         for (int i = 0; i < count; i++) {
             int slot = buckets.removeHighest();
+            assert edit.get(slot).equals(destination)
+                    : "the index gives bucket " + slot + " to " + destination + ", and the array to " + edit.get(slot);
             int last = edit.size() - 1;
             if (slot != last) {
                 D mover = edit.get(last);
                 edit.set(slot, mover);
                 BucketSet moversBuckets = ownedBy(mover);
-                moversBuckets.removeHighest(); // The last bucket was the highest one of its owner.
+                int highest = moversBuckets.removeHighest();
+                assert highest == last
+                        : "the highest bucket of " + mover + " is " + last + ", but " + highest + " in the index";
                 moversBuckets.add(slot);
             }
             edit.removeLast();
@@ -196,8 +209,30 @@ public final class Ring<D> {
     private RingChange<D> publish(Buckets.Edit<D> edit, int changes) {
         RingState<D> before = state;
         RingState<D> after = new RingState<>(before.algorithm(), before.seed(), before.epoch() + changes, edit.done());
+        assert after.bucketCount() > MAX_FULLY_CHECKED_BUCKETS || isIndexOf(after)
+                : "the index differs from the array of the " + after + ", whose weights are " + after.weights();
         state = after;
         return new RingChange<>(before, after);
+    }
+
+    /** Whether the index lists each bucket of the array exactly once, under its owner. */
+    private boolean isIndexOf(RingState<D> array) {
+        int listed = 0;
+        for (Map.Entry<D, BucketSet> entry : owned.entrySet()) {
+            BucketSet buckets = entry.getValue();
+            int previous = -1;
+            for (int rank = 0; rank < buckets.size(); rank++) {
+                int bucket = buckets.get(rank);
+                if (bucket <= previous
+                        || bucket >= array.bucketCount()
+                        || !array.destinationAt(bucket).equals(entry.getKey())) {
+                    return false;
+                }
+                previous = bucket;
+            }
+            listed += buckets.size();
+        }
+        return listed == array.bucketCount();
     }
 
     static void requireWeight(int weight) {
