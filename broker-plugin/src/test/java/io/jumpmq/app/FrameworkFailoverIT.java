@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.jumpmq.testing.ProcessLogs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -74,11 +75,9 @@ class FrameworkFailoverIT {
                 Installed.python(),
                 Path.of("src/test/resources/clients", script).toAbsolutePath().toString()));
         nodes.forEach(node -> command.add(String.valueOf(node.amqpPort())));
-        Path log = folder.resolve(script + ".log");
-        NodeLogs.add(log);
         applications.add(new ProcessBuilder(command)
                 .directory(folder.toFile())
-                .redirectError(log.toFile())
+                .redirectError(ProcessLogs.appendTo(folder.resolve(script + ".log")))
                 .start());
     }
 
