@@ -81,7 +81,7 @@ public final class CatalogJournal {
     }
 
     /**
-     * Opens or creates a journal. Nothing can be recorded before the first {@link #snapshot}.
+     * Opens or creates a journal. The first {@link #snapshot} opens its file.
      *
      * @param step the minimum free space in the file, and the amount by which the file grows, in bytes
      */
@@ -118,8 +118,9 @@ public final class CatalogJournal {
         return step;
     }
 
-    /** Records which node incarnation owns the directory. Must be called before any change is recorded. */
+    /** Records which node incarnation owns the directory. */
     public void belongTo(Incarnation incarnation) throws IOException {
+        assert end <= Segment.HEAD_BYTES : incarnation + " takes over after changes up to offset " + end;
         IncarnationFile.create(disk, incarnation);
     }
 
@@ -145,6 +146,7 @@ public final class CatalogJournal {
             return false;
         }
         write(records);
+        assert always || left() >= 0 : "changes that add objects took " + -left() + " bytes of the space for deletions";
         allocated = Math.max(allocated, end);
         return true;
     }
@@ -228,6 +230,8 @@ public final class CatalogJournal {
             throw new NotWrittenException("catalog/" + journal.name(), wanted - allocated, usable);
         }
         journal.zero(allocated, wanted);
+        assert wanted <= allocated || journal.size() >= wanted
+                : journal.name() + " has " + journal.size() + " bytes, but counts as " + wanted;
         allocated = Math.max(allocated, wanted);
     }
 
@@ -236,6 +240,8 @@ public final class CatalogJournal {
     }
 
     private void write(ByteBuffer records) throws IOException {
+        assert Thread.holdsLock(this) : "generation " + generation + " is written without the lock";
+        assert end >= Segment.HEAD_BYTES : "a record precedes the first snapshot after generation " + generation;
         long to = end + records.limit();
         journal.write(records, end);
         end = to;
@@ -245,6 +251,7 @@ public final class CatalogJournal {
     public void flush() throws IOException {
         synchronized (flushing) {
             long upTo = end;
+            assert upTo >= flushedEnd : "generation " + generation + " ends at " + upTo + ", before " + flushedEnd;
             journal.flush();
             watermark.write(generation, upTo);
             flushedEnd = upTo;
@@ -267,6 +274,8 @@ public final class CatalogJournal {
     }
 
     private void writeFlushed() throws IOException {
+        assert toldFlushed <= flushedEnd && flushedEnd <= end
+                : "the flushed offset " + flushedEnd + " is not between " + toldFlushed + " and " + end;
         toldFlushed = flushedEnd;
         write(Records.payload(Records.FLUSHED, generation, toldFlushed));
     }
@@ -343,6 +352,9 @@ public final class CatalogJournal {
         toldFlushed = Segment.HEAD_BYTES;
         allocated = length;
         snapshotBytes = size;
+        assert journal.size() == allocated && !isShort()
+                : journal.name() + " has " + journal.size() + " bytes, counts as " + allocated + " and has " + left()
+                        + " left";
         deleteOtherGenerations(disk, next);
     }
 

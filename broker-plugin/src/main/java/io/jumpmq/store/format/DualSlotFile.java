@@ -4,13 +4,14 @@ import io.jumpmq.store.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A small file that stores three numbers and survives a torn write. It has two slots for them, each in its own sector.
- * A write overwrites the older slot, so one slot is always valid and a write needs no free disk space. Callers must
- * write ever greater triples, compared first number first, because the slot with the greater triple counts as the
- * current one. Calls may come from any thread, one at a time.
+ * A write overwrites the older slot, so one slot is always valid and a write needs no free disk space. The slot with
+ * the greater triple, compared first number first, counts as the current one. Calls may come from any thread, one at a
+ * time.
  */
 public final class DualSlotFile {
     private static final long MAGIC = 0x4a554d504d51_4e32L; // "JUMPMQN2"
@@ -85,8 +86,23 @@ public final class DualSlotFile {
 
     /** Overwrites the older slot. {@link #flush} makes the write durable. */
     public synchronized void write(long... numbers) throws IOException {
+        assert !isBelowLastWrite(numbers)
+                : file.name() + " falls to " + Arrays.toString(numbers) + " from "
+                        + List.of(lastWritten(0), lastWritten(1), lastWritten(2));
         file.write(put(note.clear(), numbers).flip(), next);
         next = next == 0 ? SECTOR : 0;
+    }
+
+    private boolean isBelowLastWrite(long[] numbers) {
+        int i = 0;
+        while (i < numbers.length && numbers[i] == lastWritten(i)) {
+            i++;
+        }
+        return note.getLong(0) == MAGIC && i < numbers.length && numbers[i] < lastWritten(i);
+    }
+
+    private long lastWritten(int index) {
+        return note.getLong((1 + index) * Long.BYTES);
     }
 
     public void flush() throws IOException {

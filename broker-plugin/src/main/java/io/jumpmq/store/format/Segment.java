@@ -4,6 +4,7 @@ import io.jumpmq.store.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 
 /** One file of the message log, with its header and the size of its live records. */
@@ -34,6 +35,7 @@ public final class Segment {
     private long capacity;
     private long end = HEAD_BYTES;
     private long liveBytes;
+    private final AtomicLong flushedEnd = new AtomicLong();
 
     /**
      * The summary that is being built for this segment: short entries for the records that affect the index. It is
@@ -83,7 +85,20 @@ public final class Segment {
     }
 
     public void appended(long bytes) {
+        assert bytes > 0 && bytes % Records.ALIGNMENT == 0 && bytes <= unusedBytes()
+                : this + " cannot take a record of " + bytes + " bytes at " + end + " of " + capacity;
         end += bytes;
+    }
+
+    /** Flushes the file, which is written up to this offset. Thread-safe. */
+    public void flush(long writtenEnd) throws IOException {
+        file.flush();
+        flushedEnd.accumulateAndGet(writtenEnd, Math::max);
+    }
+
+    /** The highest offset for which a {@link #flush} has returned. Thread-safe. */
+    public long flushedEnd() {
+        return flushedEnd.get();
     }
 
     /** Sets the end of the records, once recovery has found it. */
@@ -91,8 +106,8 @@ public final class Segment {
         end = offset;
     }
 
-    /** Truncates the file. The size must include the last record. */
     public void truncate(long size) throws IOException {
+        assert size >= end : "truncating " + this + " to " + size + " cuts off its records, which end at " + end;
         file.truncate(size);
         capacity = size;
     }
@@ -100,6 +115,7 @@ public final class Segment {
     /** A negative value subtracts. */
     public void addLiveBytes(long bytes) {
         liveBytes += bytes;
+        assert liveBytes >= 0 : this + " has " + liveBytes + " live bytes after adding " + bytes;
     }
 
     public static String name(long number) {

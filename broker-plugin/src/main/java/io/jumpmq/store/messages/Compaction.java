@@ -15,6 +15,33 @@ import org.jspecify.annotations.Nullable;
  * only when the log holds more deleted than live data; its live records are then first copied to the end of the log.
  * The log therefore takes at most twice the live data plus two segments. While the disk is full, less deleted data
  * suffices. Unreadable records are copied unchanged.
+ *
+ * <p><b>States.</b> Each {@link #run} advances the oldest segment, unless that segment is being written to.
+ *
+ * <ol>
+ *   <li><i>Waiting:</i> it has live records, and copying them would gain too little.
+ *   <li><i>Copying</i> ({@link #carrying} is set): each run copies about {@link #CARRY_BYTES}, so that other writes
+ *       get their turn. A lack of space or a failed read suspends the copy, but the gain is not judged again.
+ *   <li><i>Empty</i> ({@link #emptyThrough} includes it): copies or consumers have left no live message. Its assignment
+ *       tables and replica progress are copied, and it stays until the log is flushed up to {@link #emptied}.
+ *   <li><i>Removed:</i> the manifest no longer lists it, and the caller disposes of its file.
+ * </ol>
+ *
+ * <p><b>Threads.</b> Only the thread that appends to the log uses this class, so no message is deleted or replaced
+ * while its record is being copied. Other threads change only the {@link FlushProgress} and the spare space.
+ *
+ * <p><b>Races.</b>
+ *
+ * <ul>
+ *   <li>A message can be deleted or replaced between two runs. A record is therefore copied only if the index still
+ *       points to it, and the copy gets the delivery count that the index has at that time.
+ *   <li>The power can fail at any step. The original stays until its copy is flushed, and recovery lets the later of
+ *       the two records count.
+ *   <li>A reading thread can still hold a location in a removed segment. The file therefore stays open, and the caller
+ *       discards it only after the reads in flight.
+ *   <li>The flushing thread never flushes a discarded file. It flushes commits in order, and has already passed
+ *       {@link #emptied}, which lies in a later segment.
+ * </ul>
  */
 final class Compaction {
     private static final int CARRY_BYTES = 1 << 20;
@@ -33,6 +60,9 @@ final class Compaction {
 
     /** On a full disk, compaction leaves its work to consumers that would do it within this time. */
     private static final int MAX_WAIT_SECONDS = 30;
+
+    /** An assertion searches the whole index only in a log of at most this many segments, which bounds its cost. */
+    private static final int MAX_SEARCHED_SEGMENTS = 16;
 
     private final DrainRate oldestDrain = new DrainRate(2);
 
@@ -110,6 +140,13 @@ final class Compaction {
         if (oldest.liveBytes() > 0 || !isFlushedAsEmpty(oldest)) {
             return null;
         }
+        assert emptied != null && emptied.isFlushed() && emptied.segment().number > oldest.number
+                : oldest + " is removed before the log is flushed up to " + emptied;
+        assert index.isBalanced()
+                : "the log has " + index.liveBytes() + " live bytes, its segments " + segments.sum(Segment::liveBytes);
+        assert segments.count() > MAX_SEARCHED_SEGMENTS
+                        || index.messagesIn(oldest, 0, oldest.end()).isEmpty()
+                : oldest + " is removed with " + index.messagesIn(oldest, 0, oldest.end());
         carrying = null;
         segments.remove(oldest);
         hasProgressed = true;
@@ -133,7 +170,7 @@ final class Compaction {
 
     private boolean helpsDuringAlarm(long liveBytes, long missingBytes) {
         long overheadBytes = segments.count() * (2 + segmentBytes / CARRY_BYTES) * OVERHEAD_BYTES;
-        long deletedBytes = segments.all().stream().mapToLong(Segment::end).sum() - liveBytes - overheadBytes;
+        long deletedBytes = segments.sum(Segment::end) - liveBytes - overheadBytes;
         if (deletedBytes < segmentBytes / MIN_GAIN_SHARE || consumersFreeAsMuchSoon(deletedBytes)) {
             return false;
         }

@@ -23,6 +23,9 @@ final class FlushProgress {
      * Thread-safe.
      */
     synchronized void flushed(Commit commit) throws IOException {
+        assert commit.isFlushed()
+                : commit + " is reported, but flushed only up to "
+                        + commit.segment().flushedEnd();
         if (covers(commit)) {
             return;
         }

@@ -126,8 +126,10 @@ final class IndexBlock {
         return count;
     }
 
-    /** Returns a cleared slot for a position that has no message. The caller must then fill it with {@link #locate}. */
+    /** Returns a cleared slot for a position. The caller must then fill it with {@link #locate}. */
     int add(long position) {
+        assert baseOf(position) == base && find(position) == NO_SLOT
+                : "position " + position + " is not free in the block at " + base;
         int at = (int) (position - base);
         int slot = slotsBefore(at);
         if (!hasSlot(at)) {

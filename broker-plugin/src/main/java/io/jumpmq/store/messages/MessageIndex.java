@@ -66,6 +66,11 @@ public final class MessageIndex {
         return liveBytes;
     }
 
+    /** Whether the live bytes of the segments add up to those of the log. */
+    boolean isBalanced() {
+        return segments.sum(Segment::liveBytes) == liveBytes;
+    }
+
     // The results of recovery.
 
     /** Notes during recovery whether the records read so far end with a clean shutdown. */
@@ -205,6 +210,7 @@ public final class MessageIndex {
 
     private void free(long place, int size) {
         Segment segment = segments.get(place >>> Integer.SIZE);
+        assert segment != null : "a live record was in segment " + (place >>> Integer.SIZE) + ", which is removed";
         if (segment != null) {
             segment.addLiveBytes(-size);
         }
@@ -289,7 +295,7 @@ public final class MessageIndex {
                 quarantine.contains(queue, position));
     }
 
-    /** The messages between two offsets of a segment. This scans the whole index, so it is used only after damage. */
+    /** The messages between two offsets of a segment. This scans the whole index, which is slow. */
     public List<DamagedMessage> messagesIn(Segment segment, long from, long to) {
         List<DamagedMessage> found = new ArrayList<>();
         queues.forEach((queue, index) -> index.visit(0, (position, place, size, body) -> {

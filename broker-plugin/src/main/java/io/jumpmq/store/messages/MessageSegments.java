@@ -91,7 +91,16 @@ public final class MessageSegments {
     /** The end of a write. {@link #flush} makes the log durable up to there. */
     public record Commit(Segment segment, long end) {
         public void flush() throws IOException {
-            segment.file.flush();
+            segment.flush(end);
+        }
+
+        /** Whether a flush of the segment has covered this commit. Thread-safe. */
+        public boolean isFlushed() {
+            return segment.flushedEnd() >= end;
+        }
+
+        public boolean isAfter(Commit other) {
+            return MessageIndex.place(segment, end) > MessageIndex.place(other.segment, other.end);
         }
     }
 
@@ -323,10 +332,17 @@ public final class MessageSegments {
         return writer.write();
     }
 
+    /** Whether all appended records are written, so that other threads can read them. */
+    public boolean isWritten() {
+        return writer.isWritten();
+    }
+
     private void noteFlushed() throws IOException {
         Segment active = writer.active();
         long flushed = progress.endIn(active);
         long told = toldSegment == active.number ? toldFlushed : 0;
+        assert told <= flushed && flushed <= active.flushedEnd()
+                : active + " is flushed up to " + active.flushedEnd() + ", but reports " + flushed + " after " + told;
         // A FLUSHED record tells recovery how far the log was flushed. Write one if other data has been flushed since
         // the previous FLUSHED record, and if it fits into the segment that it describes.
         if (flushed > told + FLUSHED_SIZE && writer.fits(FLUSHED_SIZE)) {
@@ -412,6 +428,7 @@ public final class MessageSegments {
 
     /** Deletes a segment that {@link #compact} has returned. */
     public void discard(Segment segment) throws IOException {
+        assert segment.liveBytes() == 0 : segment + " may be reused, but has " + segment.liveBytes() + " live bytes";
         segment.file.close();
         disk.delete(SegmentSummary.name(segment.number));
         supply.giveBack(segment.file.name(), segment.capacity());

@@ -10,7 +10,6 @@ import java.util.List;
  * A stop leaves them, so that the next start has their space. One thread at a time may use this.
  */
 final class Reserve {
-    /** Only the current segment and the next one can be growing. */
     static final List<String> NAMES = List.of("reserve", "reserve.2");
 
     private static final int COPY_BYTES = 256 << 10;
@@ -30,6 +29,7 @@ final class Reserve {
 
     /** Creates files until there are this many. */
     void allocate(int count) throws IOException {
+        assert count <= NAMES.size() : count + " files would grow, but only the current segment and the next one may";
         for (; files < count; files++) {
             disk.create(NAMES.get(files), size, ByteBuffer.allocate(0)).close();
         }
@@ -37,11 +37,13 @@ final class Reserve {
 
     /** Gives up a file, and returns its name. The caller must reuse or delete it. */
     String release() {
+        assert files > 0 : "no reserve file is left";
         return NAMES.get(--files);
     }
 
     /** Copies the first bytes of a file into one of these, which then atomically replaces it. That needs no free space. */
     Disk.File replace(Disk.File file, long bytes) throws IOException {
+        assert bytes <= size : bytes + " bytes of " + file.name() + " do not fit into a reserve of " + size;
         String name = release();
         try (Disk.File copy = disk.open(name)) {
             ByteBuffer part = ByteBuffer.allocate(COPY_BYTES);

@@ -14,8 +14,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prepares the next segment's file in the background, so that the writing thread need not wait for it. That is the file of a
- * discarded segment if there is one, or else a {@link GrowingFile}. Only if space is short is a file filled with zeros.
+ * Prepares the next segment's file in the background, so that the writing thread need not wait for it. That is the file
+ * of a discarded segment if there is one, or else a {@link GrowingFile}. Only if space is short is a file filled with
+ * zeros.
+ *
+ * <p><b>States.</b> At most one file is ready, and at most one is discarded.
+ *
+ * <pre>
+ * free space, a reserve file or the discarded file
+ *   -- prepare ---> ready      it has its header and its name, but the manifest does not list it
+ *   -- take ------> taken      the log owns it; if no suitable file is ready, take() creates one itself
+ *   -- giveBack --> discarded  the next file reuses it; a newer discarded file or a check deletes it
+ * </pre>
+ *
+ * A preparation that cannot create its file sets {@link #noRoom}, which raises the disk alarm until one succeeds.
+ *
+ * <p><b>Threads.</b> The writing thread calls {@link #take}, {@link #isReady} and {@link #check}, and moves a growing
+ * file into the reserve. The background {@link #thread} prepares files, takes back discarded ones, and resizes the
+ * {@link CompactionReserve}. Both threads hold this object's lock while they create, replace or delete a file. The lock
+ * is held during I/O, so the frequent queries, such as {@link #spareBytes} and {@link #isLowOnDisk}, read only volatile
+ * fields.
+ *
+ * <p><b>Races.</b>
+ *
+ * <ul>
+ *   <li>While a file is being created, its space is no longer free and not yet ready. {@link #countedBytes} changes
+ *       only under the lock, before and after that work, so the writing thread never misses the space.
+ *   <li>{@link #take} can overtake a queued preparation. A preparation therefore chooses its segment's number only
+ *       when it has the lock.
+ *   <li>{@link #preparing} only saves work. If two preparations are queued, the second finds the file ready.
+ *   <li>A growing file holds its own lock when it asks for this one, to move into the reserve. This class calls no
+ *       synchronized method of that file, so the two locks cannot deadlock.
+ * </ul>
  */
 public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -65,10 +95,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private volatile boolean started;
     private volatile long usableBytes = Long.MAX_VALUE;
 
-    /**
-     * The free space and the files outside the log. A preparation turns one kind of space into another, so the writing thread
-     * sees only the counts from before and after it. Any count in between would be too low, and raise the disk alarm.
-     */
+    /** The free space and the files outside the log. A count that is too low would raise the disk alarm. */
     private volatile long countedBytes = UNLIMITED;
 
     private long checkedNanos;
@@ -97,6 +124,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     @Override
     public synchronized Disk.File take(long number, long size) throws IOException {
+        assert number > lastTaken : "segment " + number + " is taken after segment " + lastTaken;
         Ready next = ready;
         ready = null;
         if (next != null && (next.number != number || next.size < size)) {
@@ -169,6 +197,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     }
 
     private void count() {
+        assert Thread.holdsLock(this) : "the space is counted while a file may be changing";
         countedBytes = Math.min(usableBytes, UNLIMITED) + compactionReserve.bytes() + spareFileBytes();
     }
 
@@ -245,6 +274,8 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     private Disk.File createGrowing(long number) throws IOException {
         reserve.allocate(growingFiles() + 1);
+        assert reserve.files() > growingFiles()
+                : reserve.files() + " reserve files for segment " + number + " and " + growingFiles() + " more";
         Disk.File empty = disk.create(Segment.name(number), Segment.HEAD_BYTES, Segment.head(number));
         return new GrowingFile(empty, segmentBytes, this::relocate);
     }
@@ -258,6 +289,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
 
     /** Creates a fully allocated file. */
     private Disk.File create(long number, long size) throws IOException {
+        assert Thread.holdsLock(this) : "segment " + number + " is created without the lock";
         String name = Segment.name(number);
         if (discarded == null && reserve.files() > growingFiles()) {
             discarded = new Discarded(reserve.release(), segmentBytes);
@@ -268,7 +300,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             boolean isKept = disk.recycle(old.name, name);
             discarded = null;
             if (isKept) {
-                return disk.create(name, size, Segment.head(number));
+                return allocate(number, size);
             }
         }
         deleteDiscarded();
@@ -277,7 +309,13 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         if (usable < needed) { // Do not try: that would briefly fill the disk.
             throw new NotWrittenException("messages/" + name, needed, usable);
         }
-        return disk.create(name, size, Segment.head(number));
+        return allocate(number, size);
+    }
+
+    private Disk.File allocate(long number, long size) throws IOException {
+        Disk.File file = disk.create(Segment.name(number), size, Segment.head(number));
+        assert file.size() == size : file.name() + " has " + file.size() + " bytes, but counts as " + size;
+        return file;
     }
 
     /** Runs other file operations on the thread that prepares the files. */

@@ -21,8 +21,36 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the files of the message log and rebuilds its index. No file changes before {@link #settle}, so node startup
- * and the offline store check see the same state.
+ * Reads the files of the message log and rebuilds its index. Reading changes no file, so node startup and the offline
+ * store check see the same state.
+ *
+ * <p><b>States.</b>
+ *
+ * <ol>
+ *   <li><i>Reading:</i> {@link #read} opens the manifest's segments, takes each one's end from the next one's first
+ *       record, and applies their summaries or records in order. Each problem goes to the {@link DamageHandler}. At a
+ *       start the handler throws; in a check it returns, and reading continues with whatever is intact.
+ *   <li><i>Read:</i> the index is complete. A check now calls {@link #close}. A repair may call {@link #flushTail}, and
+ *       a migration {@link #adopt}. A start may call {@link #freeSpace} before it writes its other files.
+ *   <li><i>Settled:</i> {@link #settle} has deleted the obsolete files, cut off a torn end and flushed the last
+ *       segment. Only a log without damage gets here, and writing continues in a new segment.
+ * </ol>
+ *
+ * <p>An invalid record is a torn write only in the last segment, and only beyond the data that is known to be flushed,
+ * by the {@link Watermark} or by a later {@code FLUSHED} record. Anywhere else it is damage.
+ *
+ * <p><b>Threads.</b> One thread at a time uses this class, before the store's own threads start.
+ *
+ * <p><b>Races.</b> They are with the previous process, whose last writes may be only in the page cache.
+ *
+ * <ul>
+ *   <li>A power loss could bring back an older manifest, which lists a file that this start has deleted. The manifest
+ *       is therefore written again and flushed before an obsolete file is deleted.
+ *   <li>Records that can be read need not be on disk, and after a failed flush another flush would not write them.
+ *       {@link #flushTail} therefore writes them again, before a new segment can refer to their end.
+ *   <li>Linux can drop such records from its cache between the read and that write. They are therefore checked once
+ *       more afterwards, and the start fails if they have changed.
+ * </ul>
  */
 public final class SegmentRecovery {
     private static final int COPY_BYTES = 1 << 20;
@@ -289,6 +317,11 @@ public final class SegmentRecovery {
      * files.
      */
     void settle() throws IOException {
+        assert log.index().isBalanced()
+                : "the log has " + log.index().liveBytes() + " live bytes, its segments "
+                        + log.segments().sum(Segment::liveBytes);
+        assert found.isEmpty() || found.get(found.size() - 1).number - found.get(0).number == found.size() - 1
+                : "the log starts with a gap in " + found;
         adopt();
         trim();
         if (!found.isEmpty()) {
@@ -319,6 +352,7 @@ public final class SegmentRecovery {
             Manifest.rewrite(disk);
         }
         for (String name : unused) {
+            assert log.segments().get(Segment.number(name)) == null : name + " is deleted, but belongs to the log";
             disk.delete(name + SegmentSummary.SUFFIX);
             disk.delete(name);
         }
@@ -326,6 +360,8 @@ public final class SegmentRecovery {
         disk.deleteUnfinished();
         if (!found.isEmpty()) {
             Segment last = found.get(found.size() - 1);
+            assert flushed.compareTo(new Watermark(last.number, last.end())) <= 0
+                    : last + " is cut off at " + last.end() + ", before " + flushed;
             last.truncate(last.end());
         }
     }
@@ -338,12 +374,14 @@ public final class SegmentRecovery {
     public void flushTail() throws IOException {
         Segment last = found.get(found.size() - 1);
         long end = Math.min(last.end(), last.file.size());
+        assert tailStart <= Math.max(Segment.HEAD_BYTES, flushed.endIn(last.number))
+                : last + " is written again only from " + tailStart + ", beyond " + flushed;
         ByteBuffer part = ByteBuffer.allocate((int) Math.max(0, Math.min(COPY_BYTES, end - tailStart)));
         for (long at = tailStart; at < end; at += part.limit()) {
             last.file.read(part.clear().limit((int) Math.min(part.capacity(), end - at)), at);
             last.file.write(part.flip(), at);
         }
-        last.file.flush();
+        last.flush(end);
         requireTail(last, end);
     }
 

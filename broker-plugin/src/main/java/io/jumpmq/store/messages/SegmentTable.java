@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The current segments of a log, oldest first. After {@link #begin}, each change is recorded in the manifest. */
@@ -32,14 +33,20 @@ public final class SegmentTable {
         segments.put(segment.number, segment);
     }
 
-    /** Starts recording changes in the manifest. Recovery must have finished truncating the files. */
-    void begin(DualSlotFile openManifest) {
+    /** Starts recording changes in the manifest. */
+    void begin(DualSlotFile openManifest) throws IOException {
         manifest = openManifest;
-        segments.values().forEach(segment -> count(segment, 1));
+        for (Segment segment : segments.values()) {
+            assert segment.capacity() == segment.file.size()
+                    : segment + " has " + segment.file.size() + " bytes, but counts as " + segment.capacity();
+            count(segment, 1);
+        }
     }
 
     /** Adds a new segment as the newest. */
     void add(Segment segment) throws IOException {
+        assert segments.isEmpty() || segment.number == segments.lastKey() + 1
+                : segment + " follows segment " + segments.lastKey();
         segments.put(segment.number, segment);
         count(segment, 1);
         note();
@@ -47,6 +54,9 @@ public final class SegmentTable {
 
     /** Removes the oldest segment from the log. */
     void remove(Segment oldest) throws IOException {
+        assert oldest.number == segments.firstKey() && segments.size() > 1
+                : oldest + " is removed from the segments " + segments.keySet();
+        assert oldest.liveBytes() == 0 : oldest + " is removed with " + oldest.liveBytes() + " live bytes";
         segments.remove(oldest.number);
         sealed.remove(oldest);
         count(oldest, -1);
@@ -70,7 +80,14 @@ public final class SegmentTable {
         }
     }
 
+    /** Adds up one figure of all segments. */
+    long sum(ToLongFunction<Segment> figure) {
+        return segments.values().stream().mapToLong(figure).sum();
+    }
+
     private void note() throws IOException {
+        assert diskBytes == sum(Segment::capacity)
+                : "the segments have " + sum(Segment::capacity) + " bytes, but count as " + diskBytes;
         if (manifest != null) {
             new Manifest(segments.firstKey(), segments.lastKey(), 0).write(manifest);
         }

@@ -40,7 +40,7 @@ final class SegmentWriter {
 
     private boolean stopped;
 
-    /** Takes a file for the next segment. The caller must then call {@link #begin}. */
+    /** Takes a file for the next segment. */
     SegmentWriter(Supply supply, SegmentSizes sizes, SegmentTable segments, CompactionRoom room, long secret)
             throws IOException {
         this.secret = secret;
@@ -76,6 +76,9 @@ final class SegmentWriter {
     }
 
     private void begin(@Nullable Segment before) {
+        assert before == null || before.flushedEnd() == before.end()
+                : active + " begins while " + before + " is flushed up to " + before.flushedEnd() + " of "
+                        + before.end();
         written = Segment.SECRET_AT;
         start = buffer.putLong(secret).position();
         buffer.position(start + Records.ENVELOPE);
@@ -205,6 +208,7 @@ final class SegmentWriter {
     }
 
     private ByteBuffer beginRecord(int inSegment, int inBuffer) throws IOException {
+        assert written > 0 : "a record is appended to " + active + " before begin()";
         if (!fits(inSegment)) {
             roll(inSegment);
         }
@@ -264,7 +268,9 @@ final class SegmentWriter {
      * the last segment.
      */
     private void roll(Disk.File file) throws IOException {
-        active.file.flush();
+        assert written == active.end() : active + " is sealed at " + active.end() + ", but written up to " + written;
+        assert !(active.file instanceof GrowingFile growing && growing.isGrowing()) : active + " is sealed, but grows";
+        active.flush(written);
         Segment before = active;
         if (!room.isLeftBy(file.size() + supply.spareBytes() - reserved)) {
             segments.truncate(before, before.end()); // Otherwise each copied segment would lose a little of the room.
@@ -286,7 +292,13 @@ final class SegmentWriter {
         }
         hasNewRecords = false;
         empty();
+        assert isWritten() : active + " is committed at " + active.end() + ", but written up to " + written;
         return end();
+    }
+
+    /** Whether the file has all appended records. */
+    boolean isWritten() {
+        return written == active.end();
     }
 
     /** The current end of the log. */

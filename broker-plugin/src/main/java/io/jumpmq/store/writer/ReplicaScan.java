@@ -40,7 +40,7 @@ final class ReplicaScan {
         this.nextStepAt = nowNanos;
     }
 
-    /** Starts reading the next batch of messages, if that is due. All messages in the index must have been written. */
+    /** Starts reading the next batch of messages, if that is due. */
     void run(long nowNanos) {
         if (remaining.isEmpty() && nowNanos - nextPassAt >= 0) {
             nextPassAt = nowNanos + PERIOD_NANOS;
@@ -58,6 +58,7 @@ final class ReplicaScan {
         int messages = STEP_MESSAGES;
         while (!remaining.isEmpty() && bytes > 0 && messages > 0) {
             QueueLog log = remaining.element();
+            assert log.reader.segments().isWritten() : "the scan of queue " + log.queue + " may read unwritten records";
             List<Slot> slots = log.reader.segments().findAll(log.queue, from, messages, bytes);
             long end = slots.isEmpty() ? 0 : slots.get(slots.size() - 1).position() + 1;
             if (!slots.isEmpty()) {

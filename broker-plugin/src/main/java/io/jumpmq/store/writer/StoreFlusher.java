@@ -14,8 +14,37 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Flushes written data and notifies the queues that wait for it. The writing thread passes on its work in rounds (see
- * {@link WriteRound}). Under load the flusher runs on its own thread, and covers all waiting rounds with one flush. If
- * a flush interval is configured, it flushes periodically instead, and confirms are sent without waiting for a flush.
+ * {@link WriteRound}).
+ *
+ * <p><b>States.</b> A written round takes one of three paths:
+ *
+ * <ul>
+ *   <li>Under load it waits in {@link #written}. The flushing thread covers all waiting rounds with one flush, and then
+ *       notifies their queues.
+ *   <li>If it is small and both threads are idle, the writing thread does the same at once.
+ *   <li>If a flush interval is configured, the writing thread notifies the queues without a flush, and the round then
+ *       waits for the periodic flush. An action that needs a real flush ends that wait early.
+ * </ul>
+ *
+ * The thread ends after the store's last round, or when the store has failed. A failed flush fails the store, and is
+ * never retried.
+ *
+ * <p><b>Threads.</b> The writing thread calls {@link #take} and {@link #coalesces}, and any thread may call
+ * {@link #stop}. A {@link WriteResult} does not change once it is passed on. A queue is notified on its own event loop.
+ *
+ * <p><b>Races.</b>
+ *
+ * <ul>
+ *   <li>A round that the writing thread flushes could overtake an earlier one, and reorder confirms. That thread
+ *       therefore flushes only while {@link #toFlush} is 0. Only the writing thread raises that count, and the flushing
+ *       thread lowers it only after it has notified the queues.
+ *   <li>The writing thread keeps appending during a flush. Only the end of the last commit counts as flushed, because
+ *       that much was written before the flush began.
+ *   <li>The writing thread can begin a new segment before a round is flushed. It flushes the old segment first, so one
+ *       flush of the last commit's segment covers all waiting rounds.
+ *   <li>The catalog's journal is written by another thread. A queue's declaration is written before its messages, so a
+ *       flush of the journal before that of the log makes the declaration durable first.
+ * </ul>
  */
 final class StoreFlusher {
     /** The writing thread flushes a round smaller than this itself, if it is otherwise idle. */
@@ -132,11 +161,12 @@ final class StoreFlusher {
         written.drainTo(batch);
         if (every.isZero()) {
             finish(batch);
-            toFlush.addAndGet(-batch.size());
+            int waiting = toFlush.addAndGet(-batch.size());
+            assert waiting >= 0 : waiting + " rounds wait after a flush of " + batch.size();
         } else {
             flush(batch);
             context.guard().check();
-            batch.forEach(round -> round.flushed().forEach(Runnable::run));
+            batch.forEach(StoreFlusher::tellFlushed);
         }
         return batch.stream().noneMatch(WriteResult::last);
     }
@@ -146,14 +176,13 @@ final class StoreFlusher {
         context.guard().check(); // Data flushed into a deleted directory is not durable.
         for (WriteResult round : batch) {
             tell(round);
-            round.flushed().forEach(Runnable::run);
+            tellFlushed(round);
         }
     }
 
     /**
-     * Flushes the catalog's journal and then the newest segment, so that no message is durable before its queue's
-     * declaration. Each earlier segment was flushed when the next one was begun. Only after this flush may a
-     * catalog snapshot leave out the queues that these rounds deleted.
+     * Flushes the catalog's journal and then the newest segment. Only after this flush may a catalog snapshot leave out
+     * the queues that these rounds deleted.
      */
     private void flush(List<WriteResult> batch) throws IOException {
         boolean catalog = false;
@@ -162,7 +191,9 @@ final class StoreFlusher {
         for (WriteResult round : batch) {
             catalog |= round.journal();
             isAwaited |= !round.flushed().isEmpty();
-            last = round.commit() == null ? last : round.commit();
+            Commit commit = round.commit();
+            assert commit == null || last == null || commit.isAfter(last) : commit + " is flushed after " + last;
+            last = commit == null ? last : commit;
         }
         if (catalog || ((last != null || isAwaited) && context.journal().isUnflushed())) {
             context.journal().flush();
@@ -175,8 +206,15 @@ final class StoreFlusher {
     }
 
     private void tell(WriteResult round) {
+        assert !every.isZero() || round.isFlushed() : "confirms precede the flush of " + round.commit();
         round.tellQueues();
         round.recorded().forEach(Runnable::run);
-        unflushedBytes.addAndGet(-round.bytes());
+        long left = unflushedBytes.addAndGet(-round.bytes());
+        assert left >= 0 : left + " bytes are unflushed after a round of " + round.bytes();
+    }
+
+    private static void tellFlushed(WriteResult round) {
+        assert round.isFlushed() : "actions precede the flush of " + round.commit();
+        round.flushed().forEach(Runnable::run);
     }
 }

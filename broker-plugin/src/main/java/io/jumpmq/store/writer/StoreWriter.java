@@ -17,8 +17,36 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The store's writing thread, which writes the operations that the event loops submit. It works in rounds, each of
- * which collects all operations that have arrived and writes them together. Once the store has started, only this
- * thread appends to {@link MessageSegments}.
+ * which collects all operations that have arrived and writes them together.
+ *
+ * <p><b>States.</b> An operation passes through these states:
+ *
+ * <ol>
+ *   <li><i>Posted:</i> it is in the {@link #mailbox}.
+ *   <li><i>Collected:</i> the current {@link WriteRound} has applied it to the index. A round that nobody waits for
+ *       may stay open for further operations. A message for which the disk has no space waits in
+ *       {@link DeferredMessages} instead, and joins a later round.
+ *   <li><i>Written:</i> {@link #pass} has written the round and started its reads. If the round has no result, its
+ *       commit may stay in {@link #unflushed}, to share a later flush.
+ *   <li><i>Passed on:</i> the {@link StoreFlusher} has the round's result.
+ * </ol>
+ *
+ * The thread ends after it has passed on the round with a {@link Stop}, or when the store has failed.
+ *
+ * <p><b>Threads.</b> Once the store has started, only this thread appends to {@link MessageSegments}, changes its index
+ * or runs {@link StoreMaintenance#run}. Other threads touch only the mailbox, {@link #rest} and
+ * {@link #hasFinishedRound}. The mailbox keeps the order of each event loop's operations.
+ *
+ * <p><b>Races.</b>
+ *
+ * <ul>
+ *   <li>Work can arrive just as the thread goes to sleep. The thread sets {@link #rest} before it looks at the mailbox,
+ *       and a sender fills the mailbox before it reads {@code rest}, so at least one of them sees the other.
+ *   <li>The index locates a message before its bytes are in the file. Reads therefore start only after their round is
+ *       written.
+ *   <li>At a shutdown this thread flushes the log itself, while the flushing thread may still have earlier rounds. It
+ *       flushes the catalog's journal first, as that thread would, and the late report of an earlier flush is ignored.
+ * </ul>
  */
 final class StoreWriter implements WatchedThread {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -306,9 +334,11 @@ final class StoreWriter implements WatchedThread {
         lazyRounds = 0;
         Commit commit = context.segments().write();
         if (commit != null) {
+            assert unflushed == null || commit.isAfter(unflushed) : commit + " is written after " + unflushed;
             unflushed = commit;
             unflushedWrites++;
         }
+        assert context.segments().isWritten() : "reads and confirms would precede the records after " + commit;
         round.loads().forEach(Runnable::run);
         if (round.hasResult() || (unflushed != null && (flushesAll || isFlushDue(unflushed)))) {
             flusher.take(round.done(unflushed), mailbox.isEmpty());

@@ -31,6 +31,11 @@ record WriteResult(
         List<Long> deleted,
         long bytes,
         boolean last) {
+    /** Whether the round's records in the message log are flushed. */
+    boolean isFlushed() {
+        return commit == null || commit.isFlushed();
+    }
+
     /** Notifies the queues. All queues of a loop are notified in one turn, so that their confirms are sent together. */
     void tellQueues() {
         BitSet told = new BitSet();

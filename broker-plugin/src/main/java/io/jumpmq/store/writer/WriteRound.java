@@ -67,7 +67,7 @@ final class WriteRound {
         return journal || last || bytes > 0 || !logs.isEmpty() || !flushed.isEmpty();
     }
 
-    /** The actions that start reads. They must run after the round is written. */
+    /** The actions that start reads. */
     List<Runnable> loads() {
         return loads;
     }
@@ -242,6 +242,7 @@ final class WriteRound {
 
     /** Notes that this round makes a queue's persistent messages durable up to a position. */
     private void durableTo(QueueLog log, long position) {
+        assert position >= 0 : "queue " + log.queue + " confirms position " + position;
         if (log.durableTo < 0) {
             logs.add(log);
         }
@@ -255,6 +256,7 @@ final class WriteRound {
             durableTo[i] = logs.get(i).durableTo;
             logs.get(i).durableTo = -1;
         }
+        assert bytes >= 0 : "the round retains " + bytes + " bytes";
         List<Long> deleted = segments.hasUnwrittenQueueDeletions() ? List.of() : queues.takeDeleted();
         return new WriteResult(commit, journal, logs, durableTo, recorded, flushed, deleted, bytes, last);
     }
