@@ -29,6 +29,12 @@ public final class SuppliedLog {
         chores.runAll();
     }
 
+    /** Measures the free space and allocates compaction's room, as the store does once a second. */
+    void check() {
+        files.check(-1, false, log.compactionRoomBytes());
+        prepare();
+    }
+
     /** Writes and flushes everything, and removes the oldest segment if it is obsolete. */
     void flushAndCompact() throws IOException {
         MessageSegments.Commit commit = log.write();

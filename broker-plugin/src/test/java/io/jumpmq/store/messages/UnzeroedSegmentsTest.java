@@ -283,9 +283,12 @@ class UnzeroedSegmentsTest {
                 }
             }
             story.confirm();
-            assertThat(story.supplied.files.isLowOnDisk(0) || story.log.isShortOfRoom())
-                    .as("the alarm, seed %d", seed)
+            assertThat(story.log.isShortOfRoom())
+                    .as("the alarm that keeps compaction's room, seed %d", seed)
                     .isTrue();
+            assertThat(story.supplied.files.isLowOnDisk(0))
+                    .as("the alarm for a file that cannot be prepared, seed %d", seed)
+                    .isFalse();
             assertThat(read(story.log).keySet()).as("seed %d", seed).isEqualTo(story.bodies.keySet());
             story.assertConfirmedAreOn(story.disk.flushed(), "seed " + seed);
 
@@ -295,6 +298,65 @@ class UnzeroedSegmentsTest {
             story.supplied.prepare();
             story.run(100, 10);
         }
+    }
+
+    /** After small flushes, the last records before the move were written over zeros and did not extend the file. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void aSegmentThatMovesIntoTheReserveAfterSmallFlushesKeepsItsRecords(long seed) throws IOException {
+        Story story = new Story(seed, 2 * GrowingFile.STEP, SECRET);
+        while (story.log.segments().count() == 1) {
+            story.publish(100_000);
+            story.confirm();
+        }
+        story.run(story.random.nextInt(50, 100), Integer.MAX_VALUE);
+        assertThat(story.disk.list()).containsAll(Reserve.NAMES);
+
+        story.disk.room(0);
+        while (story.disk.list().containsAll(Reserve.NAMES)) {
+            assertThat(story.publish(story.random.nextInt(20_000))).isTrue();
+            story.confirm();
+        }
+
+        assertThat(story.log.segments().count()).isEqualTo(2);
+        assertThat(read(story.log).keySet()).isEqualTo(story.bodies.keySet());
+        story.assertConfirmedAreOn(story.disk.crash(story.random), "seed " + seed);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void theAccountsOfDiskSpaceEqualTheFiles(long seed) throws IOException {
+        Story story = new Story(seed, SEGMENT, SECRET);
+        for (int phase = 0; phase < 30; phase++) {
+            story.disk.room(story.random.nextBoolean() ? 0 : story.random.nextInt(10 * SEGMENT));
+            int backlog = story.random.nextInt(200);
+            for (int i = 0; i < 30; i++) {
+                story.publish(story.random.nextInt(4_000));
+                story.keep(backlog);
+                story.confirm();
+                story.supplied.check();
+
+                assertThat(story.log.segments().diskBytes() + story.supplied.files.spareBytes())
+                        .as("seed %d, %s", seed, story.disk.list())
+                        .isEqualTo(story.disk.usableBytes() + allocatedBytes(story));
+            }
+        }
+    }
+
+    /** The size of the log's files. A file that still grows counts through its reserve file. */
+    private static long allocatedBytes(Story story) throws IOException {
+        Segment active = Objects.requireNonNull(story.log.segments().newest());
+        long bytes = 0;
+        for (String name : story.disk.list()) {
+            long number = Segment.number(name);
+            try (Disk.File file = story.disk.open(name)) {
+                boolean grows = number == active.number
+                        ? file.size() < active.capacity()
+                        : number > active.number && file.size() == Segment.HEAD_BYTES;
+                bytes += (number > 0 && !grows) || name.startsWith("reserve") ? file.size() : 0;
+            }
+        }
+        return bytes;
     }
 
     @Test
