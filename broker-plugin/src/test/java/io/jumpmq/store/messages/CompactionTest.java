@@ -12,9 +12,11 @@ import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.SimulatedDisk.Call;
 import io.jumpmq.store.SimulatedDisk.Fault;
+import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.MessageSegments.Slot;
 import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,9 +92,10 @@ class CompactionTest {
     }
 
     @Test
-    void tablesCountAsLiveData() throws IOException {
+    void tablesAndProgressCountAsLiveData() throws IOException {
         small.append(0, 4 * PER_SEGMENT - 2);
-        log.saveTable(QUEUE, new byte[RECORD]);
+        log.saveTable(QUEUE, new byte[RECORD - Records.ENVELOPE - Records.TABLE_FIXED - Records.size(3)]);
+        log.saveProgress(QUEUE, new Progress(1, 1));
         log.deleteRange(QUEUE, 7, 100);
 
         log.compact(0, 0);
@@ -100,9 +103,9 @@ class CompactionTest {
         assertThat(log.isCompacting()).isFalse();
     }
 
-    /** The log has 30 segments. Beside the deleted messages, a segment's worth of missing space may be freed. */
+    /** Thirty segments with 20 deleted messages can free 14,720 bytes. A segment more may be missing. */
     @ParameterizedTest
-    @CsvSource({"0, 20, false", "1, 1, false", "1, 20, true", "20000, 20, true", "40000, 20, false"})
+    @CsvSource({"0, 20, false", "1, 1, false", "1, 20, true", "22912, 20, true", "22913, 20, false"})
     void duringTheAlarmCopiesBeginIfTheyMayEndIt(long missingBytes, int deleted, boolean isCopied) throws IOException {
         small.append(0, 30 * PER_SEGMENT);
         log.deleteRange(QUEUE, 100, 99 + deleted);
@@ -173,16 +176,16 @@ class CompactionTest {
     }
 
     @Test
-    void oneStepCopiesAMegabyteAndTheNextStepContinuesBehindIt() throws IOException {
+    void oneStepCopiesAMegabyteAndTheNextStepContinuesAlthoughTheAlarmHasEnded() throws IOException {
         int segment = 2 << 20;
         SmallLog large = new SmallLog(new SimulatedDisk(), segment);
-        large.append(0, 6_000);
-        large.log.deleteRange(QUEUE, 1_500, 6_000);
+        large.append(0, 2_500);
+        large.log.deleteRange(QUEUE, 1_300, 2_500);
         large.flush();
         Segment oldest = large.log.segments().oldest();
 
         large.log.compact(1, 0);
-        assertThat(oldest.liveBytes()).isEqualTo(1_500 * RECORD - (1 << 20));
+        assertThat(oldest.liveBytes()).isEqualTo(1_300 * RECORD - (1 << 20));
         large.log.compact(0, 0);
         assertThat(oldest.liveBytes()).isZero();
     }
@@ -235,6 +238,7 @@ class CompactionTest {
         log.compact(0, 0);
 
         assertThat(log.segments().oldest().liveBytes()).isEqualTo(PER_SEGMENT * RECORD);
+        assertThat(log.isCompacting()).isFalse();
     }
 
     @Test
@@ -296,12 +300,28 @@ class CompactionTest {
         DamagedMessage damaged =
                 new DamagedMessage(QUEUE, 0, Segment.name(1), small.slot(0).offset());
         assertThat(log.quarantine(QUEUE, 0)).isTrue();
+        int size = small.slot(0).size();
         addDeletedMessages();
 
         compactAll();
 
+        assertThat(small.slot(0).size()).isEqualTo(size);
         assertThat(small.disk.list()).doesNotContain(Segment.name(1));
         assertThat(restart(hasSummaries).log.index().quarantine().messages()).containsExactly(damaged);
+    }
+
+    @Test
+    void aMessageInWhosePlaceAnotherValidRecordStandsIsQuarantined() throws IOException {
+        small.append(0, 2);
+        addDeletedMessages();
+        Slot slot = small.slot(0);
+        byte[] other = Records.payload(Records.STOPPED, new byte[RECORD - Records.ENVELOPE - 1]);
+        slot.segment().file.write(Records.encode(List.of(other), slot.segment().salt(), slot.offset()), slot.offset());
+
+        compactAll();
+
+        assertThat(small.disk.list()).doesNotContain(Segment.name(1));
+        assertThat(log.index().quarantine().positions(QUEUE)).containsExactly(0L);
     }
 
     @Test
