@@ -1017,6 +1017,47 @@
                   </targetTests>
                 </configuration>
               </execution>
+              <execution>
+                <id>compaction</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/compaction</reportsDirectory>
+                  <targetClasses>
+                    <param>~io.jumpmq.store.messages.(Compaction|SegmentRecovery)\b.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>~io.jumpmq.store.messages.(Compaction|SegmentRecovery)Test</param>
+                    <param>io.jumpmq.store.writer.FloodedDiskTest</param>
+                  </targetTests>
+                </configuration>
+              </execution>
+              <execution>
+                <id>repair</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/repair</reportsDirectory>
+                  <targetClasses>
+                    <param>io.jumpmq.store.repair.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>~io.jumpmq.store.(ClusterDirectory|FailedFlush)Test</param>
+                    <param>io.jumpmq.store.repair.*Test</param>
+                  </targetTests>
+                </configuration>
+              </execution>
+              <execution>
+                <id>watchdog</id>
+                <configuration>
+                  <skip>false</skip>
+                  <reportsDirectory>${project.build.directory}/pit-reports/watchdog</reportsDirectory>
+                  <targetClasses>
+                    <param>io.jumpmq.app.watchdog.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>io.jumpmq.app.watchdog.*Test</param>
+                  </targetTests>
+                </configuration>
+              </execution>
             </executions>
           </plugin>
         </plugins>
