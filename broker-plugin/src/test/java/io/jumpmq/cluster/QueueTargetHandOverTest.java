@@ -66,7 +66,9 @@ class QueueTargetHandOverTest extends ReplicationScenario implements QueueTarget
         loop.submit(small -> port.publish(loop, small), inFlight.remove());
         cluster.await("the second answer", () -> outcomes.size() == 2);
 
-        assertThat(outcomes).containsExactly(PublishOutcome.REFUSED, PublishOutcome.STALE);
+        assertThat(outcomes)
+                .as("the outcomes of the large message, and of the small one that would fit")
+                .containsExactly(PublishOutcome.REFUSED, PublishOutcome.REFUSED);
     }
 
     @Override

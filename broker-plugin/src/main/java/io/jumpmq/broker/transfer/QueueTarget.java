@@ -15,9 +15,9 @@ import io.jumpmq.broker.transfer.Transfer.Sending;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayDeque;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,8 +70,8 @@ public final class QueueTarget implements Transfer.Target {
     /** The messages that were sent, from the oldest unanswered one on. */
     private final ArrayDeque<Attempt> inFlight = new ArrayDeque<>();
 
-    /** The queues that have not accepted a message of this round. */
-    private final Set<QueuePort> failedQueues = new HashSet<>();
+    /** The queues that have not accepted a message of this round, each with its first such answer. */
+    private final Map<QueuePort, PublishOutcome> failedQueues = new HashMap<>();
 
     private @Nullable Transfer transfer;
     private long round;
@@ -177,14 +177,24 @@ public final class QueueTarget implements Transfer.Target {
     /**
      * Ends the round for one queue. A new leader of that queue would not know of the refusal, so the messages in flight
      * to it are marked as stale, in case they are resent.
+     *
+     * <p>Only a queue's first failure can show that the route is outdated, because the queue then refuses the rest of
+     * the round as stale. The transfer resends a message with an outdated route at once, so the target reports such a
+     * route only in a round in which it waits for the catalog.
+     *
+     * @return the outcome to report
      */
-    private void noteFailure(QueuePort queue, PublishOutcome outcome) {
-        if (failedQueues.isEmpty() && Transfer.isOutdated(outcome)) {
+    private PublishOutcome noteFailure(QueuePort queue, PublishOutcome outcome) {
+        PublishOutcome first = failedQueues.get(queue);
+        if (first != null) {
+            return Transfer.isOutdated(outcome) ? first : outcome;
+        }
+        if (Transfer.isOutdated(outcome) && failedQueues.values().stream().noneMatch(Transfer::isOutdated)) {
             catchUp();
         }
-        if (failedQueues.add(queue)) {
-            inFlight.forEach(attempt -> attempt.markStale(queue));
-        }
+        failedQueues.put(queue, outcome);
+        inFlight.forEach(attempt -> attempt.markStale(queue));
+        return outcome;
     }
 
     /** Also keeps the messages that wait for a queue's next leader from arriving after those of a later transfer. */
@@ -273,11 +283,11 @@ public final class QueueTarget implements Transfer.Target {
             if (wasResent || outcome == PublishOutcome.UNKNOWN) {
                 answer.history().noteMayHaveArrived();
             }
+            PublishOutcome cause = noteFailure(queue, outcome);
             if (failure == PublishOutcome.ACCEPTED || Transfer.isOutdated(failure)) {
-                failure = outcome;
-                reason = describe(queue, outcome);
+                failure = cause;
+                reason = describe(queue, cause);
             }
-            noteFailure(queue, outcome);
         }
 
         private void report() {

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.transfer;
 
 import static io.jumpmq.broker.queue.port.PublishOutcome.ACCEPTED;
+import static io.jumpmq.broker.queue.port.PublishOutcome.DELETED;
 import static io.jumpmq.broker.queue.port.PublishOutcome.REFUSED;
 import static io.jumpmq.broker.queue.port.PublishOutcome.STALE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -289,6 +290,45 @@ class QueueTargetTest extends TransferScenario implements QueueTarget.Sender, Ro
 
         assertInFlight("1>b", "2>b");
         assertThat(events).isEmpty();
+    }
+
+    @Test
+    void anOutdatedRouteWaitsForTheCatalogAlthoughAnotherQueueHasRefusedALaterMessageFirst() {
+        reroute(a, b);
+        offer("1", "2");
+        answer("1>b", ACCEPTED);
+        answer("2>b", REFUSED);
+        answer("1>a", STALE);
+        answer("2>a", STALE);
+        assertInFlight();
+
+        endCatchUp(true);
+
+        assertInFlight("1>a", "2>a", "2>b");
+        assertThat(events).isEmpty();
+    }
+
+    @Test
+    void theQueuesThatFindARouteOutdatedShareOneCatchUp() {
+        reroute(a, b);
+        offer("1");
+
+        answer("1>a", STALE);
+        answer("1>b", DELETED);
+
+        assertThat(catchUps).hasSize(1);
+    }
+
+    @Test
+    void aStaleAnswerAfterTheSameQueuesRefusalCountsAsThatRefusal() {
+        offer("1", "2");
+
+        answer("2>a", REFUSED);
+        answer("1>a", STALE);
+
+        assertInFlight();
+        assertThat(events).containsExactly("queue 'a' is full");
+        assertThat(catchUps).isEmpty();
     }
 
     @Test
