@@ -12,6 +12,8 @@ import io.jumpmq.broker.queue.forward.ForwardReceipts;
 import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StoredTimes;
+import io.jumpmq.broker.queue.log.WriteBehind;
+import io.jumpmq.broker.queue.log.WriteBehindLog;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.Seeds;
@@ -34,10 +36,31 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Applies random operations to the internal queue in which a delayed exchange keeps its messages, and compares it with
- * a sorted set. They include paging, slow loads, failed forwards, and restarts.
+ * a sorted set. They include paging, slow loads, failed forwards, restarts, failovers to a node whose clock differs,
+ * and steps of the system clock. A step does not change the delays that began under the current leader. The due times
+ * that earlier leaders have stored follow the system clock.
  */
 class DelayStoryTest implements QueueOutput, DelayOutput {
-    private record Pending(long dueMillis, int number) {}
+    /** A published message. */
+    private static final class Pending {
+        final int number;
+
+        /** The end of its delay, by the steady clock. */
+        long dueMillis;
+
+        /** Whether an earlier leader has stored it. */
+        boolean isInherited;
+
+        Pending(long dueMillis, int number) {
+            this.dueMillis = dueMillis;
+            this.number = number;
+        }
+
+        @Override
+        public String toString() {
+            return "message " + number + ", due at " + dueMillis;
+        }
+    }
 
     private record Sent(Destination destination, Pending pending, Answer answer) {}
 
@@ -85,7 +108,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     private static final String FORGED = ": 0 1 2 forged";
 
     private static final Comparator<Pending> IN_ORDER =
-            Comparator.comparingLong(Pending::dueMillis).thenComparingInt(Pending::number);
+            Comparator.<Pending>comparingLong(one -> one.dueMillis).thenComparingInt(one -> one.number);
 
     private final BucketLog log = new BucketLog();
     private final Map<Integer, Pending> undone = new HashMap<>();
@@ -96,7 +119,8 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     private final List<Sent> sent = new ArrayList<>();
 
     private long now = 1_000;
-    private long clockOffset;
+    private long clockOffset = 1_700_000_000_000L;
+    private StoredTimes times;
     private boolean hasCredit = true;
     private boolean hasMemory = true;
     private int published;
@@ -125,10 +149,13 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
                 case 10 -> allow(random.nextInt(4) > 0, random.nextInt(4) > 0);
                 default -> {
                     if (random.nextInt(20) == 0) {
-                        restart();
+                        restart(random.nextInt(3) == 0 ? random.nextInt(-3_000, 3_000) : 0);
+                    } else if (random.nextInt(5) == 0) {
+                        setClock(random.nextInt(-3_000, 3_000));
                     }
                 }
             }
+            assertNoneIsLate();
             assertThat(queue.ready()).isEqualTo(undone.size()).isEqualTo(log.kept.size());
         }
         assertThat(log.messagesRead).isPositive();
@@ -149,18 +176,52 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     @Test
     void aStepOfTheClockShiftsOnlyTheMessagesOfEarlierLeaders() {
         publish(3_600_000);
-        clockOffset -= 3_600_000;
-        restart();
+        restart(-3_600_000);
         runFor(1);
         publish(3_700_000);
         queue.pageOut(0);
 
-        queue.followClock(clockOffset + 3_600_000, now);
+        setClock(3_600_000);
 
         runFor(3_600_000);
         assertThat(undone).containsOnlyKeys(1);
         runFor(100_001);
         assertThat(undone).isEmpty();
+    }
+
+    @Test
+    void aStepOfTheClockDuringALoadKeepsTheDueOrder() {
+        publish(10);
+        restart(0);
+        runFor(1);
+        publish(20);
+        queue.pageOut(0);
+        publish(30);
+        advance(50);
+
+        setClock(-100);
+
+        assertThat(sent).isEmpty();
+        drain();
+    }
+
+    @Test
+    void aStepOfTheClockKeepsTheDueOrderOfPartlyForwardedMessagesForTheNextLeader() {
+        List.of(10, 20, 30, 40).forEach(this::publish);
+        restart(0);
+        destinations.get(1).isFull = true;
+        destinations.get(2).isFull = true;
+        advance(50);
+        while (!log.answers.isEmpty()) {
+            answerLoad();
+        }
+
+        setClock(1_000);
+        runFor(1);
+        restart(0);
+
+        destinations.forEach(destination -> destination.isFull = false);
+        drain();
     }
 
     @Test
@@ -207,6 +268,14 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         assertThat(destinations).extracting(one -> one.confirmed).containsOnly(400);
     }
 
+    private void assertNoneIsLate() {
+        if (hasCredit && hasMemory && log.answers.isEmpty() && !unreleased.isEmpty()) {
+            assertThat(unreleased.first().dueMillis)
+                    .as("the due time of the first message that the queue has not released")
+                    .isGreaterThanOrEqualTo(now);
+        }
+    }
+
     private void runFor(long millis) {
         advance(millis);
         while (!sent.isEmpty() || !log.answers.isEmpty()) {
@@ -230,12 +299,16 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
 
     private MessageQueue start() {
         log.loadsInOrder = true;
-        MessageQueue started = new MessageQueue("holding", QueueSettings.plain(true, false), this, log, now);
+        times = new StoredTimes(clockOffset, true);
+        // This log converts the due times. It needs no loop, because no publisher waits for a confirm.
+        WriteBehindLog converting = new WriteBehindLog(log, new WriteBehind(null, 0), times);
+        MessageQueue started = new MessageQueue("holding", QueueSettings.plain(true, false), this, converting, now);
         started.recover(log.recovered(-1), 0, () -> {});
         return started;
     }
 
-    private void restart() {
+    /** Starts a new leader, whose system clock is this far ahead of its predecessor's. */
+    private void restart(long aheadMillis) {
         queue.abandon();
         sent.clear();
         log.answers.clear();
@@ -243,7 +316,24 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         destinations.forEach(destination -> destination.taken.clear());
         released.clear();
         unreleased.addAll(undone.values());
+        undone.values().forEach(pending -> pending.isInherited = true);
+        shiftClock(aheadMillis);
         queue = start();
+    }
+
+    /** Sets the system clock of the running leader. */
+    private void setClock(long stepMillis) {
+        shiftClock(stepMillis);
+        queue.followClock(clockOffset, now);
+    }
+
+    /** Shifts the system clock, and the model's due times that follow it. */
+    private void shiftClock(long millis) {
+        clockOffset += millis;
+        List<Pending> waiting = List.copyOf(unreleased);
+        unreleased.clear();
+        undone.values().stream().filter(pending -> pending.isInherited).forEach(pending -> pending.dueMillis -= millis);
+        unreleased.addAll(waiting);
     }
 
     private void publish(long delay) {
@@ -337,7 +427,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
 
     @Override
     public StoredTimes storedTimes() {
-        return new StoredTimes(clockOffset, true);
+        return times;
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.forward.ForwardPaging;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.stats.Sum;
@@ -115,8 +116,13 @@ public final class DelayBacklog implements Backlog {
         return entry;
     }
 
-    /** Follows a step of the system clock, if there was one. */
-    void followClock() {
+    /**
+     * Follows a step of the system clock, if there was one.
+     *
+     * @param forwarded the messages that have left this backlog. Their due times must follow too, because the log
+     *     stores them again when only some destinations have confirmed a message
+     */
+    void followClock(ForwardPaging forwarded) {
         long stepMillis = times.offsetMillis() - offsetMillis;
         if (stepMillis != 0) {
             offsetMillis += stepMillis;
@@ -125,6 +131,7 @@ public final class DelayBacklog implements Backlog {
             entries.forEach(entry -> times.applyStep(entry, stepMillis));
             resident.addAll(entries);
             paging.followStep(stepMillis);
+            forwarded.forEachHeld(entry -> times.applyStep(entry, stepMillis));
         }
     }
 

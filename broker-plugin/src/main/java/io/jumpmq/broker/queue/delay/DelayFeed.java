@@ -84,7 +84,7 @@ public final class DelayFeed implements Feed {
 
     @Override
     public void adopt(QueueSettings settings, long nowMillis) {
-        pending.followClock();
+        pending.followClock(forwarding.paging);
     }
 
     // A delayed exchange's internal queue has no policy and no consumers.

@@ -8,6 +8,8 @@ import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Priorities;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -22,13 +24,19 @@ final class DelayPaging {
 
     private record Pending(long dueMillis, long position) {}
 
+    private static final Comparator<Pending> BY_DUE_TIME =
+            Comparator.comparingLong(Pending::dueMillis).thenComparingLong(Pending::position);
+
     private final Pager pager;
     private final StoredTimes times;
     private final Consumer<QueueEntry> pagedIn;
     private final DueHeap heap = new DueHeap();
 
-    /** The messages that are being loaded, by due time. They are not in the heap during the load. */
+    /** The messages that are being loaded, in the order of the request. They are not in the heap during the load. */
     private final List<Pending> loading = new ArrayList<>(0);
+
+    /** The index of the message in {@link #loading} that is due first. It is 0 unless the clock was set meanwhile. */
+    private int firstLoading;
 
     /** The last position that the scan has to read. */
     private long scanLast = NO_SCAN;
@@ -48,8 +56,12 @@ final class DelayPaging {
     boolean mayPrecede(QueueEntry entry) {
         return scanLast != NO_SCAN
                 || pager.isStopped()
-                || (!loading.isEmpty() && precedes(loading.get(0).dueMillis, loading.get(0).position, entry))
+                || (!loading.isEmpty() && precedes(loading.get(firstLoading), entry))
                 || (!heap.isEmpty() && precedes(heap.firstDueMillis(), heap.firstPosition(), entry));
+    }
+
+    private static boolean precedes(Pending pending, QueueEntry entry) {
+        return precedes(pending.dueMillis, pending.position, entry);
     }
 
     private static boolean precedes(long dueMillis, long position, QueueEntry entry) {
@@ -70,6 +82,7 @@ final class DelayPaging {
     void followStep(long stepMillis) {
         heap.replaceDueTimes((position, dueMillis) -> times.afterStep(position, dueMillis, stepMillis));
         loading.replaceAll(one -> new Pending(times.afterStep(one.position, one.dueMillis, stepMillis), one.position));
+        firstLoading = loading.isEmpty() ? 0 : loading.indexOf(Collections.min(loading, BY_DUE_TIME));
     }
 
     void resume() {
@@ -95,6 +108,7 @@ final class DelayPaging {
         if (nextDueMillis() > clockMillis || !pager.reserve(most, pager.messageBytes())) {
             return;
         }
+        firstLoading = 0;
         do {
             loading.add(new Pending(heap.firstDueMillis(), heap.firstPosition()));
             heap.removeFirst();
