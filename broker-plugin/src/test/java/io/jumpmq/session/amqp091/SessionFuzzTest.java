@@ -15,6 +15,7 @@ import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 class SessionFuzzTest {
     private static final int CONVERSATIONS_PER_BROKER = 100;
     private static final int BROKERS_PER_COLLECTION = 20;
+    private static final int WARM_UP_CONVERSATIONS = 300;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     /**
@@ -43,6 +45,18 @@ class SessionFuzzTest {
     private static final int COPIES = 16;
 
     private static final int FRAME_MAX = ConnectionSettings.DEFAULT.frameMaxBytes();
+
+    /**
+     * Plays conversations without a limit on their memory. A thread's count of allocated bytes includes what the
+     * process allocates only once, such as classes.
+     */
+    @BeforeAll
+    static void warmUp() {
+        SteppedBroker broker = new SteppedBroker();
+        for (long seed = -WARM_UP_CONVERSATIONS; seed < 0; seed++) {
+            converse(broker, seed, new Tally(), false);
+        }
+    }
 
     @Test
     void fuzzedInputGetsValidAnswers() {
@@ -72,7 +86,7 @@ class SessionFuzzTest {
                 SteppedBroker broker = new SteppedBroker();
                 brokers.add(broker);
                 for (int i = 0; i < CONVERSATIONS_PER_BROKER && tally.frames < frames; i++) {
-                    ended.add(converse(broker, seed++, tally, false));
+                    ended.add(converse(broker, seed++, tally, true));
                 }
                 assertThat(broker.vhost().queues())
                         .as("left behind by connections before seed %d", seed)
@@ -97,7 +111,7 @@ class SessionFuzzTest {
         private long answers;
     }
 
-    private static WeakReference<Connection> converse(SteppedBroker broker, long seed, Tally tally, boolean isReplay) {
+    private static WeakReference<Connection> converse(SteppedBroker broker, long seed, Tally tally, boolean isWarm) {
         SplittableRandom random = new SplittableRandom(seed);
         List<byte[]> frames = new RandomConversation(random).frames();
         SteppedClient client = broker.connect(ConnectionSettings.DEFAULT);
@@ -128,10 +142,7 @@ class SessionFuzzTest {
                     .isZero();
             long limit =
                     frames.size() * BYTES_PER_FRAME + pieces.size() * BYTES_PER_TURN + client.writtenBytes() * COPIES;
-            if (allocated >= limit && !isReplay) {
-                // The count includes what the process allocates only once, such as classes. A replay does not.
-                converse(new SteppedBroker(), seed, new Tally(), true);
-            } else {
+            if (isWarm) {
                 assertThat(allocated).as("bytes allocated").isLessThan(limit);
             }
             assertThat(broker.failures()).isEmpty();
