@@ -197,6 +197,25 @@ class FatalTenantTest {
         }
     }
 
+    /** A healthy message waits for its tenant's next trial, and for one more if a crash interrupts it. */
+    @ParameterizedTest
+    @CsvSource({"2, 1, 1", "4, 3, 1", "4, 3, 100"})
+    void theRetriesOfFatalMessagesDoNotTakeAllTrialsOfTheirTenant(int fatalCount, int count, int handlers) {
+        start(count, handlers, 1_000, true);
+        publish("mixed", Integer.MAX_VALUE, fatalCount);
+        List<String> fatal = waiting.keySet().stream()
+                .filter(body -> body.startsWith("mixed "))
+                .toList();
+        isFatal = fatal::contains;
+        run(5_000 * fatalCount);
+        fatal.forEach(waiting::remove);
+
+        for (int second = 0; second < 60; second++) {
+            publish("mixed", Integer.MAX_VALUE, 1);
+            assertThat(run(1_000)).as("seed %d", SEED).isLessThan(11_000);
+        }
+    }
+
     @Test
     void theTenantIsListedAsWaitingForATrial() {
         start(3, 100, 1_000, false);

@@ -59,6 +59,8 @@ final class Admissions {
             if (restEndMillis > nowMillis) {
                 setTenantAside(entry, restEndMillis);
                 return false;
+            } else if (yieldsTenantTrial(entry, restEndMillis, nowMillis)) {
+                return false;
             }
         }
         Suspects.Admission admission = suspects.admit(consumer, entry, nowMillis);
@@ -88,6 +90,21 @@ final class Admissions {
         }
         keys.delay(state, entry, dueMillis);
         return state;
+    }
+
+    /**
+     * Delays a message that has already ended a consumer, so that its tenant's other keys get the next trial. Otherwise
+     * the retries of two fatal messages would take all the trials, and no healthy message could end the suspicion.
+     *
+     * @param restEndMillis since when the tenant may have its next trial
+     */
+    private boolean yieldsTenantTrial(QueueEntry entry, long restEndMillis, long nowMillis) {
+        long dueMillis = restEndMillis + FailureBudget.MAX_PROBE_INTERVAL_MILLIS;
+        if (dueMillis <= nowMillis || !suspects.hasEndedConsumer(entry) || !ready.hasOtherReadyKeys(entry)) {
+            return false;
+        }
+        setAside(entry, dueMillis, nowMillis);
+        return true;
     }
 
     /**
