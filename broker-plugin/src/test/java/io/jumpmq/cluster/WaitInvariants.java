@@ -43,7 +43,6 @@ import java.util.stream.Stream;
  * <ul>
  * <li>the queue or the tenant is paused, has reached its limit on unsettled deliveries, or has a rate and has delivered
  *     within the last second;
- * <li>a message of the tenant has crashed a consumer within the last second, since all its keys then wait for its next trial;
  * <li>a delivery of the same bucket is unsettled, or the node lacks memory for keys and one of that bucket is parked;
  * <li>{@link Capacities#lines} is small, and keys that wait for those reasons may take the tenant's whole share of the lines,
  *     or all lines that the tenants without a number share;
@@ -51,10 +50,13 @@ import java.util.stream.Stream;
  * <li>the queue has no leader, a node is down and not yet declared so, or another fault has lasted within the last 8 s.
  * </ul>
  *
+ * <p>After a tenant's message has crashed a consumer, all keys of that tenant wait for its next trial. The time then
+ * stops for a second, but does not start again, so that an endless series of trials is a failure.
+ *
  * <p><b>If a message has been ready for 33 s, the verdict is not {@code keeps_up}.</b> That is the 30 s after which it is
  * late, one review, and a second for the request that delays a key. The time starts again with a new leader, which does not
  * know when its messages arrived, and at the end of a delay that a worker has asked for. A stalled leader has time for
- * one review after it wakes.
+ * one review after it wakes. A queue that has just sent its last message may keep up for one tick.
  */
 final class WaitInvariants {
     static final String LEAVES = "checks that a healthy key leaves";
@@ -82,6 +84,10 @@ final class WaitInvariants {
     private final WorkClients clients;
     private final Map<String, Term> terms = new HashMap<>();
     private final Map<ClusteredNode, Long> stalledMillis = new HashMap<>();
+
+    /** For each queue that has sent all its late jobs, when the story first saw that. */
+    private final Map<String, Long> emptiedMillis = new HashMap<>();
+
     private final Map<String, Long> hashes = new HashMap<>();
     private final Map<String, Long> qualifiedHashes = new HashMap<>();
     private long nowMillis;
@@ -170,11 +176,13 @@ final class WaitInvariants {
             Set<Integer> heldBuckets = holding.stream().map(this::bucketOf).collect(Collectors.toSet());
             Predicate<Job> isHeld = job -> heldBuckets.contains(bucketOf(job.key)) || isTenantHeld(job);
             Predicate<Job> isExcused = isHeld.or(lackOfLines(holding, isHeld));
+            Predicate<Job> isHeldOrTried = isHeld.or(this::awaitsTrial);
+            Predicate<Job> isSuspended = isHeldOrTried.or(lackOfLines(holding, isHeldOrTried));
             for (WaitingJobs.Key key : waiting.waitingKeys) {
                 Job job = key.oldest();
                 if (!isHealthy(key) || isExcused.test(job)) {
                     key.neglectedMillis = 0;
-                } else if (hasRoom) {
+                } else if (hasRoom && !isSuspended.test(job)) {
                     key.neglectedMillis += passedMillis;
                     counts.add(key.neglectedMillis < LONG_WAIT_MILLIS ? LEAVES : LEAVES_AFTER_WAITING);
                     if (key.neglectedMillis > BOUND_MILLIS) {
@@ -218,11 +226,15 @@ final class WaitInvariants {
             String tenant = job.tenant();
             TenantRules rules = settings.tenants().rulesOf(tenant);
             return node.broker().nowMillis() < rules.pausedUntilMillis()
-                    || waiting.hasCrashedConsumerSince(tenant, nowMillis - CRASH_MILLIS)
                     || isAt(
                             rules.limits(),
                             unsettled.stream().filter(held -> held.tenant().equals(tenant)),
                             () -> waiting.deliveredMillis(tenant));
+        }
+
+        private boolean awaitsTrial(Job job) {
+            return settings.tenants() != null
+                    && waiting.hasCrashedConsumerSince(job.tenant(), nowMillis - CRASH_MILLIS);
         }
 
         private boolean isAt(DeliveryLimits limits, Stream<Job> unacked, LongSupplier deliveredMillis) {
@@ -262,9 +274,16 @@ final class WaitInvariants {
             return ElasticHash.bucket(hash, settings.buckets());
         }
 
-        /** Whether the queue has sent its last job, which the ledger counts as waiting until a client has it. */
-        private boolean isBacklogInFlight() {
-            return leader.figures().ready() == 0 && leader.figures().unacknowledged() > 0;
+        /**
+         * Whether the queue has sent its last job within the last tick. The ledger counts a job as waiting until a
+         * client has it.
+         */
+        private boolean isJustEmptied() {
+            if (leader.figures().ready() > 0 || leader.figures().unacknowledged() == 0) {
+                return false;
+            }
+            return nowMillis - emptiedMillis.computeIfAbsent(queue.name(), name -> nowMillis)
+                    < ReplicatedCluster.TICK_MILLIS;
         }
 
         void checkVerdict() {
@@ -274,9 +293,9 @@ final class WaitInvariants {
             WaitingJobs.Key oldest =
                     Collections.min(waiting.waitingKeys, Comparator.comparingLong(WaitingJobs.Key::sinceMillis));
             long waitedMillis = nowMillis - Math.max(oldest.sinceMillis(), term.sinceMillis);
-            if (waitedMillis >= LATE_MILLIS
-                    && nowMillis >= stalledMillis.getOrDefault(node, 0L) + REPORT_MILLIS
-                    && !isBacklogInFlight()) {
+            if (waitedMillis < LATE_MILLIS) {
+                emptiedMillis.remove(queue.name());
+            } else if (nowMillis >= stalledMillis.getOrDefault(node, 0L) + REPORT_MILLIS && !isJustEmptied()) {
                 ElasticFigures figures = Objects.requireNonNull(leader.elasticFigures());
                 counts.add(IS_REPORTED);
                 counts.add("late messages with the verdict "
