@@ -51,7 +51,8 @@ import java.util.stream.Stream;
  * </ul>
  *
  * <p>After a tenant's message has crashed a consumer, all keys of that tenant wait for its next trial. The time then
- * stops for a second, but does not start again, so that an endless series of trials is a failure.
+ * stops for a second, but does not start again, so that an endless series of trials is a failure. It also stops while a
+ * job that hangs may occupy the queue's only trial.
  *
  * <p><b>If a message has been ready for 33 s, the verdict is not {@code keeps_up}.</b> That is the 30 s after which it is
  * late, one review, and a second for the request that delays a key. The time starts again with a new leader, which does not
@@ -233,8 +234,19 @@ final class WaitInvariants {
         }
 
         private boolean awaitsTrial(Job job) {
-            return settings.tenants() != null
-                    && waiting.hasCrashedConsumerSince(job.tenant(), nowMillis - CRASH_MILLIS);
+            if (settings.tenants() == null) {
+                return false;
+            }
+            String tenant = job.tenant();
+            return waiting.hasCrashedConsumerSince(tenant, nowMillis - CRASH_MILLIS)
+                    || (mayTrialHang() && waiting.hasCrashedConsumerSince(tenant, waiting.deliveredMillis(tenant)));
+        }
+
+        /** Whether a consumer holds a job that hangs, and nothing else. */
+        private boolean mayTrialHang() {
+            return consumers.stream()
+                    .anyMatch(consumer -> consumer.unsettled().count() == 1
+                            && consumer.unsettled().allMatch(job -> job.fate == Job.Fate.HANGING));
         }
 
         private boolean isAt(DeliveryLimits limits, Stream<Job> unacked, LongSupplier deliveredMillis) {
