@@ -11,6 +11,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests how the broker handles its own bugs. An internal error that has changed nothing fails only its request. An
  * error that leaves state half changed stops the broker. No client waits for ever.
  */
+@ExpectedLog("IllegalStateException: a defect on purpose")
 class DefectTest {
     private final List<Throwable> defects = new CopyOnWriteArrayList<>();
 

@@ -2,6 +2,7 @@ package io.jumpmq.broker.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.testing.Timeouts;
 import java.util.ArrayList;
 import java.util.List;
@@ -176,6 +177,7 @@ class LoopTest {
     }
 
     @Test
+    @ExpectedLog({"IllegalArgumentException: the caller itself", "IllegalStateException: bad"})
     void anExceptionDoesNotStopOtherReceivers() {
         first.run(() -> {
             first.send(

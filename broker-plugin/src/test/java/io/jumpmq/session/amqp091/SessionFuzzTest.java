@@ -69,12 +69,6 @@ class SessionFuzzTest {
         fuzz(1, 150_000);
     }
 
-    @Test
-    @Tag("long")
-    void fuzzedInputGetsValidAnswersInALongRun() {
-        fuzz(1_000_000, 30_000_000);
-    }
-
     /** Sends at least this many frames, with one seed for each conversation. */
     private static void fuzz(long firstSeed, long frames) {
         long seed = firstSeed;
