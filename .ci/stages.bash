@@ -49,7 +49,7 @@ stage_lint() {
         --config .ci/eslint.config.cjs --max-warnings 0 "${javascript[@]}"
     "$tools/actionlint/bin/actionlint" .github/workflows/*.yml
     "$tools/prometheus/usr/bin/promtool" test rules broker-plugin/src/test/prometheus/jumpmq-alerts-test.yml
-    # At a low priority, because the tests of "verify" run meanwhile. This also compiles the benchmarks, and lists them.
+    # At a low priority, because tests run meanwhile. This also compiles the benchmarks, and lists them.
     # "verify" compiles with the oldest JDK, and this with the newest, whose compiler has more warnings.
     with_newest_jdk nice "${maven[@]}" -Plint,bench spotless:check test -DskipTests -Dmaven.test.skip=false -Djmh.arguments=-l
 }
