@@ -11,6 +11,7 @@
   <logger name="io.netty" level="WARN"/>
   <logger name="io.undertow" level="WARN"/>
   <logger name="io.microraft" level="${raft.log:-ERROR}"/>
+  <logger name="io.microraft.impl.task.TransferLeadershipTask" level="${raft.log:-OFF}"/>
   <logger name="org.jboss" level="WARN"/>
   <logger name="org.xnio" level="WARN"/>
 </configuration>

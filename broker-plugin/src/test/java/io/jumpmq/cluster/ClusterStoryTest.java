@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link ClusterStory} with many seeds. */
-@ExpectedLog({ExpectedLog.STORE_FAILURE, ExpectedLog.STOP_AFTER_STORE_FAILURE})
+@ExpectedLog({ExpectedLog.STORE_FAILURE, ExpectedLog.STOP_AFTER_STORE_FAILURE, ExpectedLog.SIMULATED_DISK_FAULT})
 class ClusterStoryTest {
     @Test
     void allNodesConverge() {

@@ -3,6 +3,7 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.testing.ExpectedLog;
 import io.microraft.MembershipChangeMode;
 import io.microraft.impl.log.SnapshotChunkCollector;
 import java.util.EnumSet;
@@ -128,6 +129,7 @@ class EngineFaultsTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.SIMULATED_DISK_FAULT)
     void followerDoesNotAcknowledgeWhatItCouldNotFlush() {
         for (long seed = 1;
                 seed <= 20;

@@ -3,6 +3,7 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.testing.ExpectedLog;
 import io.microraft.MembershipChangeMode;
 import io.microraft.exception.RaftStoreException;
 import java.util.EnumSet;
@@ -144,6 +145,7 @@ class EngineStallsTest {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.SIMULATED_DISK_FAULT)
     void aNodeRestartsAfterASnapshotHasMadeItAVoter() {
         for (int changes = 0; changes < 40; changes++) {
             assertThat(startsAfterPromotion(changes, Flaw.none())).isTrue();

@@ -6,6 +6,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.testing.ExpectedLog;
 import io.microraft.model.impl.log.DefaultLogEntryOrBuilder;
 import io.microraft.model.impl.message.DefaultAppendEntriesRequestOrBuilder;
 import io.microraft.model.log.LogEntry;
@@ -137,6 +138,7 @@ class EngineTest {
      * would erase.
      */
     @Test
+    @ExpectedLog(ExpectedLog.SIMULATED_DISK_FAULT)
     void noRaftMessageIsSentAfterAFailedFlush() {
         Engine engine = follower();
         store.fails = true;

@@ -3,6 +3,8 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.simulation.Seeds;
+import io.jumpmq.testing.ExpectedLog;
+import io.jumpmq.testing.LogCheck;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -10,6 +12,7 @@ import org.junit.jupiter.api.Test;
  * Runs {@link RaftSimulation} with many seeds. {@code -Draft.seeds=} and {@code -Draft.seed=} choose others, {@code
  * -Draft.log=INFO} shows the engine's log, and {@code -Draft.assertions=true} keeps its assertions on.
  */
+@ExpectedLog(ExpectedLog.SIMULATED_DISK_FAULT)
 class RaftSimulationTest {
     private static final int SEEDS = Integer.getInteger("raft.seeds", 25);
     private static final long FIRST_SEED = Long.getLong("raft.seed", 1);
@@ -44,6 +47,7 @@ class RaftSimulationTest {
             RaftSimulation simulation = new RaftSimulation(seed, Flaw.none());
             try {
                 simulation.run();
+                LogCheck.verify();
             } catch (RuntimeException | AssertionError e) {
                 throw new AssertionError("seed " + seed, e);
             }

@@ -17,6 +17,9 @@ public @interface ExpectedLog {
     /** A disk has failed. An internal error in the store has an exception, which this does not cover. */
     String STORE_FAILURE = "The store failed and confirms no more messages";
 
+    /** A simulated disk has thrown an exception, which MicroRaft logs with its stack trace. */
+    String SIMULATED_DISK_FAULT = "Exception: simulated";
+
     /** A stored message is damaged. */
     String QUARANTINE = "Quarantined an unreadable message";
 

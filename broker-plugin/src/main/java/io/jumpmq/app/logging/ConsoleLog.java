@@ -39,6 +39,8 @@ public final class ConsoleLog {
         root.setLevel(Level.INFO);
         LIBRARIES.forEach(library -> context.getLogger(library).setLevel(Level.WARN));
         context.getLogger("io.microraft").setLevel(Level.ERROR); // MicroRaft warns about every late vote.
+        // MicroRaft logs an error when it retries a leadership transfer that has already ended.
+        context.getLogger("io.microraft.impl.task.TransferLeadershipTask").setLevel(Level.OFF);
     }
 
     /** Sets the lowest level that is logged. */
