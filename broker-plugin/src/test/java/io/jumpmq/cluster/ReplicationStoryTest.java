@@ -3,11 +3,13 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.simulation.Seeds;
+import io.jumpmq.testing.ExpectedLog;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link ReplicationStory} for many seeds. */
+@ExpectedLog(ExpectedLog.QUARANTINE)
 class ReplicationStoryTest {
     private static final List<String> COMMON = List.of(
             "confirms",

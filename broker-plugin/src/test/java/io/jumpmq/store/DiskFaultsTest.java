@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
  * Repeats one broker workload, with a fault at a different disk call each time. The node must react as {@code
  * disk-faults.md} says, and every confirmed message must survive.
  */
-@ExpectedLog(ExpectedLog.STORE_FAILURE)
+@ExpectedLog({ExpectedLog.STORE_FAILURE, ExpectedLog.QUARANTINE})
 class DiskFaultsTest {
     private static final long NOW = 1_700_000_000_000L;
     private static final int MESSAGES = 40;

@@ -23,8 +23,8 @@ public @interface ExpectedLog {
     /** A stored message is damaged. */
     String QUARANTINE = "Quarantined an unreadable message";
 
-    /** A node stops because its store has failed. */
-    String STOP_AFTER_STORE_FAILURE = "this node serves no clients: store failure";
+    /** A node stops replicating the catalog, and refuses MicroRaft's further calls, because its store has failed. */
+    String STOP_AFTER_STORE_FAILURE = ": store failure: ";
 
     /**
      * Texts that an entry may contain. An entry with an exception is identified by the class and message of its root

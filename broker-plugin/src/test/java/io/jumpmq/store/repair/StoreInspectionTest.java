@@ -75,7 +75,7 @@ class StoreInspectionTest {
 
         Report report = node.check();
 
-        long bytes = node.catalog.content(CatalogJournal.snapshotName(1)).length
+        long bytes = (long) node.catalog.content(CatalogJournal.snapshotName(1)).length
                 + node.catalog.content(CatalogJournal.journalName(1)).length
                 + node.consensus.content(Segment.name(1)).length;
         for (int number = 1; number <= 4; number++) {
