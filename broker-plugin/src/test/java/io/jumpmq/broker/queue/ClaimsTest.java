@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that consumers resume with a new leader, and keep their unsettled deliveries by claiming them. */
 class ClaimsTest {
@@ -230,6 +232,43 @@ class ClaimsTest {
 
         assertThat(test.here.heard).containsExactly("m2");
         assertThat(first.heard).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aHigherPriorityTakesOverAtANewLeaderOnlyOnceTheActiveConsumerHasSettledAll(boolean isFailover)
+            throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of("x-single-active-consumer", true));
+        Client high = test.connect(2);
+        test.here.subscribe(0, false);
+        test.here.publish(1);
+        high.subscribe(0, false, 10);
+        test.here.publish(2);
+        test.leaders.replace(test.node, !isFailover, ++test.epoch, 0);
+
+        high.resume();
+        test.here.resume();
+        assertThat(test.here.held).containsOnlyKeys("m1");
+        assertThat(high.held).isEmpty();
+
+        test.here.settle(Settlement.REQUEUE, "m1");
+        assertThat(high.held.keySet()).containsExactly("m1", "m2");
+    }
+
+    @Test
+    void aHigherPriorityTakesOverAtOnceAfterAFailoverIfTheActiveConsumerClaimsNothing() throws IOException {
+        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of("x-single-active-consumer", true));
+        Client high = test.connect(2);
+        test.here.subscribe(0, false);
+        test.here.publish(1);
+        high.subscribe(0, false, 10);
+        test.failOver();
+        test.here.held.clear();
+
+        high.resume();
+        test.here.resume();
+
+        assertThat(high.heard).containsExactly("m1*");
     }
 
     @Test

@@ -182,7 +182,11 @@ final class LeaderUnderTest {
         }
 
         void subscribe(int prefetch, boolean exclusive) {
-            terms = new Subscription("c" + origin.id(), false, exclusive, prefetch, false, 0);
+            subscribe(prefetch, exclusive, 0);
+        }
+
+        void subscribe(int prefetch, boolean exclusive, int priority) {
+            terms = new Subscription("c" + origin.id(), false, exclusive, prefetch, false, priority);
             node.advance(1);
             subscribedMillis = node.nowMillis();
             run(() -> consumer = leader().subscribe(loop(), terms, this));

@@ -122,6 +122,11 @@ public final class Consumers implements OutageGate {
         all.forEach(successor::add);
     }
 
+    /** See {@link Dispatcher#prepareDeliveries}. */
+    void prepareDeliveries() {
+        dispatcher.prepareDeliveries();
+    }
+
     /** The consumer that is to get this message; null if none can take it now. */
     @Nullable QueueConsumer next(QueueEntry entry) {
         return isAwaiting() ? null : dispatcher.next(entry);

@@ -68,6 +68,7 @@ public final class Deliveries implements Claimable {
     // Delivering.
 
     public void deliverReady(long nowMillis) {
+        consumers.prepareDeliveries();
         relays.deliver(this, nowMillis);
         feed.deliver(this, nowMillis);
         retries.reportMemory();

@@ -12,6 +12,12 @@ public interface Dispatcher {
     /** Removes consumers that were added. */
     void remove(List<QueueConsumer> leaving);
 
+    /**
+     * Called before the queue delivers its ready messages. Only now is it certain which deliveries each consumer holds,
+     * because the consumers that resume at a new leader are added first, and claim their deliveries afterwards.
+     */
+    default void prepareDeliveries() {}
+
     /** The consumer that should get this message; null if none can take it now. */
     @Nullable QueueConsumer next(QueueEntry entry);
 

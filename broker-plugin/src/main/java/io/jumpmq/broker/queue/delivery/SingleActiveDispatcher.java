@@ -49,7 +49,6 @@ public final class SingleActiveDispatcher implements Dispatcher {
         active = current;
         challenger =
                 allowsTakeover && best != null && current != null && best.priority() > current.priority() ? best : null;
-        resume(current);
     }
 
     @Override
@@ -64,6 +63,11 @@ public final class SingleActiveDispatcher implements Dispatcher {
 
     @Override
     public void resume(@Nullable QueueConsumer consumer) {
+        // The active consumer is asked for its capacity at each message.
+    }
+
+    @Override
+    public void prepareDeliveries() {
         if (challenger != null && active != null && active.unacknowledged() == 0) {
             active = challenger;
             challenger = null;
