@@ -508,7 +508,8 @@ final class QueueStory extends Story {
         if (fresh.isEmpty()) {
             return;
         }
-        CrashLoop loop = new CrashLoop(model.readyMessages(), fresh.get(random.nextInt(fresh.size())));
+        Message fatal = fresh.get(random.nextInt(fresh.size()));
+        CrashLoop loop = new CrashLoop(model.readyMessages(), fatal, rules.deliveryLimit());
         model.purge();
         for (int idleSeconds = 0; figures().ready() + figures().unacknowledged() > 0; ) {
             workers.stream().filter(worker -> worker.consumer == null).forEach(worker -> consume(worker, false));
@@ -518,6 +519,7 @@ final class QueueStory extends Story {
             }
         }
         counts.add("crash loops with a trial", loop.hasFoundCause() ? 1 : 0);
+        counts.add("repeated trials", loop.repeatedTrials());
         assertThat(loop.unprocessed()).as("unprocessed messages").allMatch(model::mayHaveDied);
         for (Worker worker : workers) {
             call(worker.channel, new Method.ChannelClose(200, "", 0, 0));
@@ -541,7 +543,7 @@ final class QueueStory extends Story {
             Worker worker = busy.get(random.nextInt(busy.size()));
             Map.Entry<Long, Message> oldest = worker.held.pollFirstEntry();
             trace("channel " + worker.channel + " processes " + oldest.getValue());
-            if (loop.process(oldest.getValue())) {
+            if (loop.process(worker.channel, oldest.getValue())) {
                 send(worker.channel, new Method.BasicAck(oldest.getKey(), false));
             } else {
                 call(worker.channel, new Method.ChannelClose(200, "", 0, 0));
