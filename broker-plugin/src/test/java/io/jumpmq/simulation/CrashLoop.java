@@ -91,10 +91,6 @@ final class CrashLoop {
         return fatal.failures == deliveryLimit ? REPEATS_AT_LIMIT : REPEATS;
     }
 
-    int repeatedTrials() {
-        return repeats;
-    }
-
     boolean hasFoundCause() {
         return crashes > FREE_CRASHES;
     }

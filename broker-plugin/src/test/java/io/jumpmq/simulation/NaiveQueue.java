@@ -239,6 +239,15 @@ final class NaiveQueue {
         }
     }
 
+    /** Notes that this many of the latest dead letters wait for their target. Those leave oldest first. */
+    void holdBackDeadLetters(int count) {
+        if (hasDeadLetterRoute) {
+            deadLetters
+                    .subList(deadLetters.size() - count, deadLetters.size())
+                    .sort(Comparator.comparing(DeadLetter::message, OLDEST_FIRST));
+        }
+    }
+
     List<DeadLetter> takeDeadLetters() {
         List<DeadLetter> taken = List.copyOf(deadLetters);
         deadLetters.clear();

@@ -48,6 +48,7 @@ final class QueueStory extends Story {
     private static final long AMPLE_MEMORY = 1L << 30;
     private static final long DEAD_LETTER_RETRY_MILLIS = 1_000;
     private static final long CREDIT_RETRY_MILLIS = 100;
+    private static final long CREDIT_STEP_MILLIS = 2;
     private static final int MAX_IDLE_SECONDS = 3;
     private static final int LARGE_BODY_BYTES = 120_000;
 
@@ -311,6 +312,13 @@ final class QueueStory extends Story {
         return consumer;
     }
 
+    private void reopenAll() {
+        for (Worker worker : workers) {
+            reopen(worker);
+            model.holdBackDeadLetters(Math.max(0, waitingDeadLetters()));
+        }
+    }
+
     private void reopen(Worker worker) {
         boolean isDrained = drains && random.nextInt(4) == 0;
         while (!isDrained && avoidSecondDeparture(worker)) {
@@ -416,7 +424,7 @@ final class QueueStory extends Story {
     private void restart(boolean crash) throws IOException {
         awaitConfirms();
         if (!crash) {
-            workers.forEach(this::reopen);
+            reopenAll();
         }
         if (crash || rules.quorum()) {
             // Let waiting dead letters leave first, because the model already has them in the dead-letter queue. A
@@ -477,7 +485,7 @@ final class QueueStory extends Story {
 
     /** Consumes all messages, and checks that the broker then holds no memory for them. */
     private void drain() {
-        workers.forEach(this::reopen);
+        reopenAll();
         if (!hasDeadLetterRoute) {
             toggleDeadLetterRoute();
         }
@@ -519,7 +527,6 @@ final class QueueStory extends Story {
             }
         }
         counts.add("crash loops with a trial", loop.hasFoundCause() ? 1 : 0);
-        counts.add("repeated trials", loop.repeatedTrials());
         assertThat(loop.unprocessed()).as("unprocessed messages").allMatch(model::mayHaveDied);
         for (Worker worker : workers) {
             call(worker.channel, new Method.ChannelClose(200, "", 0, 0));
@@ -666,10 +673,20 @@ final class QueueStory extends Story {
     private void releaseDeadLetters() {
         if (waitingDeadLetters() > 0) {
             deadLettersHaveWaited = true;
-            withAmpleMemory(() -> advance(CREDIT_RETRY_MILLIS));
+            withAmpleMemory(this::awaitCredit);
             assertThat(waitingDeadLetters())
                     .as("dead letters that wait without an alarm")
                     .isZero();
+        }
+    }
+
+    /**
+     * Lets time pass in small steps while dead letters wait. A target whose consumer was fast delays its credit by a
+     * chain of short timers, of which one jump of the clock would fire only the first.
+     */
+    private void awaitCredit() {
+        for (long waited = 0; waited < CREDIT_RETRY_MILLIS && waitingDeadLetters() > 0; waited += CREDIT_STEP_MILLIS) {
+            advance(CREDIT_STEP_MILLIS);
         }
     }
 

@@ -42,12 +42,23 @@ class QueueStoryTest {
         run(Seeds.from(1, 20));
     }
 
-    /**
-     * With the first seed, read-ahead competes with paging out, and a high-priority message is requeued between a crash
-     * and a stop. With the second, only high-priority messages are recovered.
-     */
     @ParameterizedTest
-    @ValueSource(longs = {206, 218})
+    @ValueSource(
+            longs = {
+                // Read-ahead competes with paging out, and a high-priority message is requeued between a crash and a
+                // stop.
+                206,
+                // Only high-priority messages are recovered.
+                218,
+                // A trial is repeated, because its consumer had finished other messages.
+                200_010,
+                // The leader changes while a consumer of higher priority waits for the single active consumer.
+                200_033,
+                // The dead-letter queue delays its credit, because its consumer was fast.
+                200_147,
+                // Dead letters begin to wait while the channels close for a stop, and leave oldest first.
+                200_265
+            })
     void seedsThatReachRareCasesBehaveLikeTheModel(long seed) {
         run(new Seeds(seed, 1));
     }
