@@ -5,6 +5,7 @@ import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.store.repair.StoreInspection.Finding;
 import io.jumpmq.store.repair.StoreInspection.Report;
@@ -169,7 +170,7 @@ final class StoreCommands {
                 console.print("Nothing was changed. Run again with --yes to " + action + ".\n");
                 return ExitCodes.NO;
             }
-            List<Finding> told = store.repair();
+            List<Finding> told = store.repair(OfflineReplay::run);
             told.subList(report.findings().size(), told.size()).forEach(more -> console.print(more.what() + "\n"));
             console.print("Repair complete" + (discards ? ": the unreadable data was discarded" : "")
                     + ". The original files are kept with the suffix .damaged.\n");

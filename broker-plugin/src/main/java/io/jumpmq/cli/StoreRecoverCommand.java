@@ -3,12 +3,12 @@ package io.jumpmq.cli;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.store.repair.RecoveryPlan;
 import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.store.repair.StoreInspection.Finding;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -52,7 +52,7 @@ final class StoreRecoverCommand implements Callable<Integer> {
 
     private int recover(Path directory) throws IOException {
         try (StoreInspection store = StoreInspection.open(directory)) {
-            Optional<RecoveryPlan> plan = store.planRecovery();
+            Optional<RecoveryPlan> plan = store.planRecovery(OfflineReplay::run);
             if (plan.isEmpty()) {
                 console.print("The directory belongs to no cluster, so it needs no recovery; nothing was changed.\n");
                 return ExitCodes.OK;
@@ -68,7 +68,7 @@ final class StoreRecoverCommand implements Callable<Integer> {
                 console.print("Nothing was changed. Run again with --yes to continue from this node alone.\n");
                 return ExitCodes.NO;
             }
-            List<Finding> told = store.recover();
+            List<Finding> told = store.recover(OfflineReplay::run);
             console.print("Recovery complete. The former catalog and log are kept with the suffix .damaged.\n");
             told.forEach(more -> console.print(more.what() + "\n"));
             return ExitCodes.OK;
@@ -81,7 +81,7 @@ final class StoreRecoverCommand implements Callable<Integer> {
             try (StoreInspection store = StoreInspection.open(directory)) {
                 plans.put(
                         directory,
-                        store.planRecovery()
+                        store.planRecovery(OfflineReplay::run)
                                 .orElseThrow(() -> new UsageException(directory + " belongs to no cluster")));
             }
         }
@@ -90,14 +90,16 @@ final class StoreRecoverCommand implements Callable<Integer> {
                     "these directories belong to different clusters, so none is the newest. A recovery founds a new cluster: choose a directory from after the last one");
         }
         plans.forEach(this::show);
-        Path newest = Collections.max(plans.entrySet(), Map.Entry.comparingByValue(RecoveryPlan.BY_AGE))
-                .getKey();
+        RecoveryPlan newestPlan = RecoveryPlan.newest(plans.values());
+        Path newest = directories.stream()
+                .filter(directory -> newestPlan.equals(plans.get(directory)))
+                .findFirst()
+                .orElseThrow();
         console.print(
                 "Nothing was changed. The newest is " + newest + "; run this command again with only that one.\n");
         plans.keySet().stream()
                 .filter(other -> !other.equals(newest))
-                .forEach(other -> showBeyond(
-                        other, Objects.requireNonNull(plans.get(other)), Objects.requireNonNull(plans.get(newest))));
+                .forEach(other -> showBeyond(other, Objects.requireNonNull(plans.get(other)), newestPlan));
         return ExitCodes.NO;
     }
 
@@ -112,7 +114,10 @@ final class StoreRecoverCommand implements Callable<Integer> {
     }
 
     private void show(Path directory, RecoveryPlan plan) {
-        console.print(directory + " has the cluster's definitions up to change " + plan.appliedIndex() + ".\n");
+        console.print(
+                plan.cluster() == null
+                        ? directory + " has already left its cluster, or has not finished joining it.\n"
+                        : directory + " has the cluster's definitions up to change " + plan.appliedIndex() + ".\n");
         for (RecoveryPlan.Queue queue : plan.queues()) {
             String kept = String.format(
                     Locale.ROOT, "keeps %,d message%s", queue.messages(), queue.messages() == 1 ? "" : "s");
@@ -120,9 +125,11 @@ final class StoreRecoverCommand implements Callable<Integer> {
                     + switch (queue.part()) {
                         case COMPLETE -> kept;
                         case BEHIND -> kept + ", and may lack confirmed ones: this replica was not in sync";
+                        case TAKEN_OVER -> kept + "; other nodes may have had more";
                         case NONE -> "loses all its messages, which were on other nodes";
                     }
                     + "\n");
         }
+        plan.notes().forEach(note -> console.print(note + "\n"));
     }
 }

@@ -8,6 +8,7 @@
  *       faults.
  *   <li>The catalog: {@link ClusterCatalogLog} proposes commands, and {@link CatalogReplica} decides each log entry on
  *       every node. {@link AppliedWaits} delays the answer until the reachable nodes have applied the entry.
+ *       {@link OfflineReplay} decides the log of a stopped node, for {@code store recover}.
  *   <li>Membership: {@link ClusterNode} founds or joins a cluster, {@link PeerStatus} tracks the other nodes,
  *       {@link Voting} assigns the votes, and {@link ClusterAdmin} serves operators.
  *   <li>Liveness: {@link Liveness} runs the {@link io.jumpmq.cluster.control.FailureDetector}, which judges peers by

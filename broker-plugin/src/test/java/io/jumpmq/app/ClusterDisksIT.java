@@ -8,6 +8,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.store.TornTail;
 import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.testing.Timeouts;
@@ -204,7 +205,7 @@ class ClusterDisksIT {
     private static void keepsItsMessagesWhenItIsRepaired(NodeProcess damaged) throws Exception {
         damage(consensusFiles(damaged).get(0), 1);
         try (StoreInspection store = StoreInspection.open(damaged.directory())) {
-            store.repair();
+            store.repair(OfflineReplay::run);
         }
         damaged.startAlone().awaitReady();
         try (Connection connection = damaged.connect()) {

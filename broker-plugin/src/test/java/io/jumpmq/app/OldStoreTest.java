@@ -17,6 +17,7 @@ import com.rabbitmq.client.GetResponse;
 import io.jumpmq.broker.catalog.ShovelBuffer;
 import io.jumpmq.broker.node.Lineage;
 import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.release.ChangeWorkload;
 import io.jumpmq.release.ClockWorkload;
 import io.jumpmq.release.Contents;
@@ -381,7 +382,8 @@ class OldStoreTest {
 
     private static UUID clusterOf(Path directory) throws IOException {
         try (StoreInspection store = StoreInspection.open(directory)) {
-            return Objects.requireNonNull(store.planRecovery().orElseThrow().cluster());
+            return Objects.requireNonNull(
+                    store.planRecovery(OfflineReplay::run).orElseThrow().cluster());
         }
     }
 

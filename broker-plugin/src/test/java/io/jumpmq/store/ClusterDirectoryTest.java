@@ -16,6 +16,7 @@ import io.jumpmq.broker.node.Lineage;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.cluster.EngineCodec;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.catalog.CatalogRecovery;
 import io.jumpmq.store.catalog.IncarnationFile;
@@ -145,7 +146,7 @@ class ClusterDirectoryTest {
         disks.consensus().delete(Segment.name(1));
         List<Finding> told;
         try (StoreInspection store = StoreInspection.open(() -> {}, disks)) {
-            told = store.repair();
+            told = store.repair(OfflineReplay::run);
         }
         assertThat(told).anyMatch(finding -> finding.what().contains("remove the old node " + before));
         assertThat(check(disks)).isEmpty();
@@ -193,7 +194,7 @@ class ClusterDirectoryTest {
 
     private static List<Finding> repair(StoreDisks disks) throws IOException {
         try (StoreInspection store = StoreInspection.open(() -> {}, disks)) {
-            return store.repair();
+            return store.repair(OfflineReplay::run);
         }
     }
 
@@ -318,8 +319,8 @@ class ClusterDirectoryTest {
 
     private static void recover(StoreDisks disks) throws IOException {
         try (StoreInspection store = StoreInspection.open(() -> {}, disks)) {
-            if (store.planRecovery().isPresent()) {
-                store.recover();
+            if (store.planRecovery(OfflineReplay::run).isPresent()) {
+                store.recover(OfflineReplay::run);
             }
         }
     }
@@ -330,7 +331,7 @@ class ClusterDirectoryTest {
         NodeId before = IncarnationFile.read(found.catalog()).node();
         UUID former;
         try (StoreInspection store = StoreInspection.open(() -> {}, killed(found))) {
-            former = store.planRecovery().orElseThrow().cluster();
+            former = store.planRecovery(OfflineReplay::run).orElseThrow().cluster();
         }
         StoreDisks inOneGo = killed(found);
         recover(inOneGo);

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.stored.LogListener.Loaded;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.LogListener.Unreadable;
 import io.jumpmq.broker.queue.stored.Priorities;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.repair.StoreInspection;
@@ -163,7 +164,7 @@ class ElasticLogTest {
             assertThat(inspection.check().findings())
                     .map(StoreInspection.Finding::what)
                     .containsExactly("state record 0 of queue 'q' in vhost '/' cannot be read");
-            inspection.repair();
+            inspection.repair(OfflineReplay::run);
         }
         SteppedReplica repaired = new SteppedReplica((SimulatedDisk) disks.catalog(), (SimulatedDisk) disks.messages());
         assertThat(repaired.recovered().states()).containsExactly(1L);
@@ -239,7 +240,7 @@ class ElasticLogTest {
                     .map(StoreInspection.Finding::what)
                     .containsExactly(
                             "the assignment table of queue 'q' in vhost '/' cannot be read; the queue will assign its keys anew");
-            inspection.repair();
+            inspection.repair(OfflineReplay::run);
             assertThat(inspection.check().isGood()).isTrue();
         }
         assertThat(dump)

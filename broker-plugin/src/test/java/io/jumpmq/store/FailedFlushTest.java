@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.SimulatedDisk.Call;
@@ -68,7 +69,7 @@ class FailedFlushTest {
         disk.delete(Watermark.NAME);
         StoreDisks disks = new StoreDisks(replica.catalog, disk, new SimulatedDisk());
         try (StoreInspection inspection = StoreInspection.open(() -> {}, disks)) {
-            inspection.repair();
+            inspection.repair(OfflineReplay::run);
         }
 
         assertThat(new SteppedReplica(replica.catalog.crash(random), disk.crash(random)).contents())

@@ -216,6 +216,13 @@ public final class SimulatedDisk implements Disk {
         return after;
     }
 
+    /** As {@link #flushed}, but each file keeps its flushed size. */
+    public synchronized SimulatedDisk withoutUnflushed() {
+        SimulatedDisk after = new SimulatedDisk();
+        files.forEach((name, content) -> after.files.put(name, new Content(content.durable.copy())));
+        return after;
+    }
+
     /** Flips a bit in each occurrence of these bytes. Returns false if there is none. */
     public synchronized boolean damage(byte[] bytes) {
         boolean found = false;

@@ -8,6 +8,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Priorities;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;
@@ -116,7 +117,7 @@ public final class SimulatedDisks {
     public List<String> repairReport() throws IOException {
         try (StoreInspection inspection =
                 StoreInspection.open(() -> {}, new StoreDisks(catalog, messages, consensus))) {
-            return inspection.repair().stream()
+            return inspection.repair(OfflineReplay::run).stream()
                     .map(StoreInspection.Finding::what)
                     .toList();
         }
@@ -143,6 +144,11 @@ public final class SimulatedDisks {
     public List<Change> flushedCatalog() throws IOException {
         return CatalogRecovery.read(catalog.flushed(), (file, offset, what) -> {})
                 .plain();
+    }
+
+    /** A copy of the directory with only what is flushed now. */
+    public StoreDisks withoutUnflushed() {
+        return new StoreDisks(catalog.withoutUnflushed(), messages.withoutUnflushed(), consensus.withoutUnflushed());
     }
 
     public boolean isLimited() {

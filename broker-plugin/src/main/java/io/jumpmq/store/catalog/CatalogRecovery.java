@@ -83,6 +83,15 @@ public final class CatalogRecovery {
         public List<Change> plain() {
             return changes.stream().map(Recorded::change).toList();
         }
+
+        /** This catalog, followed by the changes of a cluster's log up to an index. */
+        public Found with(List<Recorded> later, long index) {
+            List<Recorded> all = new ArrayList<>(changes);
+            all.addAll(later);
+            Set<Long> ids = new HashSet<>(queues);
+            later.forEach(recorded -> ids.addAll(queueIds(recorded.change())));
+            return new Found(generation, isNew, isAdopted, all, ids, incarnation, true, index);
+        }
     }
 
     private CatalogRecovery(Disk disk, DamageHandler damage) throws IOException {
@@ -248,12 +257,16 @@ public final class CatalogRecovery {
         lastDecision = -1;
     }
 
+    private static Set<Long> queueIds(Change change) {
+        if (change instanceof Change.QueueDeclared declared) {
+            return Set.of(declared.id());
+        }
+        return change instanceof Change.Placement placed ? placed.sites() : Set.of();
+    }
+
     private void found(Recorded one) {
-        if (one.change() instanceof Change.QueueDeclared declared) {
-            queues.add(declared.id());
-        } else if (one.change() instanceof Change.Placement placed) {
-            queues.addAll(placed.sites());
-        } else if (one.change() instanceof Change.NodeStarted start) {
+        queues.addAll(queueIds(one.change()));
+        if (one.change() instanceof Change.NodeStarted start) {
             started.put(start.node().node(), start.node());
         } else if (one.change() instanceof Change.ClusterFounded) {
             isShared = true;

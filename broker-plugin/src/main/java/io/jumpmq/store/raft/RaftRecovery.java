@@ -43,6 +43,9 @@ public final class RaftRecovery {
         /** The entries after the snapshot. */
         final TreeMap<Long, byte[]> entries = new TreeMap<>();
 
+        /** The terms of the snapshot and of the entries, by log index. */
+        private final TreeMap<Long, Long> terms = new TreeMap<>();
+
         /** The number of the current log file; 0 if nothing was recorded yet. */
         public long generation() {
             return generation;
@@ -71,7 +74,28 @@ public final class RaftRecovery {
                     : Arrays.copyOfRange(payload, Records.minLength(ByteBuffer.wrap(payload), 0), payload.length);
         }
 
-        private long lastIndex() {
+        /** The snapshot's log index; 0 if there is no snapshot. */
+        public long snapshotIndex() {
+            return snapshotIndex;
+        }
+
+        /** The parts of the snapshot. */
+        public List<byte[]> snapshot() {
+            return List.copyOf(snapshot);
+        }
+
+        /** The entries after the snapshot, in order. */
+        public List<byte[]> entries() {
+            return List.copyOf(entries.values());
+        }
+
+        /** The term of the entry or the snapshot at a log index; 0 if the log has neither. */
+        public long termAt(long index) {
+            return terms.getOrDefault(index, 0L);
+        }
+
+        /** The index of the last entry, or else of the snapshot. */
+        public long lastIndex() {
             return entries.isEmpty() ? snapshotIndex : entries.lastKey();
         }
     }
@@ -153,6 +177,7 @@ public final class RaftRecovery {
             case Records.ENTRY -> isNextEntry(payload.position(1));
             case Records.GIVEN_UP -> {
                 found.entries.tailMap(payload.getLong(1)).clear();
+                found.terms.tailMap(payload.getLong(1)).clear();
                 yield payload.getLong(1) > found.snapshotIndex;
             }
             case Records.FLUSHED -> true;
@@ -163,7 +188,7 @@ public final class RaftRecovery {
     /** Whether a snapshot part is in sequence: the parts must be in order, and must precede all entries. */
     private boolean isNextPart(ByteBuffer in) {
         long index = in.getLong();
-        in.getLong();
+        found.terms.put(index, in.getLong());
         boolean isNext = in.getLong() == found.snapshot.size()
                 && found.entries.isEmpty()
                 && (found.snapshot.isEmpty() || index == found.snapshotIndex);
@@ -175,7 +200,7 @@ public final class RaftRecovery {
 
     private boolean isNextEntry(ByteBuffer in) {
         long index = in.getLong();
-        in.getLong();
+        found.terms.put(index, in.getLong());
         boolean isNext = index == found.lastIndex() + 1;
         found.entries.put(index, rest(in));
         return isNext;

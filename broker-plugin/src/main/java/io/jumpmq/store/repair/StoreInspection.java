@@ -1,6 +1,7 @@
 package io.jumpmq.store.repair;
 
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.log.LogReplay;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.store.StoreDisks;
 import io.jumpmq.store.StoreRecovery;
@@ -139,24 +140,25 @@ public final class StoreInspection implements AutoCloseable {
      * Rewrites each damaged file without its unreadable parts, and keeps the original beside it. A cluster member whose
      * catalog or Raft log is damaged, or whose catalog has diverged, becomes a standalone node.
      *
+     * @param replay decides the end of such a member's Raft log
      * @return the findings of {@link #check}, followed by the repair's own reports, such as further losses and the
      *     objects that it created
      */
-    public List<Finding> repair() throws IOException {
+    public List<Finding> repair(LogReplay replay) throws IOException {
         try (Look look = new Look((file, offset, size, type, what) -> {})) {
             List<Finding> findings = new ArrayList<>(look.report().findings());
             if (!findings.isEmpty()) {
-                findings.addAll(new StoreRepair(disks, look.found).run(findings));
+                findings.addAll(new StoreRepair(disks, look.found).run(findings, replay));
             }
             return findings;
         }
     }
 
     /** What {@link #recover} would keep; empty if the directory belongs to a standalone node. */
-    public Optional<RecoveryPlan> planRecovery() throws IOException {
+    public Optional<RecoveryPlan> planRecovery(LogReplay replay) throws IOException {
         try (Look look = new Look((file, offset, size, type, what) -> {})) {
             StoreRepair repair = new StoreRepair(disks, look.found);
-            return repair.isMember() ? Optional.of(repair.plan()) : Optional.empty();
+            return repair.isMember() ? Optional.of(repair.plan(look.refused, replay)) : Optional.empty();
         }
     }
 
@@ -165,9 +167,9 @@ public final class StoreInspection implements AutoCloseable {
      *
      * @return further losses, the objects that it has created, and the next step
      */
-    public List<Finding> recover() throws IOException {
+    public List<Finding> recover(LogReplay replay) throws IOException {
         try (Look look = new Look((file, offset, size, type, what) -> {})) {
-            return new StoreRepair(disks, look.found).recover(look.report().findings());
+            return new StoreRepair(disks, look.found).recover(look.report().findings(), replay);
         }
     }
 
@@ -223,6 +225,7 @@ public final class StoreInspection implements AutoCloseable {
         private final List<Finding> refused = new ArrayList<>();
         final StoreRecovery found;
         private final MessageSegments log;
+        private final CatalogReplay replay;
         private int files;
         private long bytes;
         private long records;
@@ -235,6 +238,13 @@ public final class StoreInspection implements AutoCloseable {
                     0,
                     (file, offset, what) -> refused.add(new Finding(file, offset, what, Effect.REFUSED)));
             this.log = found.messages().log();
+            this.replay = new CatalogReplay(found.catalog().changes());
+            replay.refused()
+                    .forEach((recorded, why) -> refused.add(new Finding(
+                            "catalog/" + recorded.file(),
+                            recorded.offset(),
+                            "cannot replay this change: " + why,
+                            Effect.REFUSED)));
             found.catalog().changes().forEach(recorded -> {
                 if (recorded.change() instanceof Change.QueueDeclared queue) {
                     names.put(queue.id(), named(queue.vhost(), queue.name()));
@@ -249,13 +259,6 @@ public final class StoreInspection implements AutoCloseable {
         }
 
         Report report() throws IOException {
-            CatalogReplay replay = new CatalogReplay(found.catalog().changes());
-            replay.refused()
-                    .forEach((recorded, why) -> refused.add(new Finding(
-                            "catalog/" + recorded.file(),
-                            recorded.offset(),
-                            "cannot replay this change: " + why,
-                            Effect.REFUSED)));
             for (Finding one : refused) {
                 findings.add(new Finding(one.file(), one.offset(), one.what() + guess(one), one.effect()));
             }

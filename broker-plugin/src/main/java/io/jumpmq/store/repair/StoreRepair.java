@@ -2,6 +2,7 @@ package io.jumpmq.store.repair;
 
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.SiteIds;
+import io.jumpmq.broker.catalog.log.LogReplay;
 import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.catalog.replica.Replica;
@@ -46,6 +47,7 @@ final class StoreRepair {
      */
     private static final long JOURNAL_STEP = 4096;
 
+    private static final String CATALOG_PREFIX = StoreDisks.CATALOG + "/";
     private static final String MESSAGES_PREFIX = StoreDisks.MESSAGES + "/";
 
     private final StoreDisks disks;
@@ -63,7 +65,7 @@ final class StoreRepair {
      *
      * @return any further data that was lost, and the objects that were created as replacements
      */
-    List<Finding> run(List<Finding> findings) throws IOException {
+    List<Finding> run(List<Finding> findings, LogReplay replay) throws IOException {
         List<Finding> segments = ofSegments(findings);
         boolean isLeaving = new LeavingMark(disks.catalog()).isSet();
         boolean isMember = isMember();
@@ -79,13 +81,18 @@ final class StoreRepair {
                     "start the node as usual: its replicas of quorum queues will catch up from the other nodes",
                     Effect.HARMLESS));
         }
-        if (isMember && !isLeaving) {
+        if (!isMember) {
+            messages(segments);
+            return catalog(found.catalog().changes(), found.catalog().incarnation());
+        }
+        LogTail tail = tail(findings, replay);
+        if (!isLeaving) {
             LeavingMark.set(disks.catalog(), adviceAfterLeaving(), NodeId.random());
         }
-        messages(segments);
-        return isMember
-                ? catalogAlone()
-                : catalog(found.catalog().changes(), found.catalog().incarnation());
+        List<Finding> told = new ArrayList<>();
+        tail.notes().forEach(note -> told.add(new Finding("consensus/" + Manifest.NAME, 0, note, Effect.HARMLESS)));
+        told.addAll(leave(tail, segments));
+        return told;
     }
 
     private static List<Finding> ofSegments(List<Finding> findings) {
@@ -101,25 +108,49 @@ final class StoreRepair {
                 || !found.consensus().isNew();
     }
 
-    RecoveryPlan plan() {
-        return RecoveryPlan.of(found, before());
+    RecoveryPlan plan(List<Finding> findings, LogReplay replay) throws IOException {
+        return RecoveryPlan.of(tail(findings, replay), before());
+    }
+
+    /** Continues the catalog with the Raft log, unless an interrupted run has done so or the catalog has lost changes. */
+    private LogTail tail(List<Finding> findings, LogReplay replay) throws IOException {
+        NodeId node = before();
+        List<String> damaged = findings.stream()
+                .map(Finding::file)
+                .filter(file -> file.startsWith(CATALOG_PREFIX))
+                .map(file -> file.substring(CATALOG_PREFIX.length()))
+                .toList();
+        // An interrupted run may have written the new catalog, but neither the new identity nor the manifest.
+        boolean isRewritten = new LeavingMark(disks.catalog()).isSet()
+                && !found.catalog().isShared()
+                && damaged.contains(Manifest.NAME);
+        if (isRewritten || node == null || !node.equals(found.consensus().owner())) {
+            return new LogTail(found, List.of());
+        }
+        boolean hasLostChanges =
+                found.catalog().isNew() || damaged.stream().anyMatch(name -> CatalogJournal.number(name) > 0);
+        return hasLostChanges ? LogTail.leftOut(found) : LogTail.applied(found, node, replay);
+    }
+
+    private List<Finding> leave(LogTail tail, List<Finding> segments) throws IOException {
+        messages(segments);
+        return new StoreRepair(disks, tail.found()).catalogAlone();
     }
 
     /** As {@link #run}, but a cluster node becomes a standalone node even if nothing is damaged. */
-    List<Finding> recover(List<Finding> findings) throws IOException {
+    List<Finding> recover(List<Finding> findings, LogReplay replay) throws IOException {
+        LogTail tail = tail(findings, replay);
         LeavingMark.set(
                 disks.catalog(),
                 "Start this node first and without --join or cluster_formation settings: it founds a new cluster. Then start new nodes with empty"
                         + " data directories and --join; quorum queues get new replicas by themselves."
                         + " If you only want its messages, start it without the cluster options instead.",
-                recoveredIdentity());
-        messages(ofSegments(findings));
-        return catalogAlone();
+                recoveredIdentity(RecoveryPlan.of(tail, before()).cluster()));
+        return leave(tail, ofSegments(findings));
     }
 
     /** An interrupted recovery may have erased the cluster's id, but has left the identity in its mark. */
-    private NodeId recoveredIdentity() throws IOException {
-        UUID cluster = plan().cluster();
+    private NodeId recoveredIdentity(@Nullable UUID cluster) throws IOException {
         if (cluster != null) {
             return Lineage.recoveredFrom(cluster);
         }
@@ -294,7 +325,7 @@ final class StoreRepair {
         return incarnation == null ? found.consensus().owner() : incarnation.node();
     }
 
-    private static boolean isOfCluster(Change change) {
+    static boolean isOfCluster(Change change) {
         return change instanceof Change.NodeStarted
                 || change instanceof Change.ClusterFounded
                 || change instanceof Change.MemberPut

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Priorities;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.StoreDisks;
@@ -206,7 +207,8 @@ class UnzeroedSegmentsTest {
         SimulatedDisk catalog = new SimulatedDisk();
         try (StoreInspection store =
                 StoreInspection.open(() -> {}, new StoreDisks(catalog, damaged, new SimulatedDisk()))) {
-            assertThat(store.repair()).anyMatch(finding -> finding.what().contains("the file header is invalid"));
+            assertThat(store.repair(OfflineReplay::run))
+                    .anyMatch(finding -> finding.what().contains("the file header is invalid"));
         }
 
         story.bodies.remove(firstOfSegment); // It began in that sector.

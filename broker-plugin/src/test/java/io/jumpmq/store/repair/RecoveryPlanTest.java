@@ -13,6 +13,7 @@ import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.catalog.replica.ReplicaSet.Candidate;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.stored.Progress;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.store.catalog.IncarnationFile;
 import io.jumpmq.store.repair.RecoveryPlan.Part;
 import io.jumpmq.value.FieldTable;
@@ -72,6 +73,8 @@ class RecoveryPlanTest {
                 new Situation("declared here", SELF, null, Part.COMPLETE),
                 new Situation("declared here before a restart", new Incarnation(SELF.node(), 1), null, Part.COMPLETE),
                 new Situation("declared elsewhere", OTHER, null, Part.NONE),
+                new Situation(
+                        "taken over", OTHER, placed(new QueueSite(Incarnation.UNKNOWN, OWN), null), Part.TAKEN_OVER),
                 new Situation("moved here", OTHER, placed(here, null), Part.COMPLETE),
                 new Situation("moved away", SELF, placed(there, null), Part.NONE),
                 new Situation("moving here", OTHER, placed(here, there), Part.BEHIND),
@@ -88,7 +91,7 @@ class RecoveryPlanTest {
     }
 
     private static RecoveryPlan plan(StoppedNode node) throws IOException {
-        return node.inspection().planRecovery().orElseThrow();
+        return node.inspection().planRecovery(OfflineReplay::run).orElseThrow();
     }
 
     @ParameterizedTest
@@ -104,7 +107,7 @@ class RecoveryPlanTest {
 
         assertThat(plan(node).queues()).containsExactly(queue("q", situation.part, messages));
 
-        node.inspection().recover();
+        node.inspection().recover(OfflineReplay::run);
         QueueSite site = new CatalogReplay(node.recovered().changes())
                 .catalog()
                 .requireVhost("/")
@@ -148,28 +151,45 @@ class RecoveryPlanTest {
         assertThat(plan(node))
                 .isEqualTo(new RecoveryPlan(
                         StoppedNode.CLUSTER,
+                        0,
                         StoppedNode.APPLIED_INDEX,
                         320,
                         List.of(
                                 queue("k", Part.NONE, 0),
                                 queue("z", Part.COMPLETE, 0),
-                                new RecoveryPlan.Queue("v", "a", Part.COMPLETE, 0))));
+                                new RecoveryPlan.Queue("v", "a", Part.COMPLETE, 0)),
+                        List.of()));
     }
 
     @Test
     void onlyAClusterNodeHasAPlanEvenIfItHasNotJoinedYet() throws IOException {
-        assertThat(StoppedNode.standalone().inspection().planRecovery()).isEmpty();
-        assertThat(plan(StoppedNode.standalone().withRaftLog())).isEqualTo(new RecoveryPlan(null, 0, 0, List.of()));
+        assertThat(StoppedNode.standalone().inspection().planRecovery(OfflineReplay::run))
+                .isEmpty();
+        assertThat(plan(StoppedNode.standalone().withRaftLog())).isEqualTo(planAt(0, 0, 0));
     }
 
     @Test
     void theCatalogDecidesWhichNodeIsNewerAndTheReplicasBreakATie() {
-        RecoveryPlan oldest = new RecoveryPlan(null, 1, 9, List.of());
-        RecoveryPlan middle = new RecoveryPlan(null, 2, 1, List.of());
-        RecoveryPlan newest = new RecoveryPlan(null, 2, 2, List.of());
+        RecoveryPlan oldest = planAt(1, 1, 9);
+        RecoveryPlan middle = planAt(1, 2, 1);
+        RecoveryPlan newest = planAt(1, 2, 2);
 
-        assertThat(Stream.of(newest, middle, oldest).sorted(RecoveryPlan.BY_AGE))
-                .containsExactly(oldest, middle, newest);
+        assertThat(RecoveryPlan.newest(List.of(oldest, middle))).isEqualTo(middle);
+        assertThat(RecoveryPlan.newest(List.of(middle, newest, oldest))).isEqualTo(newest);
+    }
+
+    @Test
+    void aLaterTermOutweighsMoreChangesUnlessANodeHasLostItsTerm() {
+        RecoveryPlan replacedLeader = planAt(1, 9, 0);
+        RecoveryPlan successor = planAt(2, 5, 0);
+        RecoveryPlan withoutLog = planAt(0, 10, 0);
+
+        assertThat(RecoveryPlan.newest(List.of(replacedLeader, successor))).isEqualTo(successor);
+        assertThat(RecoveryPlan.newest(List.of(successor, withoutLog))).isEqualTo(withoutLog);
+    }
+
+    private static RecoveryPlan planAt(long term, long appliedIndex, long lastSteps) {
+        return new RecoveryPlan(null, term, appliedIndex, lastSteps, List.of(), List.of());
     }
 
     private static RecoveryPlan.Queue queue(String name, Part part, long messages) {
@@ -180,20 +200,24 @@ class RecoveryPlanTest {
     void anOlderNodeMattersForTheQueuesThatTheNewestHasNoCompleteReplicaOf() {
         RecoveryPlan newest = new RecoveryPlan(
                 null,
+                1,
                 39,
                 0,
                 List.of(
                         queue("lost", Part.NONE, 0),
                         queue("behind", Part.BEHIND, 5),
                         queue("whole", Part.COMPLETE, 1),
-                        queue("empty", Part.NONE, 0)));
+                        queue("empty", Part.NONE, 0)),
+                List.of());
         RecoveryPlan older = new RecoveryPlan(
                 null,
+                1,
                 36,
                 0,
                 newest.queues().stream()
                         .map(one -> queue(one.name(), Part.COMPLETE, one.name().equals("empty") ? 0 : 100))
-                        .toList());
+                        .toList(),
+                List.of());
 
         assertThat(older.queuesBeyond(newest))
                 .extracting(RecoveryPlan.Queue::name)

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.SimulatedDisk.Call;
 import io.jumpmq.store.SimulatedDisk.Fault;
@@ -64,7 +65,7 @@ class RepairFaultsTest {
 
     private static void repair(StoreFiles files) throws IOException {
         try (StoreInspection store = StoreInspection.open(() -> {}, files.disks())) {
-            store.repair();
+            store.repair(OfflineReplay::run);
         }
     }
 

@@ -12,6 +12,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.cluster.EngineCodec;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.StoreDisks;
@@ -163,7 +164,7 @@ final class StoppedNode {
 
     /** Repairs the directory, checks that no damage remains, and returns what the repair has reported. */
     List<Finding> repair() throws IOException {
-        List<Finding> reported = inspection().repair();
+        List<Finding> reported = inspection().repair(OfflineReplay::run);
         assertThat(check().findings()).as("after the repair").isEmpty();
         return reported;
     }

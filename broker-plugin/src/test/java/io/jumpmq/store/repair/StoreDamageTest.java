@@ -10,6 +10,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Priorities;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.Permission;
 import io.jumpmq.session.amqp091.BasicFormat;
@@ -309,7 +310,7 @@ class StoreDamageTest {
      */
     private static void repair(String round, StoreFiles files, Life life) throws IOException {
         try (StoreInspection store = StoreInspection.open(() -> {}, files.disks())) {
-            assertThat(store.repair()).as(round).isNotEmpty();
+            assertThat(store.repair(OfflineReplay::run)).as(round).isNotEmpty();
         }
         Report report = files.copy().check();
         assertThat(report.findings()).as(round + ", repaired").isEmpty();
@@ -387,7 +388,8 @@ class StoreDamageTest {
                 .isInstanceOf(DamagedException.class)
                 .hasMessageContaining("a message of queue 3, which the catalog has no record of");
         try (StoreInspection store = StoreInspection.open(() -> {}, files.disks())) {
-            assertThat(store.repair()).anyMatch(finding -> finding.what().contains("recovered-3"));
+            assertThat(store.repair(OfflineReplay::run))
+                    .anyMatch(finding -> finding.what().contains("recovered-3"));
         }
         Outcome outcome = new Outcome(files);
         assertServed("repaired", outcome, life.confirmed);
@@ -406,7 +408,8 @@ class StoreDamageTest {
         assertThat(outcome.log.quarantine(2, position)).isTrue();
         outcome.compact();
         try (StoreInspection store = StoreInspection.open(() -> {}, files.disks())) {
-            assertThat(store.repair()).anyMatch(finding -> finding.what().contains("is quarantined"));
+            assertThat(store.repair(OfflineReplay::run))
+                    .anyMatch(finding -> finding.what().contains("is quarantined"));
         }
         Outcome repaired = new Outcome(files);
         assertThat(repaired.reported()).containsExactly("2:" + position);

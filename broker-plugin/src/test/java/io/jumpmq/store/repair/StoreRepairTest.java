@@ -19,6 +19,7 @@ import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.Lineage;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.User;
 import io.jumpmq.store.catalog.CatalogJournal;
@@ -272,7 +273,7 @@ class StoreRepairTest {
     }
 
     private static void assertTwoRepairsRecover(StoppedNode node, long queue) throws IOException {
-        node.inspection().repair();
+        node.inspection().repair(OfflineReplay::run);
         node.repair();
         assertThat(catalog(node).requireVhost("/").queue("recovered-" + queue)).isNotNull();
     }
@@ -349,7 +350,7 @@ class StoreRepairTest {
         assertThat(node.consensus.list())
                 .contains(Segment.name(1) + ".damaged")
                 .allMatch(name -> name.endsWith(".damaged"));
-        assertThat(node.inspection().planRecovery()).isEmpty();
+        assertThat(node.inspection().planRecovery(OfflineReplay::run)).isEmpty();
     }
 
     @Test
@@ -357,7 +358,7 @@ class StoreRepairTest {
         StoppedNode node = StoppedNode.member(queue("q", 1, SELF)).holding(1, 2);
         node.damage(node.record("message", "position 0"));
 
-        assertThat(advice(node.inspection().recover())).startsWith("Start this node first");
+        assertThat(advice(node.inspection().recover(OfflineReplay::run))).startsWith("Start this node first");
 
         assertThat(node.check().findings()).isEmpty();
         assertThat(node.check().live()).isEqualTo(Map.of(1L, 1L));
@@ -371,7 +372,7 @@ class StoreRepairTest {
         StoppedNode node = StoppedNode.standalone();
         LeavingMark.set(node.catalog, "the first advice", THIRD.node());
 
-        List<Finding> reported = recovers ? node.inspection().recover() : node.repair();
+        List<Finding> reported = recovers ? node.inspection().recover(OfflineReplay::run) : node.repair();
 
         assertThat(advice(reported)).startsWith(recovers ? "Start this node first" : "the first advice");
         assertThat(identity(node)).isEqualTo(THIRD.node());
