@@ -237,7 +237,11 @@ final class BrokerRecovery {
         }
         if (store != null) {
             report.at("starting the store in " + settings.dataDirectory);
-            store.start(snapshot);
+            if (cluster instanceof ClusterMembership) {
+                store.startMember(snapshot);
+            } else {
+                store.start(snapshot);
+            }
         }
     }
 

@@ -87,6 +87,7 @@ public final class DiskStore {
     private final LocalCatalogLog catalogLog;
     private final RaftDirectory raft;
     private final DiskStalls stalls = new DiskStalls();
+    private boolean awaitsRaftLog;
 
     DiskStore(
             DirectoryGuard guard,
@@ -243,7 +244,7 @@ public final class DiskStore {
     public DiskRaftStore.Opened openRaftStore(RaftStoreSerializer serializer) throws IOException {
         DiskRaftStore.Opened opened =
                 raft.open(incarnation.node(), serializer, context.journal().step());
-        if (!found.consensus().isNew()) {
+        if (awaitsRaftLog) {
             context.files().start();
         }
         return opened;
@@ -251,12 +252,23 @@ public final class DiskStore {
 
     /** Writes a snapshot of this catalog, deletes the messages of deleted queues, and starts the store's threads. */
     public void start(List<Change> catalog) throws IOException {
-        begin(catalog);
+        begin(catalog, false);
+        messages.startThreads();
+    }
+
+    /** As {@link #start}, for a node that will {@linkplain #openRaftStore open its Raft log}, which may not exist yet. */
+    public void startMember(List<Change> catalog) throws IOException {
+        begin(catalog, true);
         messages.startThreads();
     }
 
     /** Does everything that {@link #start} does, except starting the threads. */
-    void begin(List<Change> catalog) throws IOException {
+    void begin(List<Change> catalog, boolean isMember) throws IOException {
+        awaitsRaftLog = isMember || !found.consensus().isNew();
+        long step = context.journal().step();
+        // One more step covers the small files, and the file system's rounding to blocks.
+        context.files()
+                .leaveAtStart(recorder.bytesToBegin(catalog) + (awaitsRaftLog ? raft.bytesToOpen(step) : 0) + step);
         MessageSegments segments = context.segments();
         found.messages().freeSpace();
         context.journal().belongTo(incarnation);
@@ -271,7 +283,7 @@ public final class DiskStore {
             begun.flush();
             segments.flushed(begun);
         }
-        if (found.consensus().isNew()) { // Otherwise the Raft log gets its space first, because a start depends on it.
+        if (!awaitsRaftLog) { // Otherwise the Raft log gets its space first, because a start depends on it.
             context.files().start();
         }
     }

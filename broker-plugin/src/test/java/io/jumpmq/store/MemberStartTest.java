@@ -18,7 +18,7 @@ class MemberStartTest {
             throws IOException {
         SimulatedStore store =
                 new SimulatedStore(simulation, catalog, messages, consensus, Duration.ZERO, SimulatedStore.SEGMENT);
-        store.begin(List.of());
+        store.beginMember(List.of());
         store.workers().forEach(simulation::actor);
         simulation.settle();
         return store;
@@ -29,7 +29,9 @@ class MemberStartTest {
         SimulatedDisk catalog = new SimulatedDisk();
         SimulatedDisk before = new SimulatedDisk();
         SimulatedDisk consensus = new SimulatedDisk();
-        begin(catalog, before, consensus).openRaftStore(new EngineCodec());
+        SimulatedStore first = begin(catalog, before, consensus);
+        assertThat(before.list()).contains(Segment.name(1)).doesNotContain(Segment.name(2));
+        first.openRaftStore(new EngineCodec());
 
         SimulatedDisk messages = before.kill();
         SimulatedStore store = begin(catalog.kill(), messages, consensus.kill());

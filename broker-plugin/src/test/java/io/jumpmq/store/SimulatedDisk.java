@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +64,7 @@ public final class SimulatedDisk implements Disk {
 
     private int reuses;
     private long writtenBytes;
-    private long room = Long.MAX_VALUE / 2;
+    private AtomicLong room = new AtomicLong(Long.MAX_VALUE / 2);
     private int callsUntilFailure = Integer.MAX_VALUE;
     private int changes;
     private int reads;
@@ -150,7 +151,12 @@ public final class SimulatedDisk implements Disk {
 
     /** Sets the free space. */
     public synchronized void room(long bytes) {
-        room = bytes;
+        room.set(bytes);
+    }
+
+    /** Puts this directory on the same file system as another one, so that both use the same free space. */
+    synchronized void shareRoomWith(SimulatedDisk other) {
+        room = other.room;
     }
 
     /** The number of modifying calls so far. */
@@ -261,7 +267,7 @@ public final class SimulatedDisk implements Disk {
         }
         fired = true;
         switch (plan.fault) {
-            case FULL -> room = 0;
+            case FULL -> room.set(0);
             case ERROR -> {
                 if (call == Call.CREATE || call == Call.REPLACE) {
                     throw new NotWrittenException("simulated error: " + call, null);
@@ -282,10 +288,10 @@ public final class SimulatedDisk implements Disk {
     }
 
     private void take(long bytes) throws IOException {
-        if (bytes > 0 && bytes > room) {
+        if (bytes > 0 && bytes > room.get()) {
             throw new NotWrittenException("simulated: no space left on device", null);
         }
-        room -= bytes;
+        room.addAndGet(-bytes);
     }
 
     @Override
@@ -300,7 +306,7 @@ public final class SimulatedDisk implements Disk {
         boolean late = begin(Call.CREATE);
         Content old = recycled.remove(name);
         SparseBytes bytes = old == null ? new SparseBytes() : old.now.copy();
-        room += bytes.length();
+        room.addAndGet(bytes.length());
         take(size - length(name));
         reuses += old == null ? 0 : 1;
         writtenBytes += Math.max(head.remaining(), size - bytes.length());
@@ -342,7 +348,7 @@ public final class SimulatedDisk implements Disk {
     public synchronized void delete(String name) throws IOException {
         change();
         boolean late = begin(Call.DELETE);
-        room += length(name);
+        room.addAndGet(length(name));
         files.remove(name);
         unflushedNames.remove(name);
         end(late, Call.DELETE);
@@ -356,14 +362,14 @@ public final class SimulatedDisk implements Disk {
         if (content == null || content.handles > 0) {
             return false;
         }
-        room -= content.now.length();
+        room.addAndGet(-content.now.length());
         recycled.put(next, content);
         return true;
     }
 
     @Override
     public synchronized void deleteUnfinished() {
-        recycled.values().forEach(content -> room += content.now.length());
+        recycled.values().forEach(content -> room.addAndGet(content.now.length()));
         recycled.clear();
     }
 
@@ -390,7 +396,7 @@ public final class SimulatedDisk implements Disk {
     @Override
     public synchronized long usableBytes() throws IOException {
         end(begin(Call.USABLE), Call.USABLE);
-        return room;
+        return room.get();
     }
 
     private final class OpenFile implements File {
@@ -478,7 +484,7 @@ public final class SimulatedDisk implements Disk {
             synchronized (SimulatedDisk.this) {
                 change();
                 boolean late = begin(Call.TRUNCATE);
-                room += content.now.length() - size;
+                room.addAndGet(content.now.length() - size);
                 content.now.resize((int) size);
                 content.durable.resize((int) size);
                 content.unflushed.replaceAll(write -> new long[] {write[0], Math.min(write[1], size)});

@@ -188,7 +188,12 @@ public final class SimulatedStore implements NodeStorage {
 
     @Override
     public void begin(List<Change> catalog) throws IOException {
-        store.begin(catalog);
+        store.begin(catalog, false);
+    }
+
+    /** Starts the store of a node that will open its Raft log next. */
+    void beginMember(List<Change> catalog) throws IOException {
+        store.begin(catalog, true);
     }
 
     @Override

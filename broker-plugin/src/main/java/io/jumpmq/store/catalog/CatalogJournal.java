@@ -326,11 +326,22 @@ public final class CatalogJournal {
         return payloads;
     }
 
+    /** The size of the files that the first {@link #snapshot} creates. */
+    synchronized long bytesForFirstSnapshot(List<Change> catalog, Set<Long> deletedQueues) {
+        long size = Segment.HEAD_BYTES + (long) Records.bytes(payloads(catalog, deletedQueues, () -> {}));
+        return size + journalBytes(size);
+    }
+
+    /** The size of a new journal after a snapshot of this size. */
+    private long journalBytes(long snapshot) {
+        return 2L * Segment.HEAD_BYTES + step + snapshot + Math.max(2 * step, journal == null ? 0 : left());
+    }
+
     private synchronized void beginGeneration(List<byte[]> payloads) throws IOException {
         long next = generation + 1;
         ByteBuffer snapshot = Segment.content(next, payloads);
         int size = snapshot.limit();
-        long length = 2L * Segment.HEAD_BYTES + step + size + Math.max(2 * step, journal == null ? 0 : left());
+        long length = journalBytes(size);
         Disk.File begun = disk.create(journalName(next), length, Segment.head(next));
         try {
             disk.replace(snapshotName(next), snapshot);

@@ -72,6 +72,11 @@ public final class JournalRecorder implements CatalogRecorder {
         journal.snapshot(catalog, beyond(catalog));
     }
 
+    /** The free space that {@link #begin} needs for this catalog. */
+    public long bytesToBegin(List<Change> catalog) {
+        return journal.bytesForFirstSnapshot(catalog, beyond(catalog));
+    }
+
     @Override
     public boolean record(CatalogLog.Decision decision, CatalogLog.Machine catalog) throws IOException {
         failure.check();

@@ -251,11 +251,7 @@ public final class Records {
 
     /** Consecutive records with these payloads, to be written at an offset of the file with this salt. */
     public static ByteBuffer encode(List<byte[]> payloads, long salt, long offset) {
-        int size = 0;
-        for (byte[] payload : payloads) {
-            size += padded(ENVELOPE + payload.length);
-        }
-        ByteBuffer out = ByteBuffer.allocate(size);
+        ByteBuffer out = ByteBuffer.allocate(bytes(payloads));
         Records records = new Records();
         for (byte[] payload : payloads) {
             int start = out.position();
@@ -263,6 +259,15 @@ public final class Records {
             records.seal(out, start, salt, offset + start);
         }
         return out.flip();
+    }
+
+    /** The size of the records with these payloads. */
+    public static int bytes(List<byte[]> payloads) {
+        int size = 0;
+        for (byte[] payload : payloads) {
+            size += padded(ENVELOPE + payload.length);
+        }
+        return size;
     }
 
     /** The size of a record that holds a type and this many numbers. */

@@ -59,7 +59,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     /** The same during the disk alarm, when only compaction needs files. */
     private static final long ALARM_REUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** The first segment leaves this fraction (1/n) of its size free, for the other files that a start writes. */
+    /** The first segment leaves at least this fraction (1/n) of its size free, for the node's other files. */
     private static final int START_SHARE = 8;
 
     /** A file grows only while this many segments would fit on the disk, so that the log itself never uses up the reserve. */
@@ -79,6 +79,10 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private final StoreFailure failure;
     private final LongSupplier nanoTime;
     private long lastTaken;
+
+    /** The free space that the start needs after its first segment. Guarded by this. */
+    private long startBytes;
+
     private volatile long takenNanos;
 
     /** The most recently discarded segment file, which is reused for the next segment. Guarded by this. */
@@ -224,6 +228,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         return file instanceof GrowingFile growing && growing.isGrowing();
     }
 
+    /** Makes the first segment leave this much space to the files that the start creates after it. */
+    public synchronized void leaveAtStart(long bytes) {
+        startBytes = bytes;
+    }
+
     /** Starts preparing files. */
     public void start() {
         started = true;
@@ -305,11 +314,16 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         }
         deleteDiscarded();
         long usable = disk.usableBytes();
-        long needed = started ? size : size + size / START_SHARE;
+        long needed = started ? size : size + leftAtStart(size);
         if (usable < needed) { // Do not try: that would briefly fill the disk.
             throw new NotWrittenException("messages/" + name, needed, usable);
         }
         return allocate(number, size);
+    }
+
+    /** The smallest first segment is always tried, because {@link #startBytes} may be more than the start needs. */
+    private long leftAtStart(long size) {
+        return Math.max(size / START_SHARE, new SegmentSizes(segmentBytes).mayHalveFirst(size) ? startBytes : 0);
     }
 
     private Disk.File allocate(long number, long size) throws IOException {

@@ -8,6 +8,7 @@ import io.jumpmq.store.format.Segment;
  * @param usualBytes the size of a file whose records all fit
  */
 record SegmentSizes(long usualBytes) {
+    private static final int MIN_FIRST_BYTES = 512 << 10;
     private static final int MAX_RESERVED = 1 << 20;
     private static final int RESERVED_SHARE = 16;
     private static final int RANGE_SHARE = 4;
@@ -29,6 +30,11 @@ record SegmentSizes(long usualBytes) {
     /** The free space that the log leaves to the catalog and the node's other files. */
     long otherFilesBytes() {
         return usualBytes / OTHER_FILES_SHARE;
+    }
+
+    /** Whether a start on a full disk may halve a first segment of this size. */
+    boolean mayHalveFirst(long size) {
+        return size / 2 >= Math.min(MIN_FIRST_BYTES, 2L * reserved());
     }
 
     /** The size of a new file that can hold this many bytes. */

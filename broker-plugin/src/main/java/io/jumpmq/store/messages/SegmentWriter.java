@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Appends records to the newest segment, and starts a new segment when that is full. */
 final class SegmentWriter {
-    private static final int MIN_FIRST_BYTES = 512 << 10;
     private static final int BUFFER = 256 << 10;
 
     private static final byte[] PADDING = new byte[Records.ALIGNMENT];
@@ -61,7 +60,7 @@ final class SegmentWriter {
             try {
                 return supply.take(number, size);
             } catch (NotWrittenException e) {
-                if (size / 2 < Math.min(MIN_FIRST_BYTES, 2L * reserved)) {
+                if (!sizes.mayHalveFirst(size)) {
                     throw e;
                 }
             }

@@ -34,6 +34,11 @@ public final class RaftDirectory {
         return opened;
     }
 
+    /** At least the free space that {@link #open} needs, for the log's new file and its spare one. */
+    public long bytesToOpen(long reserve) {
+        return 2 * (found.bytes + 2 * reserve);
+    }
+
     /** Sets the mark of a {@link PendingStart}, given the number of the previous start. */
     public PendingStart beginStart(long previous) throws IOException {
         return new PendingStart(disk, previous);

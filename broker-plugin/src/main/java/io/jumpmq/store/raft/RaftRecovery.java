@@ -31,6 +31,9 @@ public final class RaftRecovery {
     public static final class Found {
         long generation;
 
+        /** The end of the file's valid records. */
+        long bytes;
+
         /** The newest payload of each record type for which only the newest record counts, such as the vote. */
         final TreeMap<Byte, byte[]> latest = new TreeMap<>();
 
@@ -157,6 +160,7 @@ public final class RaftRecovery {
                 return;
             }
         }
+        found.bytes = scan.offset();
         if (scan.offset() < end || scan.isMoreKnownFlushed()) {
             damage.found(file.name(), scan.offset(), "corrupt or missing record in flushed data" + UNSAFE);
         }
