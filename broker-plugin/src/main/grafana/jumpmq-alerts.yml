@@ -459,7 +459,7 @@ groups:
           severity: critical
         annotations:
           summary: "Publishers to {{ $labels.instance }} are blocked by a memory or disk alarm"
-          description: "Consumers continue. Add consumers, memory or disk space; 'jumpmq ctl status' shows which alarm is set."
+          description: "Most consumers continue. Add consumers, memory or disk space; 'jumpmq ctl status' shows which alarm is set."
           problems: memory_alarm disk_alarm
       - alert: JumpMqMessagesDropped
         # The reasons left out follow from rules and actions that users have chosen.

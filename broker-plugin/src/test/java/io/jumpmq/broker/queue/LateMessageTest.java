@@ -5,9 +5,12 @@ import static io.jumpmq.broker.queue.TimedWorkers.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.TenantFigures;
@@ -224,6 +227,28 @@ class LateMessageTest {
 
         assertBehind("t/k", Obstacle.DISK);
         assertThat(late().isStandstill()).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aConsumerThatWaitsForItsAssignmentNumbersToBeStoredWaitsForTheDisk(Balance balance) {
+        test = new TimedWorkers(rules(balance, true));
+        test.publish("t/k");
+        test.publish("t/other", 100);
+        MemberOptions options = new MemberOptions("w", 1, 0, true, 0);
+        test.queue.join(new QueueConsumer(test, new Subscription("w", false, false, 20, false, 0, options)), test.now);
+        test.queue.tick(test.now);
+
+        test.pass(34_000);
+        assertBehind("t/k", Obstacle.DISK);
+        test.pass(60_000);
+        assertBehind("t/k", Obstacle.DISK);
+        assertThat(late().isStandstill()).isTrue();
+
+        test.log.untilSafe.remove().run();
+        test.queue.tick(test.now);
+        test.pass(60_000);
+        assertThat(test.verdict().kind()).isEqualTo(Kind.KEEPS_UP);
     }
 
     @Test

@@ -88,7 +88,7 @@ final class DeliveryRule {
         } else if (!members.hasRoom(ownerOf(bucket))) {
             return Obstacle.CONSUMER;
         }
-        return line.head() == null ? Obstacle.DISK : Obstacle.NONE;
+        return line.head() == null || !members.canDeliver(ownerOf(bucket)) ? Obstacle.DISK : Obstacle.NONE;
     }
 
     private Owner ownerOf(Bucket bucket) {

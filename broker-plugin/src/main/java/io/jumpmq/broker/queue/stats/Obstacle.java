@@ -25,7 +25,7 @@ public enum Obstacle {
     /** No consumer that may get it has room. */
     CONSUMER,
 
-    /** It is paged out, and has not been read yet or cannot be read. */
+    /** It is paged out, and has not been read yet or cannot be read; or the assignment numbers for it are not stored yet. */
     DISK,
 
     NONE;

@@ -132,6 +132,7 @@ public record Verdict(
             case KEEPS_UP -> false;
             case BUSY_MEMBER -> missesTurns() && !message.isStandstill(); // Otherwise it names no cause.
             case STUCK_KEYS -> message.waitsFor() == Obstacle.ORDER;
+            case NEEDS_CONSUMERS -> !message.isStandstill() && message.waitsFor() != Obstacle.DISK;
             case PAUSED, OUTAGE, NO_CONSUMERS -> true;
             default -> !message.isStandstill() || isStall();
         };

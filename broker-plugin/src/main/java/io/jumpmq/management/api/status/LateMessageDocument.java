@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Tells operators which message of a queue has waited too long, and for what. */
 public final class LateMessageDocument {
-    static final String DISK_ADVICE = "Check the node's disk, and whether unacknowledged messages take its memory.";
+    static final String DISK_ADVICE = "Check the node's disk, and whether unacknowledged messages take its memory."
+            + " If the disk of a node with this queue is full, free space there, or consume or purge other queues.";
 
     /** A longer key is cut in a sentence. The document has all of it. */
     private static final int MAX_QUOTED = 80;

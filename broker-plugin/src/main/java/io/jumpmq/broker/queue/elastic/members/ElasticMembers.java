@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Groups an elastic queue's consumers into members, and gives each bucket the owner that the {@link Roster} names. */
@@ -210,12 +211,22 @@ public final class ElasticMembers implements Dispatcher {
         return hasLenders || buckets.isFree();
     }
 
-    /** Whether a consumer that may get an owner's messages has capacity. Unlike {@link #withCapacity}, it changes nothing. */
+    /** Whether a consumer that may get an owner's messages has room. Unlike {@link #withCapacity}, it changes nothing. */
     public boolean hasRoom(Owner owner) {
+        return hasConsumer(owner, QueueConsumer::hasRoom);
+    }
+
+    /** As {@link #hasRoom}, for a consumer that {@linkplain #awaitsNumbers awaits no numbers}. */
+    public boolean canDeliver(Owner owner) {
+        return hasConsumer(owner, this::hasCapacity);
+    }
+
+    private boolean hasConsumer(Owner owner, Predicate<QueueConsumer> condition) {
         if (owner != buckets.turns().pool()) {
-            return withCapacity(owner) != null;
+            QueueConsumer active = owner.active();
+            return active != null && condition.test(active);
         }
-        return present.stream().anyMatch(member -> member.borrows() && withCapacity(member) != null);
+        return present.stream().anyMatch(member -> member.borrows() && hasConsumer(member, condition));
     }
 
     /** The caller must have checked that the message may leave. */
