@@ -33,12 +33,14 @@ public final class NamePattern {
 
     private final String text;
     private final Pattern pattern;
+    private final RequiredText required;
     private final int checkpointSteps;
 
-    private NamePattern(String text, Pattern pattern, int checkpointSteps) {
+    private NamePattern(String text, Pattern pattern, RequiredText required, int checkpointSteps) {
         this.checkpointSteps = checkpointSteps;
         this.text = text;
         this.pattern = pattern;
+        this.required = required;
     }
 
     /**
@@ -69,6 +71,7 @@ public final class NamePattern {
             return new NamePattern(
                     text,
                     compile(text, translation, flags | Pattern.UNIX_LINES),
+                    RequiredText.of(translation, (flags & Pattern.CASE_INSENSITIVE) != 0),
                     1 + translation.mostRepeats() / REPEATS_PER_STEP);
         } catch (PatternSyntaxException e) {
             throw new PatternSyntaxException(e.getDescription(), text, Math.min(e.getIndex(), text.length()));
@@ -113,14 +116,16 @@ public final class NamePattern {
 
     /** As {@link #search(String)} with another limit. It reports the steps that the search has taken. */
     boolean search(String name, int maxSteps, IntConsumer taken) throws TooCostlyException {
+        RequiredText.Search literals = required.in(name);
         Steps steps = new Steps(name, maxSteps, checkpointSteps);
         try {
             // With transparent bounds, each lookahead asks the text for its length.
-            return pattern.matcher(steps).useTransparentBounds(true).find();
+            return literals.isFound()
+                    && pattern.matcher(steps).useTransparentBounds(true).find();
         } catch (NoMoreStepsException | StackOverflowError e) {
             throw new TooCostlyException(this);
         } finally {
-            taken.accept(steps.taken());
+            taken.accept(literals.steps() + steps.taken());
         }
     }
 

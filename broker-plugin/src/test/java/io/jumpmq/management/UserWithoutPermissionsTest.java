@@ -124,7 +124,7 @@ class UserWithoutPermissionsTest {
     void aListRequestWithTooManyColumnsOrSortKeysOrACostlyRegexIsRefused() {
         nobody.get("queues?columns=" + "a,".repeat(5_000)).expect(400);
         nobody.get("queues?sort=" + "a.".repeat(5_000)).expect(400);
-        String costlyForAll = Api.encoded(".?".repeat(28) + "!");
+        String costlyForAll = Api.encoded(".?".repeat(28) + "[!?]");
         assertThat(nobody.get("queues?use_regex=true&name=" + costlyForAll)
                         .expect(400)
                         .text())

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class NamePatternTest {
     /** A pattern with catastrophic backtracking in Java's engine. */
-    private static final String COSTLY = "^(a+)+\\1b$";
+    private static final String COSTLY = "^(a+)+\\1[bc]$";
 
     private static final String NAME = "a".repeat(255);
 

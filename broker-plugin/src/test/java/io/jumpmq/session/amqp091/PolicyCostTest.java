@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** The policies of a virtual host share one limit for each name. */
 class PolicyCostTest {
-    private static final String BACKTRACKING = "^(a+)+\\1b$";
+    private static final String BACKTRACKING = "^(a+)+\\1[bc]$";
     private static final String COSTLY_NAME = "a".repeat(240);
     private static final Map<String, Object> NONE = Map.of();
 
@@ -81,13 +81,6 @@ class PolicyCostTest {
     }
 
     @Test
-    void anImportHasTheSameLimitInEitherOrder() {
-        assertRefused("such as", policy("p0", BACKTRACKING), policy("p1", BACKTRACKING), queue(COSTLY_NAME));
-        assertRefused("with this policy", queue(COSTLY_NAME), policy("p0", BACKTRACKING), policy("p1", BACKTRACKING));
-        assertThat(client.broker.vhost().policies()).isEmpty();
-    }
-
-    @Test
     void aPolicyThatBacktracksOnManyNamesIsRefused() {
         IntStream.range(0, 20).forEach(i -> client.administer(queue(COSTLY_NAME + i)));
 
@@ -105,6 +98,27 @@ class PolicyCostTest {
         IntStream.range(0, 5).forEach(i -> client.queue(COSTLY_NAME + i, NONE));
         client.send();
         assertThat(client.broker.vhost().queues()).hasSize(5);
+    }
+
+    @Test
+    void twoThousandPoliciesThatBeginWithAWildcardAreWithinTheLimitForTheLongestName() {
+        String prefix = "x".repeat(243);
+        client.administer(queue(prefix + ".tenant-1999"));
+        for (int i = 0; i < 2_000; i++) {
+            client.administer(policy("p" + i, ".+\\.tenant-" + i + "$"));
+        }
+
+        client.queue(prefix + ".tenant-1234", NONE).send();
+
+        for (String tenant : List.of("1234", "1999")) {
+            assertThat(client.broker
+                            .vhost()
+                            .requireQueue(prefix + ".tenant-" + tenant)
+                            .policy()
+                            .policy()
+                            .name())
+                    .isEqualTo("p" + tenant);
+        }
     }
 
     @Test

@@ -45,7 +45,7 @@ final class CostlyDefinitions {
                 node.send(
                         "PUT",
                         "/api/policies/%2F/p" + i,
-                        "{\"pattern\":\"a.*z|1" + i + "\",\"definition\":{\"max-length\":1}}");
+                        "{\"pattern\":\"a.*[yz]|1" + i + "\",\"definition\":{\"max-length\":1}}");
             }
         };
     }
