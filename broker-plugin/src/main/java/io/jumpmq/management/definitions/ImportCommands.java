@@ -102,7 +102,7 @@ final class ImportCommands {
     void carryOut(CatalogActor actor, String author) throws RingChangedException {
         while (!steps.isEmpty()) {
             try {
-                actor.administer(steps.stream().map(Step::command).toList(), author)
+                actor.importAll(steps.stream().map(Step::command).toList(), author)
                         .join();
                 return;
             } catch (CompletionException e) {

@@ -56,6 +56,26 @@ class ExportImportTest {
         }
     }
 
+    /** Releases before 0.6.0 did not limit the steps of policies. */
+    @Test
+    void policiesThatTakeTooManyStepsAreImported() {
+        String name = "a".repeat(240);
+        String export = """
+                {"policies": [{"name": "p0", "pattern": "%1$s", "definition": {"max-length": 5}},
+                              {"name": "p1", "pattern": "%1$s|^d", "definition": {"max-length": 5}}],
+                 "exchanges": [{"name": "%2$s", "type": "fanout"}],
+                 "queues": [{"name": "%2$s"}]}
+                """.formatted("^(a+)+\\\\1[bc]$", name);
+        try (JumpMq broker = start()) {
+            Api api = Api.of(broker);
+
+            api.post("definitions/%2f", export).expect(204);
+
+            api.get("queues/%2f/" + name).expect(200);
+            assertThat(api.put("queues/%2f/a" + name, "{}").expect(400).text()).contains("more than 2000000 steps");
+        }
+    }
+
     @Test
     void anUnknownExchangeTypeIsSkippedWithAllThatNeedsIt() {
         String export = restrictedAfterwards().replace("\"fanout\"", "\"x-message-deduplication\"");
