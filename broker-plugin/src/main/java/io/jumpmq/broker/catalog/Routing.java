@@ -21,11 +21,17 @@ import org.jspecify.annotations.Nullable;
 /** Finds the queues of one message at a time. One thread reuses its buffers, which hold the last result. */
 public final class Routing {
 
+    /**
+     * The most steps for reading and copying one message's headers. They have a limit of their own, above that for finding the
+     * destinations, because ordinary messages need many: a stack trace of 30 kB for 5,000 queues takes 1,200,000.
+     */
+    private static final long MAX_HEADER_STEPS = 10_000_000;
+
     /** Decoding this many bytes of headers counts as one {@linkplain RouteBuffer#charge step}. */
     private static final int HEADER_BYTES_PER_STEP = 8;
 
     /** The most steps that one reading of the headers counts, so that even the largest ones can pass a few exchanges. */
-    private static final int MAX_HEADER_STEPS = RouteBuffer.MAX_STEPS / 8;
+    private static final long MAX_STEPS_PER_READING = MAX_HEADER_STEPS / 8;
 
     private static final int KEY_BYTES_PER_STEP = 16;
 
@@ -37,6 +43,7 @@ public final class Routing {
     private final boolean counts;
     private final boolean countsDeadEnds;
     private boolean mayRepeat;
+    private long headerSteps;
     private @Nullable String failure;
 
     // The ordered rings that the last message passed, and the destination that each chose; null for an empty ring.
@@ -143,7 +150,7 @@ public final class Routing {
 
     /** The {@linkplain RouteBuffer#charge steps} that the last message took. */
     public long steps() {
-        return found.steps();
+        return found.steps() + headerSteps;
     }
 
     /** As {@link #find}, but a message that cannot be routed gets no queues. */
@@ -165,6 +172,7 @@ public final class Routing {
         found.clear();
         queues.clear();
         mayRepeat = true;
+        headerSteps = 0;
         failure = null;
         if (isOrdered()) {
             orderedRings.clear();
@@ -181,7 +189,7 @@ public final class Routing {
                 pass(vhost, visited, message, copies);
             }
         }
-        found.charge(stepsOfCopies(message, queues.size()));
+        chargeHeaders(stepsOfCopies(message, queues.size()));
         if (queues.size() == 0 && countsDeadEnds) {
             countDeadEnds(message);
         }
@@ -196,7 +204,7 @@ public final class Routing {
         int before = found.offers();
         if (!exchange.router().mayRepeat()) {
             mayRepeat = false;
-            chargeHeaders(message);
+            chargeReading(message);
         }
         ask(vhost, exchange, message, message.routingKey());
         mayRepeat &= copies.isEmpty();
@@ -220,8 +228,18 @@ public final class Routing {
         }
     }
 
-    private void chargeHeaders(Message message) {
-        found.charge(Math.min(MAX_HEADER_STEPS, message.header().encoded().length / HEADER_BYTES_PER_STEP));
+    private void chargeReading(Message message) {
+        chargeHeaders(Math.min(MAX_STEPS_PER_READING, message.header().encoded().length / HEADER_BYTES_PER_STEP));
+    }
+
+    private void chargeHeaders(long steps) {
+        headerSteps += steps;
+        if (headerSteps > MAX_HEADER_STEPS) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "passing this message's headers to all its exchanges and queues takes more than " + MAX_HEADER_STEPS
+                            + " steps: use smaller headers or fewer bindings");
+        }
     }
 
     private void ask(VirtualHost vhost, ExchangeRecord exchange, Message message, byte[] key) {
@@ -248,7 +266,7 @@ public final class Routing {
 
     private boolean holds(ExchangeRecord delayed, Message message) {
         mayRepeat = false;
-        chargeHeaders(message);
+        chargeReading(message);
         if (Delay.millis(message) == 0) {
             return false;
         }

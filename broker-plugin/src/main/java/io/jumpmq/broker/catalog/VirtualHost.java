@@ -2,7 +2,6 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.Gone;
-import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.queue.settings.QueueSettings;
@@ -348,7 +347,7 @@ public final class VirtualHost {
      * delay to its holding queue.
      *
      * @throws AmqpException when a CC or BCC header is not an array, a delayed exchange has no holding queue, a
-     *     plugin's type of exchange fails, or routing takes more than {@link RouteBuffer#MAX_STEPS}
+     *     plugin's type of exchange fails, or routing takes too many {@linkplain Routing#steps steps}
      */
     public void route(ExchangeRecord exchange, Message message, Routing routing) {
         routing.find(this, exchange, message, false);

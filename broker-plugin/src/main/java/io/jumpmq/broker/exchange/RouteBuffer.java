@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param <D> the type of the destinations
  */
 public final class RouteBuffer<D> implements Consumer<D> {
-    /** The most {@linkplain #charge steps} that the routing of one message may take, which is some tens of milliseconds. */
+    /** The most {@linkplain #charge steps} that finding the destinations of one message may take, which is some tens of milliseconds. */
     public static final int MAX_STEPS = 1_000_000;
 
     private static final int LINEAR = 16;
@@ -41,8 +41,8 @@ public final class RouteBuffer<D> implements Consumer<D> {
         if (steps > MAX_STEPS) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    "routing this message takes more than " + MAX_STEPS + " steps: use fewer or simpler bindings, fewer"
-                            + " keys in CC and BCC, or smaller headers");
+                    "routing this message takes more than " + MAX_STEPS + " steps: use fewer or simpler bindings, or"
+                            + " fewer keys in CC and BCC");
         }
     }
 

@@ -135,17 +135,31 @@ class RequestLimitsTest {
     }
 
     @Test
-    void largeHeadersMayNotGoToVeryManyQueues() {
-        for (int i = 0; i < 1_500; i++) {
+    void largeHeadersGoToThousandsOfQueues() {
+        for (int i = 0; i < 5_000; i++) {
             client.queue("q" + i, NONE).bind("q" + i, "amq.fanout", "", NONE);
         }
 
-        client.publish("amq.fanout", "", Map.of("h", "x".repeat(10_000)))
+        client.publish("amq.fanout", "", Map.of("h", "x".repeat(120_000))).send();
+
+        assertThat(client.errors()).isEmpty();
+        assertThat(client.ready("q4999")).isOne();
+    }
+
+    @Test
+    void onlyTheLargestHeadersMayNotPassAThousandExchangesThatReadThem() {
+        client.queue("q", NONE).bind("q", "amq.fanout", "", NONE);
+        for (int i = 0; i < 1_000; i++) {
+            client.exchange("h" + i, "headers", NONE)
+                    .add(new Method.ExchangeBind("h" + i, "amq.fanout", "", true, FieldTable.EMPTY));
+        }
+
+        client.publish("amq.fanout", "", Map.of("h", "x".repeat(30_000)))
                 .publish("amq.fanout", "", Map.of("h", "x".repeat(100_000)))
                 .send();
 
-        assertThat(client.ready("q0")).isOne();
-        assertThat(client.errors()).singleElement().asString().contains("more than 1000000 steps");
+        assertThat(client.ready("q")).isOne();
+        assertThat(client.errors()).singleElement().asString().contains("headers", "more than 10000000 steps");
     }
 
     @Test
